@@ -1,11 +1,11 @@
 // Writes the table of settings that `lint` knows, from real servers: npx tsx scripts/known-settings.ts
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { groupBy } from '../src/domain/model/util/group-by';
+import { groupBy } from '../src/core/model/util/group-by';
 import { ensureImages } from '../test/lab/images';
 import { PROBED_IMAGES, settingsOf, unite } from '../test/lab/probe-settings';
 
-const FILE = 'src/domain/model/config/known-settings.json';
+const FILE = 'src/core/model/config/known-settings.json';
 
 /** The last version of Redis before the first that has a setting. Not 6.2, whose build for our tests may lack TLS. */
 function lastWithout(name: string, servers: readonly ReadonlyMap<string, unknown>[]): string | undefined {

@@ -1,11 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { builtInSocket, endBuiltInEngine } from '../src/docker/connection/built-in-engine';
-import { listTopologyContainers } from '../src/docker/containers/containers';
-import { LABEL } from '../src/docker/labels';
-import { listTopologyVolumes } from '../src/docker/volumes/volumes';
-import { removeByLabel } from '../src/operations/removal/remove-topology';
+import { builtInSocket, endBuiltInEngine } from '../src/core/docker/connection/built-in-engine';
+import { listTopologyContainers } from '../src/core/docker/containers/containers';
+import { LABEL } from '../src/core/docker/labels';
+import { listTopologyVolumes } from '../src/core/docker/volumes/volumes';
+import { removeByLabel } from '../src/topologies/removal/remove-topology';
 import { copyBuiltImages } from '../test/built-in/copy-images';
 import { bundleEngine, startCopy } from '../test/built-in/own-engine';
 import { Fixture } from '../test/fixtures/fixture';

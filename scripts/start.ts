@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DEFAULT_IMAGE, NEWEST_REDIS } from '../src/domain/model/images/official-images';
+import { DEFAULT_IMAGE, NEWEST_REDIS } from '../src/core/model/images/official-images';
 import { ensureChromium } from '../test/lab/editor/chromium';
 import { ensureEditor } from '../test/lab/editor/install';
 import { type EditorServer, startServer } from '../test/lab/editor/server';

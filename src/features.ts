@@ -1,14 +1,19 @@
 // The one place at which the core and the earlier folders are handed what they need of later ones.
-import type { Application, ClosableApplication, Features } from './app/application';
-import { TopologyLocks } from './app/locks/topology-locks';
-import { advance } from './domain/model/exercise/progress';
-import { Diagnostics } from './monitor/diagnostics';
-import { Discovery } from './monitor/discovery/discovery';
-import { EngineMonitor, type EngineMonitorOptions, type MonitorFeatures } from './monitor/engine-monitor';
-import type { SessionFeatures } from './monitor/engine-sessions';
-import { EngineSession, EngineSessions } from './monitor/engine-sessions';
-import { ExerciseVolumes } from './monitor/exercise-volumes';
-import { Migrations } from './operations/migration/running-migrations';
+
+import { Migrations } from './core/activity/running-migrations';
+import type { Application, ClosableApplication, Features } from './core/application';
+import { TopologyLocks } from './core/locks/topology-locks';
+import {
+  EngineMonitor,
+  type EngineMonitorOptions,
+  type MonitorFeatures,
+} from './core/monitor/engine-monitor';
+import type { SessionFeatures } from './core/monitor/engine-sessions';
+import { EngineSession, EngineSessions } from './core/monitor/engine-sessions';
+import { Discovery } from './diagnosis/discovery/discovery';
+import { Diagnostics } from './diagnosis/evidence/diagnostics';
+import { ExerciseVolumes } from './learn/exercises/exercise-volumes';
+import { advance } from './learn/exercises/goals/progress';
 
 const onDemand = (): Promise<typeof import('./on-demand')> => import('./on-demand');
 

@@ -1,8 +1,8 @@
 /** What the page may ask of the extension. The page imports only the types, and the extension loads zod for the first call. */
 import * as z from 'zod/mini';
-import { FAULTS } from './domain/model/observed/drill-report';
-import { areMoves, type Move } from './domain/model/slots/move';
-import type { MoveMethod } from './domain/topologies/migration/migration-progress';
+import { FAULTS } from './core/model/observed/drill-report';
+import type { MoveMethod } from './core/model/slots/migration-progress';
+import { areMoves, type Move } from './core/model/slots/move';
 
 /** Actions on a running or interrupted migration; each is also a command. */
 const MIGRATION_ACTIONS = ['pause', 'continue', 'cancel', 'finish', 'undo'] as const;
@@ -105,11 +105,11 @@ const commandCall = z.discriminatedUnion('name', [
 export type CommandCall = z.infer<typeof commandCall>;
 
 const queryCall = z.discriminatedUnion('name', [
-  /** Per-slot statistics from the servers, answered with a `SlotStats` (domain/model/slots/slot-stats.ts). */
+  /** Per-slot statistics from the servers, answered with a `SlotStats` (core/model/slots/slot-stats.ts). */
   z.object({ name: z.literal('slotStats') }),
   /** What polling does not tell about a node, answered with `NodeDetails`. */
   z.object({ name: z.literal('nodeDetails'), node }),
-  /** The cost of these moves, answered with a `MigrationEstimate` (domain/topologies/migration/migration-progress.ts). */
+  /** The cost of these moves, answered with a `MigrationEstimate` (core/model/slots/migration-progress.ts). */
   z.object({ name: z.literal('estimateMigration'), moves }),
 ]);
 
@@ -139,7 +139,7 @@ const consoleCall = z.discriminatedUnion('action', [
   z.object({ name, action: z.literal('cancel'), node }),
   /** Ends the SUBSCRIBE or MONITOR of an entry. */
   z.object({ name, action: z.literal('stop'), entry: z.string() }),
-  /** Answered with the node's `ListedCommand`s (domain/console/command-list.ts). */
+  /** Answered with the node's `ListedCommand`s (learn/console/command-list.ts). */
   z.object({ name, action: z.literal('commands'), node }),
   /** Answered with whether the command succeeded. */
   z.object({ name, action: z.literal('run'), node, line: z.string(), isPasted: z.boolean() }),

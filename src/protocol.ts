@@ -1,20 +1,20 @@
-import { isRunningDrill, type RunningDrill } from './domain/clients/drill/running-drill';
-import { areConnectedPrograms } from './domain/clients/programs/program-guards';
-import type { ConnectedProgram } from './domain/clients/programs/program-identity';
-import type { ShownStart } from './domain/compose/next-start';
-import { type ConsoleNews, isConsoleEntry } from './domain/console/entry';
-import type { OutagePeriod } from './domain/diagnosis/history/outage-log';
-import type { HistoryData } from './domain/diagnosis/history/replication-history';
-import type { TimelineChange, TimelineEntry } from './domain/diagnosis/timeline/entry';
-import type { ClientAccess } from './domain/model/observed/client-access';
-import type { FailoverCondition } from './domain/model/rules/examination';
-import type { Finding } from './domain/model/rules/rule';
-import type { Answer, ClusterView, NodeSnapshot, TopologySnapshot } from './domain/model/snapshot';
-import type { Text } from './domain/model/text';
-import { isRecord, isStrings } from './domain/model/util/json';
-import type { MigrationEnd, MigrationProgress } from './domain/topologies/migration/migration-progress';
+import type { TimelineChange, TimelineEntry } from './core/activity/entry';
+import type { ClientAccess } from './core/model/observed/client-access';
+import type { ShownStart } from './core/model/observed/next-start';
+import type { FailoverCondition } from './core/model/rules/examination';
+import type { Finding } from './core/model/rules/rule';
+import type { MigrationEnd, MigrationProgress } from './core/model/slots/migration-progress';
+import type { Answer, ClusterView, NodeSnapshot, TopologySnapshot } from './core/model/snapshot';
+import type { Text } from './core/model/text';
+import { isRecord, isStrings } from './core/model/util/json';
+import type { OutagePeriod } from './core/monitor/history/outage-log';
+import type { HistoryData } from './core/monitor/history/replication-history';
+import { isTimelineEntry } from './core/stored/activity';
+import { isRunningDrill, type RunningDrill } from './drills/drill/running-drill';
+import { areConnectedPrograms } from './drills/programs/program-guards';
+import type { ConnectedProgram } from './drills/programs/program-identity';
+import { type ConsoleNews, isConsoleEntry } from './learn/console/entry';
 import type { PageCall } from './protocol-calls';
-import { isTimelineEntry } from './stored/activity';
 
 export type * from './protocol-calls';
 

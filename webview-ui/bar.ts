@@ -4,11 +4,11 @@ import {
   growthCapabilities,
   isStopped,
   topologyCapabilities,
-} from '../src/domain/model/capabilities';
-import { currentStep, isBeingWired } from '../src/domain/model/exercise-steps';
-import { needsRepair } from '../src/domain/model/health/topology-health';
-import { repairableFindings } from '../src/domain/model/rules/rule';
-import { isReadOnly } from '../src/domain/model/sources';
+} from '../src/core/model/capabilities';
+import { currentStep, isBeingWired } from '../src/core/model/exercise-steps';
+import { needsRepair } from '../src/core/model/health/topology-health';
+import { repairableFindings } from '../src/core/model/rules/rule';
+import { isReadOnly } from '../src/core/model/sources';
 import type { TopologyAction } from '../src/protocol';
 import { consoleToggle } from './console/console';
 import { t } from './l10n';

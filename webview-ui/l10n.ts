@@ -1,5 +1,5 @@
-import { formatDuration } from '../src/domain/model/format';
-import { joinTexts, nameList, render, type Text, type Translate, text } from '../src/domain/model/text';
+import { formatDuration } from '../src/core/model/format';
+import { joinTexts, nameList, render, type Text, type Translate, text } from '../src/core/model/text';
 
 let translations: Readonly<Record<string, string>> = {};
 

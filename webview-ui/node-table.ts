@@ -1,8 +1,8 @@
-import { peerReportOn } from '../src/domain/model/answers/peer-reports';
-import { formatBytes, shortId } from '../src/domain/model/format';
-import type { NodeSnapshot } from '../src/domain/model/snapshot';
-import { sourceCan } from '../src/domain/model/sources';
-import { addressOf, lagBytes, observedRole } from '../src/domain/model/topology';
+import { peerReportOn } from '../src/core/model/answers/peer-reports';
+import { formatBytes, shortId } from '../src/core/model/format';
+import type { NodeSnapshot } from '../src/core/model/snapshot';
+import { sourceCan } from '../src/core/model/sources';
+import { addressOf, lagBytes, observedRole } from '../src/core/model/topology';
 import { localize, number, t } from './l10n';
 import { el, type VNode } from './rendering/elements';
 import { inOrder, type Scene } from './state/scene';

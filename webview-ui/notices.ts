@@ -1,4 +1,4 @@
-import type { Text } from '../src/domain/model/text';
+import type { Text } from '../src/core/model/text';
 import { localize, t } from './l10n';
 import { type Child, el, type VNode } from './rendering/elements';
 import { textButton } from './widgets/controls';

@@ -1,5 +1,5 @@
 import './page.css';
-import type { NodeSnapshot } from '../src/domain/model/snapshot';
+import type { NodeSnapshot } from '../src/core/model/snapshot';
 import type { ToHost } from '../src/protocol';
 import { type ConsoleLayout, parseToPage, readConsoleLayout, type ToPage } from '../src/protocol';
 import { bar } from './bar';

@@ -1,5 +1,5 @@
-import { currentStep } from '../src/domain/model/exercise-steps';
-import { isReadOnly } from '../src/domain/model/sources';
+import { currentStep } from '../src/core/model/exercise-steps';
+import { isReadOnly } from '../src/core/model/sources';
 import { type Child, el } from './rendering/elements';
 import type { Scene } from './state/scene';
 import { trafficControls } from './traffic';

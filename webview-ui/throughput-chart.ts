@@ -1,5 +1,5 @@
-import type { TimelineEntry } from '../src/domain/diagnosis/timeline/entry';
-import { membersOf } from '../src/domain/model/topology';
+import type { TimelineEntry } from '../src/core/activity/entry';
+import { membersOf } from '../src/core/model/topology';
 import { clock, duration, localize, number, t } from './l10n';
 import { type Child, el, svg, type VNode } from './rendering/elements';
 import { memo, memoEach } from './rendering/memo';

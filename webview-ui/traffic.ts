@@ -1,4 +1,4 @@
-import { SAMPLE_PREFIX } from '../src/domain/clients/traffic/sample-traffic';
+import { SAMPLE_PREFIX } from '../src/core/model/sample-traffic';
 import type { TopologyAction } from '../src/protocol';
 import { number, t } from './l10n';
 import type { Child } from './rendering/elements';

@@ -1,4 +1,4 @@
-import type { NodeSnapshot, TopologySnapshot } from '../src/domain/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../src/core/model/snapshot';
 
 /** "Valkey 9.1.2"; undefined if the node is not responding. */
 export function serverVersion({ answer }: NodeSnapshot): string | undefined {

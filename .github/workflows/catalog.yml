@@ -6,12 +6,12 @@ on:
     - cron: "43 4 * * 0"
   pull_request:
     paths:
-      - src/domain/clients/programs/advice/**
+      - src/drills/programs/advice/**
       - test/engine/programs/catalog/**
   push:
     branches: [main]
     paths:
-      - src/domain/clients/programs/advice/**
+      - src/drills/programs/advice/**
       - test/engine/programs/catalog/**
   workflow_dispatch:
 

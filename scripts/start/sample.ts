@@ -1,16 +1,16 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../src/docker/connection/endpoint';
-import { shortId } from '../../src/domain/model/format';
-import { silentLog } from '../../src/domain/model/log';
-import type { OperationContext } from '../../src/domain/model/operation-context';
-import type { TopologySnapshot } from '../../src/domain/model/snapshot';
-import { defaultSpec } from '../../src/domain/model/spec';
-import { containerOf, observedRole } from '../../src/domain/model/topology';
+import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { shortId } from '../../src/core/model/format';
+import { silentLog } from '../../src/core/model/log';
+import type { OperationContext } from '../../src/core/model/operation-context';
+import type { TopologySnapshot } from '../../src/core/model/snapshot';
+import { defaultSpec } from '../../src/core/model/spec';
+import { containerOf, observedRole } from '../../src/core/model/topology';
+import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../src/features';
-import type { EngineMonitor } from '../../src/monitor/engine-monitor';
-import { choosePorts } from '../../src/operations/create/choose-ports';
-import { createTopology } from '../../src/operations/create/create-topology';
-import { removeTopology } from '../../src/operations/removal/remove-topology';
+import { choosePorts } from '../../src/topologies/create/choose-ports';
+import { createTopology } from '../../src/topologies/create/create-topology';
+import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import type { Say } from '../../test/lab/say';
 
 /** The sample topology, as described by `npm start`. */

@@ -1,4 +1,4 @@
-import type { Application } from '../app/application';
+import type { Application } from '../core/application';
 import type { apiCalls } from './acts';
 import type { TopologyLabApi } from './types';
 

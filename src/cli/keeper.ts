@@ -1,5 +1,5 @@
 // The program that the test library starts for each topology.
-import { enableCompileCache } from './compile-cache';
+import { enableCompileCache } from './core/compile-cache';
 
 enableCompileCache();
 void import('./library/keeper').then(({ keep }) => keep());

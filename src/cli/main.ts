@@ -1,5 +1,5 @@
 import { version } from '../../package.json';
-import { enableCompileCache } from './compile-cache';
+import { enableCompileCache } from './core/compile-cache';
 
 const given = process.argv.slice(2);
 

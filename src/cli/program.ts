@@ -1,26 +1,26 @@
 import { Command, Option } from 'commander';
 import { version } from '../../package.json';
-import { BUILT_IN, SWARM } from '../docker/connection/endpoint';
-import { explainParserError } from './arguments/parser-errors';
-import { formatOverview, HELP } from './help';
-import { duration, registryPrefix } from './options';
+import { BUILT_IN, SWARM } from '../core/docker/connection/endpoint';
+import { explainParserError } from './core/arguments/parser-errors';
+import { formatOverview, HELP } from './core/help';
+import { duration, registryPrefix } from './core/options';
 
 type Feature = readonly [commands: string, load: () => Promise<{ addCommands(program: Command): void }>];
 
 const other =
-  (name: keyof typeof import('./commands/others') & `${string}Commands`): Feature[1] =>
+  (name: keyof typeof import('./other-commands') & `${string}Commands`): Feature[1] =>
   async () =>
-    (await import('./commands/others'))[name];
+    (await import('./other-commands'))[name];
 
 /** The file that adds each feature's commands. */
 const FEATURES: readonly Feature[] = [
-  ['run', () => import('./commands/run')],
+  ['run', () => import('./topologies/run/run')],
   ['up down remove-engine', other('lifecycleCommands')],
   ['apply', other('applyCommands')],
-  ['ls', () => import('./commands/ls')],
-  ['status diagnose', () => import('./commands/status')],
+  ['ls', () => import('./topologies/ls')],
+  ['status diagnose', () => import('./diagnosis/status')],
   ['verify repair', other('repairCommands')],
-  ['lint', () => import('./commands/lint')],
+  ['lint', () => import('./compose/lint')],
   ['env code', other('connectCommands')],
   ['cli', other('redisCliCommands')],
   ['logs', other('logsCommands')],
@@ -34,7 +34,7 @@ const FEATURES: readonly Feature[] = [
   ['export', other('exportCommands')],
   ['explain report', other('reportCommands')],
   ['completion', other('completionCommands')],
-  ['mcp', () => import('./commands/mcp')],
+  ['mcp', () => import('./core/mcp')],
 ];
 
 /**

@@ -1,13 +1,13 @@
 // What activation does without. One import() for all of it keeps the bundler from splitting it into many small files.
 
 export { apiCalls } from '../api/acts';
-export { nextStartOf } from '../app/compose/next-start';
-export { TOOLS } from '../app/tools/tools';
-export { problemsInFile } from '../domain/topologies/topology-file/file-problems';
-export { readTopologyFile } from '../domain/topologies/topology-file/topology-file';
-export { COMMANDS } from './commands/commands';
-export { undoInterruptedDrills } from './commands/drill/drill';
-export { endLockouts } from './commands/files/end-lockouts';
-export { performTask } from './commands/files/topology-files';
-export { decideConflict } from './commands/problems/repair';
-export { runPageCall } from './panel/page-calls';
+export { TOOLS } from '../api/tools';
+export { nextStartOf } from '../compose/projects/next-start';
+export { problemsInFile } from '../topologies/topology-file/file-problems';
+export { readTopologyFile } from '../topologies/topology-file/topology-file';
+export { COMMANDS } from './commands';
+export { runPageCall } from './core/panel/page-calls';
+export { decideConflict } from './diagnosis/repair';
+export { undoInterruptedDrills } from './drills/drill';
+export { endLockouts } from './topologies/end-lockouts';
+export { performTask } from './topologies/topology-file-commands';

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
-import { SHOWN_ENTRIES } from '../../src/domain/console/entry';
-import { parseClusterNodes } from '../../src/domain/model/parse/cluster-nodes';
-import type { ClusterPeer } from '../../src/domain/model/snapshot';
+import { parseClusterNodes } from '../../src/core/model/parse/cluster-nodes';
+import type { ClusterPeer } from '../../src/core/model/snapshot';
+import { SHOWN_ENTRIES } from '../../src/learn/console/entry';
 import type { PageSnapshot, ToPage } from '../../src/protocol';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../src/docker/connection/endpoint';
-import { silentLog } from '../../src/domain/model/log';
+import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { silentLog } from '../../src/core/model/log';
 import { createMonitor } from '../../src/features';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import type { Say } from '../lab/say';

@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process';
 import { homedir } from 'node:os';
 import { promisify } from 'node:util';
-import { resolveEndpoint } from '../../src/docker/connection/endpoint';
-import { silentLog } from '../../src/domain/model/log';
-import type { Shape } from '../../src/domain/model/spec';
+import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { silentLog } from '../../src/core/model/log';
+import type { Shape } from '../../src/core/model/spec';
+import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../src/features';
-import type { EngineMonitor } from '../../src/monitor/engine-monitor';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import { projectDir } from '../lab/paths';

@@ -1,7 +1,7 @@
-import type { Shape, Spec } from '../../src/domain/model/spec';
-import { deleteBackup } from '../../src/operations/backup/create-backup';
-import { runFailover } from '../../src/operations/failover/run-failover';
-import { rollingRestart } from '../../src/operations/restart/rolling-restart';
+import type { Shape, Spec } from '../../src/core/model/spec';
+import { rollingRestart } from '../../src/topologies/apply/rolling-restart/rolling-restart';
+import { deleteBackup } from '../../src/topologies/backup/create-backup';
+import { runFailover } from '../../src/topologies/failover/run-failover';
 import { Fixture, work } from '../fixtures/fixture';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';

@@ -6,7 +6,7 @@ import {
   builtInSocket,
   endBuiltInEngine,
   startBuiltInEngine,
-} from '../../src/docker/connection/built-in-engine';
+} from '../../src/core/docker/connection/built-in-engine';
 import { isBuiltIn, useBuiltInEngine } from '../lab/built-in-engine';
 import { ensureImages, ensureNotRedis, imagesOfRun } from '../lab/images';
 import { withAnyLock } from '../lab/lock';

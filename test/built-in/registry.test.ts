@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { readFile } from '../../src/docker/files/files';
-import { packFiles } from '../../src/docker/files/tar';
-import { inspectImage } from '../../src/docker/images/images';
-import { pullImage } from '../../src/docker/images/pull-image';
+import { readFile } from '../../src/core/docker/files/files';
+import { packFiles } from '../../src/core/docker/files/tar';
+import { inspectImage } from '../../src/core/docker/images/images';
+import { pullImage } from '../../src/core/docker/images/pull-image';
 import { type Lab, openLab } from '../engine/docker/lab';
 
 const digestOf = (content: Buffer | string): string =>

@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
-import { keySlot } from '../../src/domain/model/slots/key-slot';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { render } from '../../src/domain/model/text';
-import { observedRole, selfPeer } from '../../src/domain/model/topology';
+import { keySlot } from '../../src/core/model/slots/key-slot';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { render } from '../../src/core/model/text';
+import { observedRole, selfPeer } from '../../src/core/model/topology';
 import { Watch } from '../fixtures/findings-watch';
 import { Fixture } from '../fixtures/fixture';
 import { SERVERS } from '../fixtures/variants';

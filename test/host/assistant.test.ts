@@ -6,14 +6,14 @@ import {
   lm,
   type PreparedToolInvocation,
 } from 'vscode';
-import { drillTool, failOverTool, repairTool, reshardTool } from '../../src/app/tools/changing';
-import { createTool, removeTool } from '../../src/app/tools/lifecycle';
-import type { AssistantTool } from '../../src/app/tools/tool';
-import { countSlots } from '../../src/domain/model/slot-ranges';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { observedRole, ownSlots } from '../../src/domain/model/topology';
+import { drillTool, failOverTool, repairTool, reshardTool } from '../../src/api/changing-tools';
+import type { AssistantTool } from '../../src/api/core/tool';
+import { createTool, removeTool } from '../../src/api/topologies/lifecycle-tools';
+import { countSlots } from '../../src/core/model/slot-ranges';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { observedRole, ownSlots } from '../../src/core/model/topology';
 import type { TestApi } from '../../src/extension';
-import { whenInvoked } from '../../src/ui/assistant-tools';
+import { whenInvoked } from '../../src/ui/core/assistant-tools';
 import { eventually } from './eventually';
 import { activated, extensionUnderTest } from './extension';
 import { Topologies } from './topologies';

@@ -1,9 +1,9 @@
-import type { OperationContext } from '../../src/domain/model/operation-context';
-import { defaultSpec, type Shape, type Spec } from '../../src/domain/model/spec';
+import type { OperationContext } from '../../src/core/model/operation-context';
+import { defaultSpec, type Shape, type Spec } from '../../src/core/model/spec';
 import type { TestApi } from '../../src/extension';
-import { choosePorts } from '../../src/operations/create/choose-ports';
-import { createTopology } from '../../src/operations/create/create-topology';
-import { removeTopology } from '../../src/operations/removal/remove-topology';
+import { choosePorts } from '../../src/topologies/create/choose-ports';
+import { createTopology } from '../../src/topologies/create/create-topology';
+import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import { uniqueName } from '../lab/run-record';
 
 const work: OperationContext = { signal: new AbortController().signal, step: () => {} };

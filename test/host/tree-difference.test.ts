@@ -1,6 +1,6 @@
 import { strict as assert } from 'node:assert';
-import type { Row } from '../../src/ui/tree/topology-rows';
-import { newParents, treeDifference } from '../../src/ui/tree/topology-tree';
+import type { Row } from '../../src/ui/core/tree/topology-rows';
+import { newParents, treeDifference } from '../../src/ui/core/tree/topology-tree';
 
 const row = (id: string, description: string, ...children: Row[]): Row => ({
   id,

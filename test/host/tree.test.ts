@@ -1,10 +1,10 @@
 import { strict as assert } from 'node:assert';
 import { commands, env, type TreeItem, TreeItemCollapsibleState, window } from 'vscode';
-import type { OperationContext } from '../../src/domain/model/operation-context';
-import { defaultSpec } from '../../src/domain/model/spec';
+import type { OperationContext } from '../../src/core/model/operation-context';
+import { defaultSpec } from '../../src/core/model/spec';
 import type { TestApi } from '../../src/extension';
-import { createTopology } from '../../src/operations/create/create-topology';
-import { removeTopology } from '../../src/operations/removal/remove-topology';
+import { createTopology } from '../../src/topologies/create/create-topology';
+import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import { uniqueName } from '../lab/run-record';
 import { eventually } from './eventually';
 import { activated } from './extension';

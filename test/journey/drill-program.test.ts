@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import type { Spec } from '../../src/domain/model/spec';
+import type { Spec } from '../../src/core/model/spec';
 import { quickFailover } from '../fixtures/fixture';
 import { projectDir } from '../lab/paths';
 import { Dashboard } from './dashboard';

@@ -1,6 +1,6 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { observedRole } from '../../src/domain/model/topology';
+import { observedRole } from '../../src/core/model/topology';
 import { expectEvidence } from '../lab/report-evidence';
 import { journey } from './journey';
 import { Learner, settings } from './learner';

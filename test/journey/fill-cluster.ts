@@ -1,4 +1,4 @@
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import type { Testbed } from './testbed';
 
 /** The node refuses keys of slots that it does not own. Those are written to their own master. */

@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { LESSONS } from '../../src/domain/model/exercise/lessons';
-import type { StepId } from '../../src/domain/model/exercise-steps';
+import type { StepId } from '../../src/core/model/exercise-steps';
+import { LESSONS } from '../../src/learn/exercises/goals/lessons';
 import { chineseStyleProblems } from '../lab/chinese-style';
 import { HANDOUT } from '../lab/handout';
 import { resultsDir } from '../lab/paths';

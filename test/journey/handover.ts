@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import type { Dashboard } from './dashboard';
 import { eventually } from './eventually';
 import type { JourneyContext } from './journey';

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
-import { countSlots } from '../../src/domain/model/slot-ranges';
-import { observedRole, ownSlots } from '../../src/domain/model/topology';
+import { countSlots } from '../../src/core/model/slot-ranges';
+import { observedRole, ownSlots } from '../../src/core/model/topology';
 import { requireContainerAddresses } from '../lab/container-addresses';
 import { Dashboard } from './dashboard';
 import { fillCluster } from './fill-cluster';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { Dashboard } from './dashboard';
 import type { JourneyContext } from './journey';
 import { readableTerminal } from './text';

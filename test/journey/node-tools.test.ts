@@ -1,6 +1,6 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { containerOf } from '../../src/domain/model/topology';
+import { containerOf } from '../../src/core/model/topology';
 import { Dashboard } from './dashboard';
 import { journey } from './journey';
 import { clipboard, readableTerminal, seeOutput, seeTerminal } from './text';

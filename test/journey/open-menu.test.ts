@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
-import { LOG_FILE_VARIABLE } from '../../src/app/log-file';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import type { Shape, Spec } from '../../src/domain/model/spec';
-import { containerOf, topologyStructure } from '../../src/domain/model/topology';
+import { LOG_FILE_VARIABLE } from '../../src/core/log-file';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../src/core/model/spec';
+import { containerOf, topologyStructure } from '../../src/core/model/topology';
 import { quickFailover } from '../fixtures/fixture';
 import { type JourneyContext, journey } from './journey';
 import { rowOf, seeRow } from './tree';

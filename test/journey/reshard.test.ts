@@ -1,10 +1,10 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { countSlots } from '../../src/domain/model/slot-ranges';
-import { keyInSlots } from '../../src/domain/model/slots/key-slot';
-import { openSlots } from '../../src/domain/model/slots/slot-owners';
-import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
-import { observedRole, ownSlots } from '../../src/domain/model/topology';
+import { countSlots } from '../../src/core/model/slot-ranges';
+import { keyInSlots } from '../../src/core/model/slots/key-slot';
+import { openSlots } from '../../src/core/model/slots/slot-owners';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
+import { observedRole, ownSlots } from '../../src/core/model/topology';
 import { Dashboard } from './dashboard';
 import { eventually } from './eventually';
 import { fillCluster } from './fill-cluster';

@@ -1,6 +1,6 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { observedRole, ownSlots } from '../../src/domain/model/topology';
+import { observedRole, ownSlots } from '../../src/core/model/topology';
 import { Dashboard } from './dashboard';
 import { journey } from './journey';
 import { seeRow } from './tree';

@@ -2,9 +2,9 @@
 // @module-tag docker
 
 import { afterAll, beforeAll, expect } from 'vitest';
-import { resolveEndpoint } from '../../src/docker/connection/endpoint';
-import { existing } from '../../src/domain/model/failure';
-import { silentLog } from '../../src/domain/model/log';
+import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { existing } from '../../src/core/model/failure';
+import { silentLog } from '../../src/core/model/log';
 import { createMonitor } from '../../src/features';
 import { copyImage } from '../lab/engines/docker-at';
 import { LocalRegistry } from '../lab/engines/registry';

@@ -1,10 +1,10 @@
-import { killContainer, startContainer } from '../../src/docker/containers/containers';
-import { listBackups } from '../../src/docker/volumes/volumes';
-import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
-import type { Shape, Spec } from '../../src/domain/model/spec';
-import { containerOf } from '../../src/domain/model/topology';
-import { deleteBackup } from '../../src/operations/backup/create-backup';
-import { removeByLabel } from '../../src/operations/removal/remove-topology';
+import { killContainer, startContainer } from '../../src/core/docker/containers/containers';
+import { listBackups } from '../../src/core/docker/volumes/volumes';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../src/core/model/spec';
+import { containerOf } from '../../src/core/model/topology';
+import { deleteBackup } from '../../src/topologies/backup/create-backup';
+import { removeByLabel } from '../../src/topologies/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
 import { nextPorts } from '../lab/port-blocks';
 import { uniqueName } from '../lab/run-record';

@@ -1,8 +1,8 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { openSlots } from '../../src/domain/model/slots/slot-owners';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { observedRole, ownSlots } from '../../src/domain/model/topology';
+import { openSlots } from '../../src/core/model/slots/slot-owners';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { observedRole, ownSlots } from '../../src/core/model/topology';
 import { Dashboard } from './dashboard';
 import { eventually } from './eventually';
 import { fillCluster } from './fill-cluster';

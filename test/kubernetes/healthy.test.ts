@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { TOOLS } from '../../src/app/tools/tools';
+import { TOOLS } from '../../src/api/tools';
 import { work } from '../fixtures/fixture';
 import { POD_IMAGES } from '../lab/kubernetes/cluster';
 import { run } from '../lab/run';

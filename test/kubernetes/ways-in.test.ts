@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { PodSurvey } from '../../src/monitor/kubernetes/pod-survey';
+import { PodSurvey } from '../../src/diagnosis/kubernetes/pod-survey';
 import { findProgram } from '../lab/debian';
 import { testLog } from '../lab/test-log';
 import { bastion, pathGateway } from './gateways';

@@ -1,6 +1,6 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { isError } from '../../src/domain/model/failure';
+import { isError } from '../../src/core/model/failure';
 
 /**
  * Identifies the scope in which a process id is unique, so that test runs in the same scope can check on each other.

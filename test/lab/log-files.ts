@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { LOG_FILE_VARIABLE } from '../../src/app/log-file';
+import { LOG_FILE_VARIABLE } from '../../src/core/log-file';
 import { resultsDir } from './paths';
 
 /** Where the product's debug log is kept if a test of this file fails. */

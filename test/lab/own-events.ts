@@ -1,7 +1,7 @@
 // Runs before each file of engine tests. Several files share an engine, and every monitor lists all of its containers
 // after each event. So that this work does not grow with the square of the workers, a monitor does not hear of the
 // containers that other workers make with `Fixture` or `ByHand`. It still lists them, and hears of everything else.
-import { Listing } from '../../src/monitor/listing';
+import { Listing } from '../../src/core/monitor/listing/listing';
 import { isOwnName } from './run-record';
 
 const TEST_NAME = /^t-(repl|sent|clus|found)-[0-9a-f]{6}/;

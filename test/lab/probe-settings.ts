@@ -1,6 +1,6 @@
 /** Finds out which settings a real server takes, by what it says about configurations that it refuses. */
 import { execFileSync } from 'node:child_process';
-import { MANY, type SettingForm } from '../../src/domain/model/config/known-settings';
+import { MANY, type SettingForm } from '../../src/core/model/config/known-settings';
 
 /** The versions that the table of settings is made from. */
 export const PROBED_IMAGES = [

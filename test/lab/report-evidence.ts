@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import type { Shape } from '../../src/domain/model/spec';
-import { render, type Text, text } from '../../src/domain/model/text';
+import type { Shape } from '../../src/core/model/spec';
+import { render, type Text, text } from '../../src/core/model/text';
 
 const bundle = JSON.parse(readFileSync('l10n/bundle.l10n.zh-cn.json', 'utf8')) as Record<string, string>;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../src/domain/diagnosis/findings/evaluate-rules';
-import { text } from '../../src/domain/model/text';
+import { text } from '../../src/core/model/text';
+import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
 import { loadAxe, violations } from './axe';
 import { NO_CONSOLE, pages } from './open-page';
 import { button, calls, header, shape, sidePanel } from './parts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../src/domain/diagnosis/findings/evaluate-rules';
+import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
 import { container } from '../fixtures/offline/broken';
 import { pages } from './open-page';
 import { button, header, headerWords, sidePanel } from './parts';

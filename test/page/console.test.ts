@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { type ConsoleEntry, warning } from '../../src/domain/console/entry';
-import { text } from '../../src/domain/model/text';
-import { selfPeer } from '../../src/domain/model/topology';
+import { text } from '../../src/core/model/text';
+import { selfPeer } from '../../src/core/model/topology';
+import { type ConsoleEntry, warning } from '../../src/learn/console/entry';
 import { HANDOUT } from '../lab/handout';
 import { loadAxe, violations } from './axe';
 import { type Opened, pages } from './open-page';

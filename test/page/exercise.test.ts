@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../src/domain/diagnosis/findings/evaluate-rules';
-import { tooFewMasters } from '../../src/domain/diagnosis/findings/outlook/failover-readiness';
+import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
+import { tooFewMasters } from '../../src/diagnosis/findings/outlook/failover-readiness';
 import type { PageSnapshot } from '../../src/protocol';
 import { master, observed, replica, topology } from '../fixtures/offline/observed';
 import { loadAxe, violations } from './axe';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../src/domain/diagnosis/findings/evaluate-rules';
-import type { Finding } from '../../src/domain/model/rules/rule';
-import { text } from '../../src/domain/model/text';
+import type { Finding } from '../../src/core/model/rules/rule';
+import { text } from '../../src/core/model/text';
+import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, header, headerWords, sidePanel } from './parts';
 import { clusterWithHole } from './snapshots/cluster';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { JoiningNode } from '../../src/domain/model/snapshot';
-import { text } from '../../src/domain/model/text';
-import { containerOf } from '../../src/domain/model/topology';
+import type { JoiningNode } from '../../src/core/model/snapshot';
+import { text } from '../../src/core/model/text';
+import { containerOf } from '../../src/core/model/topology';
 import { type Opened, pages } from './open-page';
 import { bar, button, calls, header, headerWords, shape, sidePanel } from './parts';
 import { cluster, clusterFailover, clusterWithHole, movingSlots } from './snapshots/cluster';

@@ -1,6 +1,6 @@
 // @module-tag long
 import { expect, test } from 'vitest';
-import type { SlotMetric, SlotStats } from '../../src/domain/model/slots/slot-stats';
+import type { SlotMetric, SlotStats } from '../../src/core/model/slots/slot-stats';
 import type { CallResult, PageSnapshot } from '../../src/protocol';
 import { type Opened, pages } from './open-page';
 import { cluster } from './snapshots/cluster';

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import type { Locator } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
-import type { Finding } from '../../src/domain/model/rules/rule';
-import { text } from '../../src/domain/model/text';
-import { addressOf } from '../../src/domain/model/topology';
+import type { Finding } from '../../src/core/model/rules/rule';
+import { text } from '../../src/core/model/text';
+import { addressOf } from '../../src/core/model/topology';
 import { cutOffTexts, outOfView } from './cut-off';
 import { type Opened, pages } from './open-page';
 import { bar, button, calls, header, shape, sidePanel } from './parts';

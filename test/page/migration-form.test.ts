@@ -1,6 +1,6 @@
 // @module-tag long
 import { expect, test } from 'vitest';
-import { text } from '../../src/domain/model/text';
+import { text } from '../../src/core/model/text';
 import { type Opened, pages } from './open-page';
 import { bar, button, calls, header, node, shape, sidePanel } from './parts';
 import { cluster, movingSlots } from './snapshots/cluster';

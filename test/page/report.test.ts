@@ -1,6 +1,6 @@
 import type { Locator } from 'playwright-core';
 import { expect, test } from 'vitest';
-import { IOREDIS_REOPEN } from '../../src/domain/clients/programs/advice/client-libraries';
+import { IOREDIS_REOPEN } from '../../src/topologies/connection-code/libraries/client-libraries';
 import { loadAxe, violations } from './axe';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, report, sidePanel } from './parts';

@@ -1,9 +1,9 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../src/domain/diagnosis/findings/evaluate-rules';
-import type { DrillReport } from '../../src/domain/model/observed/drill-report';
-import type { Finding } from '../../src/domain/model/rules/rule';
-import { text } from '../../src/domain/model/text';
+import type { DrillReport } from '../../src/core/model/observed/drill-report';
+import type { Finding } from '../../src/core/model/rules/rule';
+import { text } from '../../src/core/model/text';
+import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
 import type { PageSnapshot } from '../../src/protocol';
 import type { Opened, Options } from './browse';
 import { cutOffTexts } from './cut-off';

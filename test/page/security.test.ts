@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { text } from '../../src/domain/model/text';
-import { containerOf } from '../../src/domain/model/topology';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { text } from '../../src/core/model/text';
+import { containerOf } from '../../src/core/model/topology';
 import type { PageSnapshot } from '../../src/protocol';
 import { el } from '../../webview-ui/rendering/elements';
 import { pageHtml } from '../../webview-ui/shell';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { text } from '../../src/domain/model/text';
+import { text } from '../../src/core/model/text';
 import { pages } from './open-page';
 import { NOW } from './snapshots/nodes';
 import { replication, withNode } from './snapshots/replication';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { HistoryData } from '../../src/domain/diagnosis/history/replication-history';
-import type { TimelineEntry } from '../../src/domain/diagnosis/timeline/entry';
-import { text } from '../../src/domain/model/text';
+import type { TimelineEntry } from '../../src/core/activity/entry';
+import { text } from '../../src/core/model/text';
+import type { HistoryData } from '../../src/core/monitor/history/replication-history';
 import { pages } from './open-page';
 import { throughputChart } from './parts';
 import { NOW } from './snapshots/nodes';

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import type { PageSnapshot, ToPage } from '../../src/protocol';
-import { diff } from '../../src/ui/panel/page-feed';
+import { diff } from '../../src/ui/core/panel/page-feed';
 import { secondOf } from './snapshots/history';
 import { NOW } from './snapshots/nodes';
 

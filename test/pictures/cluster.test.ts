@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { observedRole } from '../../src/domain/model/topology';
+import { observedRole } from '../../src/core/model/topology';
 import { Dashboard } from '../journey/dashboard';
 import { fillCluster } from '../journey/fill-cluster';
 import { setTheme } from '../journey/theme';

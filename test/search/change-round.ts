@@ -1,10 +1,10 @@
 // Changes a topology with the command line, and takes the truth from its servers: whatever a command says, no data may
 // differ afterwards, and what it calls done must be so.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { deleteBackups } from '../../src/app/backup/backup';
-import { LABEL } from '../../src/docker/labels';
-import { listBackups } from '../../src/docker/volumes/volumes';
-import type { Persistence } from '../../src/domain/model/spec';
+import { LABEL } from '../../src/core/docker/labels';
+import { listBackups } from '../../src/core/docker/volumes/volumes';
+import type { Persistence } from '../../src/core/model/spec';
+import { deleteBackups } from '../../src/topologies/backup/backup';
 import { cli } from '../fixtures/command-line';
 import { Fixture, work } from '../fixtures/fixture';
 import { pickOne } from '../lab/random';

@@ -1,8 +1,8 @@
-import { errorMessage } from '../../src/domain/model/failure';
-import type { TopologySnapshot } from '../../src/domain/model/snapshot';
-import type { Shape, Spec } from '../../src/domain/model/spec';
+import { errorMessage } from '../../src/core/model/failure';
+import type { TopologySnapshot } from '../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../src/core/model/spec';
 import { applicationOn } from '../../src/features';
-import { removeByLabel } from '../../src/operations/removal/remove-topology';
+import { removeByLabel } from '../../src/topologies/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
 import { RoundTrip } from '../fixtures/generated-data/round-trip';
 import { LAB_IMAGES } from '../lab/images';

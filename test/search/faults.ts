@@ -1,11 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { killContainer, pauseContainer, unpauseContainer } from '../../src/docker/containers/containers';
-import type { Engine } from '../../src/docker/engine';
-import { attachedNetworks, disconnectNetworks, reconnectNetworks } from '../../src/docker/networks/networks';
-import { possibleFaults } from '../../src/domain/clients/drill/plan-drill';
-import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
-import { containerOf, observedRole } from '../../src/domain/model/topology';
-import { shardFor } from '../../src/domain/topologies/failover/plan-failover';
+import { killContainer, pauseContainer, unpauseContainer } from '../../src/core/docker/containers/containers';
+import type { Engine } from '../../src/core/docker/engine';
+import {
+  attachedNetworks,
+  disconnectNetworks,
+  reconnectNetworks,
+} from '../../src/core/docker/networks/networks';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
+import { containerOf, observedRole } from '../../src/core/model/topology';
+import { possibleFaults } from '../../src/drills/drill/plan-drill';
+import { shardFor } from '../../src/topologies/failover/plan-failover';
 import { pickOne } from '../lab/random';
 import type { PlannedFault } from './plan-round';
 import { lacking } from './recover';

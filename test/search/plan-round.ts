@@ -1,4 +1,4 @@
-import type { Persistence, Shape, Spec } from '../../src/domain/model/spec';
+import type { Persistence, Shape, Spec } from '../../src/core/model/spec';
 import { LAB_IMAGES } from '../lab/images';
 import { pickOne, randomNumbers } from '../lab/random';
 

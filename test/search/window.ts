@@ -1,8 +1,8 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../src/docker/connection/endpoint';
-import { Cancelled, errorMessage, Failure } from '../../src/domain/model/failure';
-import type { Log } from '../../src/domain/model/log';
-import { render } from '../../src/domain/model/text';
+import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
+import { Cancelled, errorMessage, Failure } from '../../src/core/model/failure';
+import type { Log } from '../../src/core/model/log';
+import { render } from '../../src/core/model/text';
 import { applicationOn, createMonitor } from '../../src/features';
 import { randomNumbers } from '../lab/random';
 import { OPERATIONS } from './operations';

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sentinelViews } from '../../src/domain/model/health/node-health';
-import { keySlot } from '../../src/domain/model/slots/key-slot';
-import { slotOwners } from '../../src/domain/model/slots/slot-owners';
-import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
-import { nodeAt, observedRole } from '../../src/domain/model/topology';
-import type { EngineMonitor } from '../../src/monitor/engine-monitor';
-import { ownConnection } from '../../src/operations/nodes/node-handle';
-import type { NodeConnection } from '../../src/redis/connection';
-import { ServerError } from '../../src/redis/reply';
+import { sentinelViews } from '../../src/core/model/health/node-health';
+import { keySlot } from '../../src/core/model/slots/key-slot';
+import { slotOwners } from '../../src/core/model/slots/slot-owners';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
+import { nodeAt, observedRole } from '../../src/core/model/topology';
+import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
+import type { NodeConnection } from '../../src/core/redis/connection';
+import { ServerError } from '../../src/core/redis/reply';
+import { ownConnection } from '../../src/topologies/nodes/node-handle';
 import { lacking } from './recover';
 
 const PACE_MS = 5;

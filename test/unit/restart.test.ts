@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { withChange } from '../../src/domain/model/config/edit';
-import { defaultSpec } from '../../src/domain/model/spec';
-import { forImage, type ImageTraits } from '../../src/domain/topologies/restart/changed-config';
-import { trialConf, trialNodesConf } from '../../src/domain/topologies/restart/trial-config';
+import { withChange } from '../../src/core/model/config/edit';
+import { defaultSpec } from '../../src/core/model/spec';
+import { forImage, type ImageTraits } from '../../src/topologies/apply/rolling-restart/changed-config';
+import { trialConf, trialNodesConf } from '../../src/topologies/apply/rolling-restart/trial-config';
 
 const redis = (major: number, minor: number, module: string): ImageTraits => ({
   server: { product: 'redis', major, minor, full: '' },

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 // This loads most of the source, which must not count toward a test's time limit on a cold machine.
-import '../../src/cli/commands/others';
+import '../../src/cli/other-commands';
 import { createProgram } from '../../src/cli/program';
 import { MERGE_CELLS, OUTCOMES, OUTCOMES_OF, STATE_NAMES } from '../engine/states/table';
 import { projectDir } from '../lab/paths';

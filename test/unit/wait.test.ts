@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
-import { Cancelled } from '../../src/domain/model/failure';
-import { poll, retry, waitWhile } from '../../src/wait';
+import { Cancelled } from '../../src/core/model/failure';
+import { poll, retry, waitWhile } from '../../src/core/wait';
 
 const PATIENT = { timeoutMs: 60_000, everyMs: 1 };
 const OVER = { timeoutMs: 0, everyMs: 1 };

@@ -1,4 +1,4 @@
-import type { ConsoleEntry } from '../../src/domain/console/entry';
+import type { ConsoleEntry } from '../../src/learn/console/entry';
 import { localize, t } from '../l10n';
 import { pathWords } from './key-path';
 

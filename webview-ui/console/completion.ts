@@ -1,6 +1,6 @@
-import { completions, findCommand } from '../../src/domain/console/command-list';
-import { type NodeCompletion, nodeCompletions } from '../../src/domain/console/complete-node';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { completions, findCommand } from '../../src/learn/console/command-list';
+import { type NodeCompletion, nodeCompletions } from '../../src/learn/console/complete-node';
 import type { Scene } from '../state/scene';
 import { announce } from './announce';
 

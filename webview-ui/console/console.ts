@@ -1,7 +1,7 @@
-import { namesOfNodes } from '../../src/domain/console/annotate';
-import { nameWithin } from '../../src/domain/model/node-names';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { hasContainer } from '../../src/domain/model/topology';
+import { nameWithin } from '../../src/core/model/node-names';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { hasContainer } from '../../src/core/model/topology';
+import { namesOfNodes } from '../../src/learn/console/annotate';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

@@ -1,12 +1,12 @@
-import { isBeingWired } from '../../src/domain/model/exercise-steps';
-import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
+import { isBeingWired } from '../../src/core/model/exercise-steps';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import {
   hasContainer,
   membersOf,
   rightfulMaster,
   type TopologyStructure,
   topologyStructure,
-} from '../../src/domain/model/topology';
+} from '../../src/core/model/topology';
 import type { ViewState } from '../state/view-state';
 import type { ConsoleModel } from './model';
 

@@ -1,5 +1,5 @@
-import type { NodeNames } from '../../src/domain/console/paste/match-servers';
-import { isRecord } from '../../src/domain/model/util/json';
+import { isRecord } from '../../src/core/model/util/json';
+import type { NodeNames } from '../../src/learn/paste/match-servers';
 
 /** What VS Code keeps of the console when the page is reloaded. It contains no commands. */
 export interface KeptConsole {

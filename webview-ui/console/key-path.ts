@@ -1,5 +1,5 @@
-import type { KeyPath, KeyStop } from '../../src/domain/console/entry';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import type { KeyPath, KeyStop } from '../../src/learn/console/entry';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

@@ -1,6 +1,6 @@
-import { annotate } from '../../src/domain/console/annotate';
-import { type ConsoleEntry, type Note, promptOf } from '../../src/domain/console/entry';
-import { MASK } from '../../src/domain/model/mask';
+import { MASK } from '../../src/core/model/mask';
+import { annotate } from '../../src/learn/console/annotate';
+import { type ConsoleEntry, type Note, promptOf } from '../../src/learn/console/entry';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { memo, memoEach } from '../rendering/memo';

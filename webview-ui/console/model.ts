@@ -1,13 +1,13 @@
-import type { ListedCommand } from '../../src/domain/console/command-list';
+import { MASK } from '../../src/core/model/mask';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
+import type { ListedCommand } from '../../src/learn/console/command-list';
 import {
   type ConsoleEntry,
   type ConsoleNews,
   SHOWN_ENTRIES,
   uniteEntries,
-} from '../../src/domain/console/entry';
-import { hasPromptOrProgram } from '../../src/domain/console/paste/line-patterns';
-import { MASK } from '../../src/domain/model/mask';
-import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
+} from '../../src/learn/console/entry';
+import { hasPromptOrProgram } from '../../src/learn/paste/line-patterns';
 import type { CallResult, ConsoleCall } from '../../src/protocol';
 import { t } from '../l10n';
 import { memo } from '../rendering/memo';

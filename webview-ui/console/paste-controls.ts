@@ -1,6 +1,6 @@
-import { nameWithin } from '../../src/domain/model/node-names';
-import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
-import { hasContainer, observedRole } from '../../src/domain/model/topology';
+import { nameWithin } from '../../src/core/model/node-names';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
+import { hasContainer, observedRole } from '../../src/core/model/topology';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { textButton } from '../widgets/controls';

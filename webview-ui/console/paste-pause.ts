@@ -1,5 +1,5 @@
-import type { Pause, PauseState } from '../../src/domain/console/paste/pauses';
-import { maskSecrets } from '../../src/domain/model/mask';
+import { maskSecrets } from '../../src/core/model/mask';
+import type { Pause, PauseState } from '../../src/learn/paste/pauses';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

@@ -1,12 +1,12 @@
-import { type Alias, aliasLabel, isUnplaced, isUnread } from '../../src/domain/console/paste/aliases';
-import type { Role } from '../../src/domain/console/paste/headings';
-import type { NodeNames, TutorialServer } from '../../src/domain/console/paste/match-servers';
-import type { LeftOutLine, Paste } from '../../src/domain/console/paste/paste';
-import { NOT_BEGUN, type PasteSetting, type Progress } from '../../src/domain/console/paste/paste-setting';
-import { mayBeNoCommand } from '../../src/domain/console/paste/pasted-command';
-import { type Pause, pauseId } from '../../src/domain/console/paste/pauses';
-import { type PastePlan, type PlannedCommand, planPaste } from '../../src/domain/console/paste/plan-paste';
-import { readPaste } from '../../src/domain/console/paste/read-paste';
+import { type Alias, aliasLabel, isUnplaced, isUnread } from '../../src/learn/paste/aliases';
+import type { Role } from '../../src/learn/paste/headings';
+import type { NodeNames, TutorialServer } from '../../src/learn/paste/match-servers';
+import type { LeftOutLine, Paste } from '../../src/learn/paste/paste';
+import { NOT_BEGUN, type PasteSetting, type Progress } from '../../src/learn/paste/paste-setting';
+import { mayBeNoCommand } from '../../src/learn/paste/pasted-command';
+import { type Pause, pauseId } from '../../src/learn/paste/pauses';
+import { type PastePlan, type PlannedCommand, planPaste } from '../../src/learn/paste/plan-paste';
+import { readPaste } from '../../src/learn/paste/read-paste';
 import { memo } from '../rendering/memo';
 
 export interface Surroundings extends Omit<PasteSetting, 'chosen' | 'list' | 'progress'> {

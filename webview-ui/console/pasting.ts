@@ -1,9 +1,9 @@
-import { hasPromptOrProgram } from '../../src/domain/console/paste/line-patterns';
-import type { NodeNames } from '../../src/domain/console/paste/match-servers';
-import { type PasteStep, stepsOf } from '../../src/domain/console/paste/paste-steps';
-import { type Pause, type PauseState, pauseState } from '../../src/domain/console/paste/pauses';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { runIdOf } from '../../src/domain/model/topology';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { runIdOf } from '../../src/core/model/topology';
+import { hasPromptOrProgram } from '../../src/learn/paste/line-patterns';
+import type { NodeNames } from '../../src/learn/paste/match-servers';
+import { type PasteStep, stepsOf } from '../../src/learn/paste/paste-steps';
+import { type Pause, type PauseState, pauseState } from '../../src/learn/paste/pauses';
 import { PastedText, type Review, type Surroundings } from './pasted-text';
 import type { Outcome } from './queues';
 

@@ -1,4 +1,4 @@
-import { hasContainer } from '../../src/domain/model/topology';
+import { hasContainer } from '../../src/core/model/topology';
 import type { PageSnapshot } from '../../src/protocol';
 import { widthOf } from '../rendering/measure';
 

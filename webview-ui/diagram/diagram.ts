@@ -1,9 +1,9 @@
-import { isStopped } from '../../src/domain/model/capabilities';
-import { currentStep } from '../../src/domain/model/exercise-steps';
-import { reportsMasterDown } from '../../src/domain/model/health/outage';
-import { SLOT_COUNT, type SlotRange, uniteSlots } from '../../src/domain/model/slot-ranges';
-import { keySlot } from '../../src/domain/model/slots/key-slot';
-import { isReadOnly } from '../../src/domain/model/sources';
+import { isStopped } from '../../src/core/model/capabilities';
+import { currentStep } from '../../src/core/model/exercise-steps';
+import { reportsMasterDown } from '../../src/core/model/health/outage';
+import { SLOT_COUNT, type SlotRange, uniteSlots } from '../../src/core/model/slot-ranges';
+import { keySlot } from '../../src/core/model/slots/key-slot';
+import { isReadOnly } from '../../src/core/model/sources';
 import { localize, t } from '../l10n';
 import { openForm, openPlan } from '../migration/draft';
 import { nodeTable } from '../node-table';

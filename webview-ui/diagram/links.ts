@@ -1,6 +1,6 @@
-import { peerReportOn } from '../../src/domain/model/answers/peer-reports';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { leaderOf, masterOf, type Shard } from '../../src/domain/model/topology';
+import { peerReportOn } from '../../src/core/model/answers/peer-reports';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { leaderOf, masterOf, type Shard } from '../../src/core/model/topology';
 import { el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';
 import { isDown } from './node-mark';

@@ -1,13 +1,8 @@
-import { peerReportOn } from '../../src/domain/model/answers/peer-reports';
-import { clientRefusal } from '../../src/domain/model/answers/refusals';
-import { isStopped } from '../../src/domain/model/capabilities';
-import { containerHealth } from '../../src/domain/model/health/node-health';
-import type {
-  Level,
-  NodeSnapshot,
-  TopologySnapshot,
-  UnreachableReason,
-} from '../../src/domain/model/snapshot';
+import { peerReportOn } from '../../src/core/model/answers/peer-reports';
+import { clientRefusal } from '../../src/core/model/answers/refusals';
+import { isStopped } from '../../src/core/model/capabilities';
+import { containerHealth } from '../../src/core/model/health/node-health';
+import type { Level, NodeSnapshot, TopologySnapshot, UnreachableReason } from '../../src/core/model/snapshot';
 import { t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

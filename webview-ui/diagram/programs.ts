@@ -1,8 +1,8 @@
-import type { ProgramPosition } from '../../src/domain/clients/programs/forwarded/program-positions';
-import { programTitle } from '../../src/domain/clients/programs/program-impact';
-import { isBeingDemoted } from '../../src/domain/model/health/node-health';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { text } from '../../src/domain/model/text';
+import { isBeingDemoted } from '../../src/core/model/health/node-health';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { text } from '../../src/core/model/text';
+import type { ProgramPosition } from '../../src/drills/programs/forwarded/program-positions';
+import { programTitle } from '../../src/drills/programs/program-impact';
 import { localize, t } from '../l10n';
 import { el, svg, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

@@ -1,5 +1,5 @@
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { nodeAt } from '../../src/domain/model/topology';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { nodeAt } from '../../src/core/model/topology';
 import { t } from '../l10n';
 import { type Child, el, svg, type VNode } from '../rendering/elements';
 import { heightOf } from '../rendering/measure';

@@ -1,6 +1,6 @@
-import { chainDepths, isAstray } from '../../src/domain/model/health/replica-chains';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { leaderOf, observedRole, type Shard } from '../../src/domain/model/topology';
+import { chainDepths, isAstray } from '../../src/core/model/health/replica-chains';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { leaderOf, observedRole, type Shard } from '../../src/core/model/topology';
 import { el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';
 import { links } from './links';

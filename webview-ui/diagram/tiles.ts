@@ -1,7 +1,7 @@
-import { describeNode } from '../../src/domain/model/health/describe';
-import { nameWithin } from '../../src/domain/model/node-names';
-import type { Level, NodeSnapshot } from '../../src/domain/model/snapshot';
-import { membersOf, type Shard } from '../../src/domain/model/topology';
+import { describeNode } from '../../src/core/model/health/describe';
+import { nameWithin } from '../../src/core/model/node-names';
+import type { Level, NodeSnapshot } from '../../src/core/model/snapshot';
+import { membersOf, type Shard } from '../../src/core/model/topology';
 import { localize, number, t } from '../l10n';
 import { el, screenReaderOnly, type VNode } from '../rendering/elements';
 import { memoEach } from '../rendering/memo';

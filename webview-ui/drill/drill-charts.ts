@@ -1,14 +1,10 @@
-import { drillPhases, type Phase, programPhases } from '../../src/domain/clients/drill/drill-phases';
-import { BEFORE_FAULT_MS, COUNTED_MS, longestWait } from '../../src/domain/clients/drill/drill-result';
-import { judgedPrograms } from '../../src/domain/clients/drill/program-figures';
-import {
-  programSummary,
-  programTitle,
-  programVerdict,
-} from '../../src/domain/clients/programs/program-impact';
-import type { ClientImpact, DrillReport, Outage } from '../../src/domain/model/observed/drill-report';
-import type { ProgramImpact } from '../../src/domain/model/observed/program-impact';
-import { text } from '../../src/domain/model/text';
+import type { ClientImpact, DrillReport, Outage } from '../../src/core/model/observed/drill-report';
+import type { ProgramImpact } from '../../src/core/model/observed/program-impact';
+import { text } from '../../src/core/model/text';
+import { drillPhases, type Phase, programPhases } from '../../src/drills/drill/drill-phases';
+import { BEFORE_FAULT_MS, COUNTED_MS, longestWait } from '../../src/drills/drill/drill-result';
+import { judgedPrograms } from '../../src/drills/drill/with-programs/program-figures';
+import { programSummary, programTitle, programVerdict } from '../../src/drills/programs/program-impact';
 import { duration, localize, t } from '../l10n';
 import { type Child, el, svg, type VNode } from '../rendering/elements';
 import { heading } from '../widgets/controls';

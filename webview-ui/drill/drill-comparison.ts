@@ -1,6 +1,6 @@
-import { baselineFor, type ComparedRow, compareDrills } from '../../src/domain/clients/drill/compare-drills';
-import { faultDone } from '../../src/domain/clients/drill/drill-result';
-import type { DrillReport } from '../../src/domain/model/observed/drill-report';
+import type { DrillReport } from '../../src/core/model/observed/drill-report';
+import { baselineFor, type ComparedRow, compareDrills } from '../../src/drills/drill/compare-drills';
+import { faultDone } from '../../src/drills/drill/drill-result';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { memo } from '../rendering/memo';

@@ -1,3 +1,6 @@
+import type { DrillReport } from '../../src/core/model/observed/drill-report';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
+import { text } from '../../src/core/model/text';
 import {
   drillVerdict,
   failedWrites,
@@ -8,8 +11,8 @@ import {
   longestWait,
   lostWrites,
   testClientsOutcome,
-} from '../../src/domain/clients/drill/drill-result';
-import { possibleFaults } from '../../src/domain/clients/drill/plan-drill';
+} from '../../src/drills/drill/drill-result';
+import { possibleFaults } from '../../src/drills/drill/plan-drill';
 import {
   failedRequestsFigure,
   GRADE_WORDS,
@@ -19,13 +22,10 @@ import {
   lossFigure,
   programsGrade,
   programsHeadline,
-} from '../../src/domain/clients/drill/program-figures';
-import { describeRequests } from '../../src/domain/clients/drill/program-run';
-import { programTitle } from '../../src/domain/clients/programs/program-impact';
-import type { DrillReport } from '../../src/domain/model/observed/drill-report';
-import type { NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
-import { text } from '../../src/domain/model/text';
-import { shardFor } from '../../src/domain/topologies/failover/plan-failover';
+} from '../../src/drills/drill/with-programs/program-figures';
+import { describeRequests } from '../../src/drills/drill/with-programs/program-run';
+import { programTitle } from '../../src/drills/programs/program-impact';
+import { shardFor } from '../../src/topologies/failover/plan-failover';
 import { duration, localize, localizeAll, number, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { memo } from '../rendering/memo';

@@ -1,5 +1,8 @@
-import { type Advice, programAdvice } from '../../src/domain/clients/programs/advice/program-advice';
-import type { ConnectedProgram } from '../../src/domain/clients/programs/program-identity';
+import type { ProgramImpact, ProgramsReport } from '../../src/core/model/observed/program-impact';
+import type { Shape } from '../../src/core/model/spec';
+import { joinTexts, type Text } from '../../src/core/model/text';
+import { type Advice, programAdvice } from '../../src/drills/programs/advice/program-advice';
+import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
 import {
   identityFacts,
   NO_PROGRAMS,
@@ -7,11 +10,8 @@ import {
   programTable,
   programVerdict,
   wasObserved,
-} from '../../src/domain/clients/programs/program-impact';
-import { programsOutcome } from '../../src/domain/clients/programs/programs-outcome';
-import type { ProgramImpact, ProgramsReport } from '../../src/domain/model/observed/program-impact';
-import type { Shape } from '../../src/domain/model/spec';
-import { joinTexts, type Text } from '../../src/domain/model/text';
+} from '../../src/drills/programs/program-impact';
+import { programsOutcome } from '../../src/drills/programs/programs-outcome';
 import { clock, joinNames, localize, number, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { runningNote } from '../side-panel/side-panel';

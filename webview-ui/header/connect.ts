@@ -1,8 +1,8 @@
-import { alarmingPlace } from '../../src/domain/diagnosis/client-access/client-access';
-import { publishedAt } from '../../src/domain/model/addresses/addresses';
-import { monitoredName } from '../../src/domain/model/health/node-health';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { rightfulMaster } from '../../src/domain/model/topology';
+import { publishedAt } from '../../src/core/model/addresses/addresses';
+import { monitoredName } from '../../src/core/model/health/node-health';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { rightfulMaster } from '../../src/core/model/topology';
+import { alarmingPlace } from '../../src/diagnosis/client-access/client-access';
 import { t } from '../l10n';
 import { type Child, el } from '../rendering/elements';
 import type { Scene } from '../state/scene';

@@ -1,5 +1,5 @@
-import type { DrillStage, RunningDrill } from '../../src/domain/clients/drill/running-drill';
-import { faultWords } from '../../src/domain/clients/faults/faults';
+import type { DrillStage, RunningDrill } from '../../src/drills/drill/running-drill';
+import { faultWords } from '../../src/drills/faults/faults';
 import { localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

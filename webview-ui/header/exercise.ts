@@ -1,8 +1,8 @@
-import { isStopped } from '../../src/domain/model/capabilities';
-import { LESSONS } from '../../src/domain/model/exercise/lessons';
-import { currentStep, describeProgress } from '../../src/domain/model/exercise-steps';
-import { seriousIn } from '../../src/domain/model/health/topology-health';
-import { text } from '../../src/domain/model/text';
+import { isStopped } from '../../src/core/model/capabilities';
+import { currentStep, describeProgress } from '../../src/core/model/exercise-steps';
+import { seriousIn } from '../../src/core/model/health/topology-health';
+import { text } from '../../src/core/model/text';
+import { LESSONS } from '../../src/learn/exercises/goals/lessons';
 import { localize, t } from '../l10n';
 import type { Scene } from '../state/scene';
 

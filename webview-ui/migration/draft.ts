@@ -1,13 +1,13 @@
-import { countSlots, parseRanges, SLOT_COUNT } from '../../src/domain/model/slot-ranges';
-import { keySlot } from '../../src/domain/model/slots/key-slot';
-import type { TopologySnapshot } from '../../src/domain/model/snapshot';
-import { type MasterSlots, type MovePlan, slotsByMaster } from '../../src/domain/topologies/migration/moves';
+import { countSlots, parseRanges, SLOT_COUNT } from '../../src/core/model/slot-ranges';
+import { keySlot } from '../../src/core/model/slots/key-slot';
+import type { TopologySnapshot } from '../../src/core/model/snapshot';
+import type { MoveForm } from '../../src/protocol';
+import { type MasterSlots, type MovePlan, slotsByMaster } from '../../src/topologies/slots/plans/moves';
 import {
   DEFAULT_THRESHOLD,
   type MigrationRequest,
   planMoves,
-} from '../../src/domain/topologies/migration/plan-migration';
-import type { MoveForm } from '../../src/protocol';
+} from '../../src/topologies/slots/plans/plan-migration';
 import { number, t } from '../l10n';
 import type { Scene } from '../state/scene';
 

@@ -1,6 +1,6 @@
-import { formatBytes } from '../../src/domain/model/format';
-import type { Move } from '../../src/domain/model/slots/move';
-import type { MigrationEstimate, MoveMethod } from '../../src/domain/topologies/migration/migration-progress';
+import { formatBytes } from '../../src/core/model/format';
+import type { MigrationEstimate, MoveMethod } from '../../src/core/model/slots/migration-progress';
+import type { Move } from '../../src/core/model/slots/move';
 import type { CallResult } from '../../src/protocol';
 import { localize, number, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';

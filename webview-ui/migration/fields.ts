@@ -1,4 +1,4 @@
-import { countSlots } from '../../src/domain/model/slot-ranges';
+import { countSlots } from '../../src/core/model/slot-ranges';
 import { number, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { Masters } from './draft';

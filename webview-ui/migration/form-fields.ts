@@ -1,4 +1,4 @@
-import { keySlot } from '../../src/domain/model/slots/key-slot';
+import { keySlot } from '../../src/core/model/slots/key-slot';
 import { joinNames, t } from '../l10n';
 import { type Child, el } from '../rendering/elements';
 import {

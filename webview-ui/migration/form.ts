@@ -1,8 +1,8 @@
-import { nameWithin } from '../../src/domain/model/node-names';
-import { countSlots, formatSlots } from '../../src/domain/model/slot-ranges';
-import type { Move } from '../../src/domain/model/slots/move';
-import { slotsByMaster } from '../../src/domain/topologies/migration/moves';
+import { nameWithin } from '../../src/core/model/node-names';
+import { countSlots, formatSlots } from '../../src/core/model/slot-ranges';
+import type { Move } from '../../src/core/model/slots/move';
 import type { MoveForm } from '../../src/protocol';
+import { slotsByMaster } from '../../src/topologies/slots/plans/moves';
 import { localize, number, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

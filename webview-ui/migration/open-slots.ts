@@ -1,6 +1,6 @@
-import type { Finding } from '../../src/domain/model/rules/rule';
-import type { TopologySnapshot } from '../../src/domain/model/snapshot';
-import { isReadOnly } from '../../src/domain/model/sources';
+import type { Finding } from '../../src/core/model/rules/rule';
+import type { TopologySnapshot } from '../../src/core/model/snapshot';
+import { isReadOnly } from '../../src/core/model/sources';
 
 /** Slots that have been open for less than this belong to a migration of ours that is ending or starting, ms. */
 const SETTLE_MS = 2500;

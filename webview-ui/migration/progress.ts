@@ -1,7 +1,7 @@
-import { formatSlots, rangesOf } from '../../src/domain/model/slot-ranges';
-import type { Move } from '../../src/domain/model/slots/move';
-import { isReadOnly } from '../../src/domain/model/sources';
-import type { MigrationProgress } from '../../src/domain/topologies/migration/migration-progress';
+import { formatSlots, rangesOf } from '../../src/core/model/slot-ranges';
+import type { MigrationProgress } from '../../src/core/model/slots/migration-progress';
+import type { Move } from '../../src/core/model/slots/move';
+import { isReadOnly } from '../../src/core/model/sources';
 import type { MigrationAction, MigrationStatus } from '../../src/protocol';
 import { cell, type Header, told } from '../header/parts';
 import { duration, localize, number, t } from '../l10n';

@@ -1,5 +1,5 @@
-import { nameWithin } from '../../src/domain/model/node-names';
-import type { TopologySnapshot } from '../../src/domain/model/snapshot';
+import { nameWithin } from '../../src/core/model/node-names';
+import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import { type Child, el, type VNode } from './elements';
 import { memo } from './memo';
 

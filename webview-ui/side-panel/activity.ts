@@ -4,11 +4,11 @@ import {
   type TimelineEntry,
   type TimelineKind,
   type TimelineStep,
-} from '../../src/domain/diagnosis/timeline/entry';
-import { mainSteps } from '../../src/domain/diagnosis/timeline/main-steps';
-import { type FailoverCourse, failoverCourses } from '../../src/domain/model/health/failover-progress';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { reverseMoves } from '../../src/domain/topologies/migration/move-back';
+} from '../../src/core/activity/entry';
+import { mainSteps } from '../../src/core/activity/main-steps';
+import { type FailoverCourse, failoverCourses } from '../../src/core/model/health/failover-progress';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { reverseMoves } from '../../src/topologies/slots/plans/move-back';
 import { localize, number, t } from '../l10n';
 import { runningMigration } from '../migration/progress';
 import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';

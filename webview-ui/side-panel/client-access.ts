@@ -1,11 +1,11 @@
+import { CLIENT_PLACES, type ClientPlace } from '../../src/core/model/observed/client-access';
 import {
   accessAnswer,
   accessStatement,
   alarmingPlace,
   cureParts,
   failingPlace,
-} from '../../src/domain/diagnosis/client-access/client-access';
-import { CLIENT_PLACES, type ClientPlace } from '../../src/domain/model/observed/client-access';
+} from '../../src/diagnosis/client-access/client-access';
 import { localize, t } from '../l10n';
 import { radioGroup } from '../migration/fields';
 import { type Child, el } from '../rendering/elements';

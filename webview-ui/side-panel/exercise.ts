@@ -1,19 +1,19 @@
-import { joinWords } from '../../src/domain/console/command-line';
-import { planStep, type StepAction } from '../../src/domain/console/exercise-step';
-import { futileMeetings } from '../../src/domain/console/futile-meetings';
-import { EXERCISES, LESSONS } from '../../src/domain/model/exercise/lessons';
-import { shortcomings } from '../../src/domain/model/exercise/progress';
-import { mistake, type Shortcoming } from '../../src/domain/model/exercise/shortcoming';
 import {
   currentStep,
   isBeingWired,
   nextExercise,
   STEPS,
   type StepId,
-} from '../../src/domain/model/exercise-steps';
-import { seriousIn } from '../../src/domain/model/health/topology-health';
-import type { Text } from '../../src/domain/model/text';
-import { groupBy } from '../../src/domain/model/util/group-by';
+} from '../../src/core/model/exercise-steps';
+import { seriousIn } from '../../src/core/model/health/topology-health';
+import type { Text } from '../../src/core/model/text';
+import { groupBy } from '../../src/core/model/util/group-by';
+import { joinWords } from '../../src/learn/console/command-line';
+import { planStep, type StepAction } from '../../src/learn/console/exercise-step';
+import { futileMeetings } from '../../src/learn/console/futile-meetings';
+import { EXERCISES, LESSONS } from '../../src/learn/exercises/goals/lessons';
+import { shortcomings } from '../../src/learn/exercises/goals/progress';
+import { mistake, type Shortcoming } from '../../src/learn/exercises/goals/shortcoming';
 import type { TopologyAction } from '../../src/protocol';
 import { taskInHeader } from '../header/exercise';
 import { localize, t } from '../l10n';

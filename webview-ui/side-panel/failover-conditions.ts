@@ -1,5 +1,5 @@
-import { failoverOutlook, outcomeWords } from '../../src/domain/diagnosis/findings/outlook/failover-outlook';
-import type { FailoverCondition } from '../../src/domain/model/rules/examination';
+import type { FailoverCondition } from '../../src/core/model/rules/examination';
+import { failoverOutlook, outcomeWords } from '../../src/diagnosis/findings/outlook/failover-outlook';
 import { localize, t } from '../l10n';
 import { type Child, el, screenReaderOnly } from '../rendering/elements';
 import { type IconName, icon } from '../widgets/icons';

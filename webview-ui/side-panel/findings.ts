@@ -1,9 +1,9 @@
-import { seriousIn } from '../../src/domain/model/health/topology-health';
-import { repairText } from '../../src/domain/model/rules/repair-text';
-import { causesIn, type Finding, type FindingSeverity, symptomsOf } from '../../src/domain/model/rules/rule';
-import { isReadOnly } from '../../src/domain/model/sources';
-import { getOrCreate } from '../../src/domain/model/util/cache';
-import { groupBy } from '../../src/domain/model/util/group-by';
+import { seriousIn } from '../../src/core/model/health/topology-health';
+import { repairText } from '../../src/core/model/rules/repair-text';
+import { causesIn, type Finding, type FindingSeverity, symptomsOf } from '../../src/core/model/rules/rule';
+import { isReadOnly } from '../../src/core/model/sources';
+import { getOrCreate } from '../../src/core/model/util/cache';
+import { groupBy } from '../../src/core/model/util/group-by';
 import { localize, number, t } from '../l10n';
 import { notYetTold } from '../migration/open-slots';
 import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';

@@ -1,4 +1,4 @@
-import type { MasterFacts, ReplicaFacts } from '../../src/domain/model/snapshot';
+import type { MasterFacts, ReplicaFacts } from '../../src/core/model/snapshot';
 import { number, t } from '../l10n';
 
 /** The first 8 of a replication id's 40 hex digits, which are enough to tell ids apart. */

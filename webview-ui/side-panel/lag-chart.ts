@@ -1,4 +1,4 @@
-import type { Point, Ring } from '../../src/domain/diagnosis/history/ring-buffer';
+import type { Point, Ring } from '../../src/core/monitor/history/ring-buffer';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { widthOf } from '../rendering/measure';

@@ -1,5 +1,5 @@
-import { startGaps, startObstacle } from '../../src/domain/compose/describe-start';
-import type { StartProblem } from '../../src/domain/compose/next-start';
+import { startGaps, startObstacle } from '../../src/compose/describe-start';
+import type { StartProblem } from '../../src/core/model/observed/next-start';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

@@ -3,9 +3,9 @@ import {
   discoveredCapabilities,
   nodeCapabilities,
   shownRole,
-} from '../../src/domain/model/capabilities';
-import type { NodeSnapshot } from '../../src/domain/model/snapshot';
-import { addressOf, membersOf, observedRole } from '../../src/domain/model/topology';
+} from '../../src/core/model/capabilities';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { addressOf, membersOf, observedRole } from '../../src/core/model/topology';
 import type { NodeAction } from '../../src/protocol';
 import { nameParts } from '../diagram/node-card';
 import { shardRows } from '../diagram/shard';

@@ -1,12 +1,12 @@
+import type { MasterFacts, NodeSnapshot, ReplicaFacts } from '../../src/core/model/snapshot';
 import {
   backlogReach,
   behindBytes,
   type Resumption,
   resumption,
   silentSeconds,
-} from '../../src/domain/diagnosis/history/replication-history';
-import type { Ring } from '../../src/domain/diagnosis/history/ring-buffer';
-import type { MasterFacts, NodeSnapshot, ReplicaFacts } from '../../src/domain/model/snapshot';
+} from '../../src/core/monitor/history/replication-history';
+import type { Ring } from '../../src/core/monitor/history/ring-buffer';
 import type { Scene } from '../state/scene';
 
 /** Rates are averaged over this time, because writes come in bursts, ms. */

@@ -1,5 +1,5 @@
-import type { NodeSnapshot, SentinelView } from '../../src/domain/model/snapshot';
-import { nodeAt } from '../../src/domain/model/topology';
+import type { NodeSnapshot, SentinelView } from '../../src/core/model/snapshot';
+import { nodeAt } from '../../src/core/model/topology';
 import { number, t } from '../l10n';
 import type { Scene } from '../state/scene';
 

@@ -1,4 +1,4 @@
-import { isBeingWired } from '../../src/domain/model/exercise-steps';
+import { isBeingWired } from '../../src/core/model/exercise-steps';
 import { localize, t } from '../l10n';
 import { openDraft } from '../migration/draft';
 import { form } from '../migration/form';

@@ -1,4 +1,4 @@
-import { SLOT_COUNT, type SlotRange, slotsInBoth, slotsWithout } from '../../src/domain/model/slot-ranges';
+import { SLOT_COUNT, type SlotRange, slotsInBoth, slotsWithout } from '../../src/core/model/slot-ranges';
 import { widthOf } from '../rendering/measure';
 import type { SlotRun } from './owners';
 import { type Palette, readPalette, themeRevision } from './tints';

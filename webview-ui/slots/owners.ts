@@ -1,9 +1,9 @@
-import { isBeingWired } from '../../src/domain/model/exercise-steps';
-import type { SlotRange } from '../../src/domain/model/slot-ranges';
-import { SLOT_COUNT } from '../../src/domain/model/slot-ranges';
-import { slotOwners } from '../../src/domain/model/slots/slot-owners';
-import type { NodeSnapshot, OpenSlot, TopologySnapshot } from '../../src/domain/model/snapshot';
-import { leaderOf, slotsElsewhere } from '../../src/domain/model/topology';
+import { isBeingWired } from '../../src/core/model/exercise-steps';
+import type { SlotRange } from '../../src/core/model/slot-ranges';
+import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
+import { slotOwners } from '../../src/core/model/slots/slot-owners';
+import type { NodeSnapshot, OpenSlot, TopologySnapshot } from '../../src/core/model/snapshot';
+import { leaderOf, slotsElsewhere } from '../../src/core/model/topology';
 import type { Scene } from '../state/scene';
 
 /** `unassigned`: not served, but no error, because assigning them is a step of an exercise or an operation. */

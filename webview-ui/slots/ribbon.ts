@@ -1,6 +1,6 @@
-import { nameWithin } from '../../src/domain/model/node-names';
-import { SLOT_COUNT, type SlotRange } from '../../src/domain/model/slot-ranges';
-import { UNTOLD } from '../../src/domain/model/slots/slot-stats';
+import { nameWithin } from '../../src/core/model/node-names';
+import { SLOT_COUNT, type SlotRange } from '../../src/core/model/slot-ranges';
+import { UNTOLD } from '../../src/core/model/slots/slot-stats';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { widthOf } from '../rendering/measure';

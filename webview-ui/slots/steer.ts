@@ -1,4 +1,4 @@
-import { SLOT_COUNT } from '../../src/domain/model/slot-ranges';
+import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import type { SlotRun } from './owners';
 import { moveTo, view } from './view';
 import { ALL, panned, zoomed } from './window';

@@ -1,4 +1,4 @@
-import { SLOT_COUNT } from '../../src/domain/model/slot-ranges';
+import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { ALL, around, scrolledTo, type Window } from './window';
 
 /** The ribbon's view state. It is not saved. */

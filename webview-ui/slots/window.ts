@@ -1,4 +1,4 @@
-import { SLOT_COUNT } from '../../src/domain/model/slot-ranges';
+import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 
 /** The visible range of slots. */
 export interface Window {

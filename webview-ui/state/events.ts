@@ -1,4 +1,4 @@
-import { filedAt, type TimelineChange, type TimelineEntry } from '../../src/domain/diagnosis/timeline/entry';
+import { filedAt, type TimelineChange, type TimelineEntry } from '../../src/core/activity/entry';
 
 /** The most entries kept, in case the extension ever sends more than it keeps itself. */
 const MAX_ENTRIES = 2000;

@@ -1,10 +1,10 @@
+import { getOrCreate } from '../../src/core/model/util/cache';
 import {
   type HistoryData,
   SERIES,
   type SeriesName,
-} from '../../src/domain/diagnosis/history/replication-history';
-import { Ring } from '../../src/domain/diagnosis/history/ring-buffer';
-import { getOrCreate } from '../../src/domain/model/util/cache';
+} from '../../src/core/monitor/history/replication-history';
+import { Ring } from '../../src/core/monitor/history/ring-buffer';
 
 /** The last five minutes of every node. Modified in place, because copying it every second would be wasteful. */
 export class LagHistory {

@@ -1,12 +1,8 @@
-import type { RunningDrill } from '../../src/domain/clients/drill/running-drill';
-import type { ConnectedProgram } from '../../src/domain/clients/programs/program-identity';
-import type { ShownStart } from '../../src/domain/compose/next-start';
-import type { OutagePeriod } from '../../src/domain/diagnosis/history/outage-log';
-import { isBeingWired } from '../../src/domain/model/exercise-steps';
-import { explainNode } from '../../src/domain/model/health/explained';
-import { nodeHealth } from '../../src/domain/model/health/node-health';
-import type { Outage } from '../../src/domain/model/health/outage';
-import { drawnStructure } from '../../src/domain/model/health/replica-chains';
+import { isBeingWired } from '../../src/core/model/exercise-steps';
+import { explainNode } from '../../src/core/model/health/explained';
+import { nodeHealth } from '../../src/core/model/health/node-health';
+import type { Outage } from '../../src/core/model/health/outage';
+import { drawnStructure } from '../../src/core/model/health/replica-chains';
 import {
   asShown,
   awaitsMaster,
@@ -15,17 +11,21 @@ import {
   shownNodeHealth,
   shownOutage,
   shownState,
-} from '../../src/domain/model/health/shown-state';
-import { healthWithFindings } from '../../src/domain/model/health/topology-health';
-import type { ClientAccess } from '../../src/domain/model/observed/client-access';
-import type { DrillReport } from '../../src/domain/model/observed/drill-report';
-import type { ProgramsReport } from '../../src/domain/model/observed/program-impact';
-import type { FailoverCondition } from '../../src/domain/model/rules/examination';
-import type { Finding } from '../../src/domain/model/rules/rule';
-import type { Health, NodeSnapshot, TopologySnapshot } from '../../src/domain/model/snapshot';
-import { isReadOnly } from '../../src/domain/model/sources';
-import { type Text, text } from '../../src/domain/model/text';
-import { leaderOf, membersOf, type Shard, type TopologyStructure } from '../../src/domain/model/topology';
+} from '../../src/core/model/health/shown-state';
+import { healthWithFindings } from '../../src/core/model/health/topology-health';
+import type { ClientAccess } from '../../src/core/model/observed/client-access';
+import type { DrillReport } from '../../src/core/model/observed/drill-report';
+import type { ShownStart } from '../../src/core/model/observed/next-start';
+import type { ProgramsReport } from '../../src/core/model/observed/program-impact';
+import type { FailoverCondition } from '../../src/core/model/rules/examination';
+import type { Finding } from '../../src/core/model/rules/rule';
+import type { Health, NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
+import { isReadOnly } from '../../src/core/model/sources';
+import { type Text, text } from '../../src/core/model/text';
+import { leaderOf, membersOf, type Shard, type TopologyStructure } from '../../src/core/model/topology';
+import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';
+import type { RunningDrill } from '../../src/drills/drill/running-drill';
+import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
 import type {
   CallResult,
   CancelDrillCall,

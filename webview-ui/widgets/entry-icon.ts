@@ -1,4 +1,4 @@
-import type { TimelineEntry, TimelineKind, Topic } from '../../src/domain/diagnosis/timeline/entry';
+import type { TimelineEntry, TimelineKind, Topic } from '../../src/core/activity/entry';
 import type { IconName } from './icons';
 
 const BY_KIND: Readonly<Record<TimelineKind, IconName>> = {

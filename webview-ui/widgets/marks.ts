@@ -1,4 +1,4 @@
-import type { Level } from '../../src/domain/model/snapshot';
+import type { Level } from '../../src/core/model/snapshot';
 import { t } from '../l10n';
 import { el, screenReaderOnly, type VNode } from '../rendering/elements';
 

@@ -1,4 +1,4 @@
-import { Failure } from '../../domain/model/failure';
+import { Failure } from '../../core/model/failure';
 import type { ClusterRecording, TestTopology } from '../library-types';
 import { CANCEL, type Call, deepClone, type KeeperMessage, type PlainError } from './messages';
 import { startTopology } from './start-topology';

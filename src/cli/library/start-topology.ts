@@ -1,55 +1,59 @@
-import type { ClosableApplication } from '../../app/application';
-import { proposeApply } from '../../app/apply/apply';
-import { changeRequest, plainApplied } from '../../app/apply/requested-changes';
-import { deleteBackups } from '../../app/backup/backup';
-import { seedOf } from '../../app/backup/seed';
-import { startClusterCheck } from '../../app/cluster-check/cluster-check';
-import { waitReady } from '../../app/create/bring-up';
-import { portNeeds } from '../../app/create/wanted-ports';
-import { proposeDrill } from '../../app/drill/drill';
-import { proposeFailover } from '../../app/failover/failover';
-import type { NodeActionName } from '../../app/lifecycle/node-actions';
-import { loadedTopology } from '../../app/loaded-topology';
-import { LOG_LINES, logLines, readNodeLogs } from '../../app/logs/node-logs';
-import { proposeReshard } from '../../app/migration/migration';
-import { plainReshard, plainTopology } from '../../app/plain-topology';
-import { assertReachable } from '../../app/programs/access';
-import { type ForwardedNodes, forwardNodes } from '../../app/programs/forward-nodes';
+import { plainReshard, plainTopology } from '../../api/core/plain-topology';
+import type { ClosableApplication } from '../../core/application';
+import { listBackups } from '../../core/docker/volumes/volumes';
+import { markdownText } from '../../core/document';
+import type { Backup } from '../../core/model/backup';
+import type { Activity } from '../../core/model/conditions';
+import { natMapOf } from '../../core/model/connection-info';
+import { existing, Failure } from '../../core/model/failure';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { isPaused, observedRole } from '../../core/model/topology';
+import { isRecord } from '../../core/model/util/json';
+import { selectContainerNodes, selectNode } from '../../core/select-node';
+import { setScaleFromEnvironment } from '../../core/time-limits';
+import { startClusterCheck } from '../../drills/cluster-check/cluster-check';
+import { clusterCheckReport, clusterCommand } from '../../drills/cluster-check/cluster-check-report';
+import { proposeDrill } from '../../drills/drill/drill';
+import { checkedFaultMs, faultMsAfterWatching } from '../../drills/faults/fault-duration';
+import { type ForwardedNodes, forwardNodes } from '../../drills/programs/forward-nodes';
 import {
   assertEndpointPossible,
   type EndpointRequest,
   type OpenEndpoint,
   openEndpoint,
-} from '../../app/programs/master-endpoint';
-import { proposeNodeAction } from '../../app/proposals/nodes';
-import { creationWarnings, swarmWarnings, withChosenPassword } from '../../app/proposals/topology';
-import { clusterCheckReport, clusterCommand } from '../../app/reports/cluster-check-report';
-import { markdownText } from '../../app/reports/document';
-import { selectContainerNodes, selectNode } from '../../app/select-node';
-import { reuseOrCreate } from '../../app/temporary/reusable-topology';
-import { createTemporary, type TemporaryTopology } from '../../app/temporary/temporary-topology';
-import { openTopology } from '../../app/topologies';
-import { listBackups } from '../../docker/volumes/volumes';
-import { checkedFaultMs, faultMsAfterWatching } from '../../domain/clients/faults/fault-duration';
-import { checkedOldConnections } from '../../domain/clients/programs/old-connections';
-import type { Backup } from '../../domain/model/backup';
-import type { Activity } from '../../domain/model/conditions';
-import { natMapOf } from '../../domain/model/connection-info';
-import { existing, Failure } from '../../domain/model/failure';
-import { NEVER, type OperationContext } from '../../domain/model/operation-context';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
-import { text } from '../../domain/model/text';
-import { isPaused, observedRole } from '../../domain/model/topology';
-import { isRecord } from '../../domain/model/util/json';
-import { normalizeFields } from '../../domain/topologies/topology-file/topology-fields';
-import { setScaleFromEnvironment } from '../../time-limits';
-import { failureMessage, inCommands } from '../advice';
-import { createApplication } from '../application';
-import { acceptedFindings } from '../arguments/accepted-findings';
-import { randomName, specOf } from '../arguments/topology-fields';
-import { debugLog } from '../debug-log';
-import { CHECK_TITLE, plainClusterCheck } from '../formats/plain-cluster-check';
-import { plainDrill } from '../formats/plain-drill';
+} from '../../drills/programs/master-endpoint';
+import { checkedOldConnections } from '../../drills/programs/old-connections';
+import { proposeApply } from '../../topologies/apply/apply';
+import { changeRequest, plainApplied } from '../../topologies/apply/requested-changes';
+import { deleteBackups } from '../../topologies/backup/backup';
+import { seedOf } from '../../topologies/backup/seed';
+import { assertReachable } from '../../topologies/connection-code/program-access';
+import { waitReady } from '../../topologies/create/bring-up';
+import {
+  creationWarnings,
+  swarmWarnings,
+  withChosenPassword,
+} from '../../topologies/create/propose-creation';
+import { portNeeds } from '../../topologies/create/wanted-ports';
+import { proposeFailover } from '../../topologies/failover/failover';
+import { openTopology } from '../../topologies/find-topologies';
+import { loadedTopology } from '../../topologies/loaded-topology';
+import { LOG_LINES, logLines, readNodeLogs } from '../../topologies/nodes/node-logs';
+import { proposeReshard } from '../../topologies/slots/migration';
+import type { NodeActionName } from '../../topologies/start-stop/node-actions';
+import { proposeNodeAction } from '../../topologies/start-stop/propose-node-action';
+import { reuseOrCreate } from '../../topologies/temporary/reusable-topology';
+import { createTemporary, type TemporaryTopology } from '../../topologies/temporary/temporary-topology';
+import { normalizeFields } from '../../topologies/topology-file/topology-fields';
+import { failureMessage, inCommands } from '../core/advice';
+import { createApplication } from '../core/application';
+import { debugLog } from '../core/debug-log';
+import { say } from '../core/output';
+import { acceptedFindings } from '../diagnosis/accepted-findings';
+import { CHECK_TITLE, plainClusterCheck } from '../drills/plain-cluster-check';
+import { plainDrill } from '../drills/plain-drill';
 import type {
   ApplyResult,
   ChangeOptions,
@@ -62,7 +66,7 @@ import type {
   TestTopology,
   TopologyChanges,
 } from '../library-types';
-import { say } from '../output';
+import { randomName, specOf } from '../topologies/arguments/topology-fields';
 
 /** Runs a topology in this process. The package's function of this name has the keeper call it. */
 export const startTopology: typeof StartTopology = async (options = {}) => {

@@ -1,6 +1,6 @@
 import { type Disposable, languages, Uri, window } from 'vscode';
-import type { CommandId } from '../commands/command-ids';
-import { t } from '../localize';
+import type { CommandId } from '../command-ids';
+import { t } from '../core/localize';
 import type { CheckedProject } from './checked-project';
 
 const COMMAND: CommandId = 'redisTopologyLab.checkCompose';

@@ -1,13 +1,13 @@
-import { ProjectFiles } from '../../app/compose/project-files';
-import { acceptingComments } from '../../app/lint/accept-problem';
-import { ProjectLint } from '../../app/lint/lint-project';
-import type { ProjectChoice } from '../../app/lint/project-choice';
-import { projectOfFile, seemsToHaveTopology } from '../../app/lint/project-of-file';
-import type { FixAttempt, FixScope, LintProblem } from '../../domain/compose/lint/lint-result';
-import type { PatchedFile } from '../../domain/compose/next-start';
-import { Failure } from '../../domain/model/failure';
-import type { Log } from '../../domain/model/log';
-import { getOrCreate } from '../../domain/model/util/cache';
+import { acceptingComments } from '../../compose/lint/accept-problem';
+import { ProjectLint } from '../../compose/lint/lint-project';
+import type { FixAttempt, FixScope, LintProblem } from '../../compose/lint/lint-result';
+import type { ProjectChoice } from '../../compose/lint/project-choice';
+import { projectOfFile, seemsToHaveTopology } from '../../compose/lint/project-of-file';
+import { ProjectFiles } from '../../compose/projects/project-files';
+import { Failure } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import type { PatchedFile } from '../../core/model/observed/next-start';
+import { getOrCreate } from '../../core/model/util/cache';
 import { fileKey, unsavedAmong } from './documents';
 
 /** One check of the project that a Compose file belongs to, with the text that is unsaved at this moment. */

@@ -1,7 +1,7 @@
 import { type CodeAction, CodeActionKind, Disposable, languages, Uri, window, workspace } from 'vscode';
-import { errorMessage } from '../../domain/model/failure';
-import type { Log } from '../../domain/model/log';
-import { groupBy } from '../../domain/model/util/group-by';
+import { errorMessage } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import { groupBy } from '../../core/model/util/group-by';
 import { CheckStatus } from './check-status';
 import { fileKey } from './documents';
 import { diagnosticOf, marksOf } from './marks';

@@ -1,12 +1,12 @@
 /** Says what a fix costs, before any file is changed. */
 import { window } from 'vscode';
-import { listAllContainers } from '../../docker/containers/containers';
-import { costsOf, needsDown, withOurBackup } from '../../domain/compose/lint/cautions';
-import type { LintFix } from '../../domain/compose/lint/lint-result';
-import { Cancelled, errorMessage, Failure } from '../../domain/model/failure';
-import type { Text } from '../../domain/model/text';
-import type { CommandContext } from '../command-context';
-import { localize, t } from '../localize';
+import { costsOf, needsDown, withOurBackup } from '../../compose/lint/cautions';
+import type { LintFix } from '../../compose/lint/lint-result';
+import { listAllContainers } from '../../core/docker/containers/containers';
+import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import type { Text } from '../../core/model/text';
+import type { CommandContext } from '../core/command-context';
+import { localize, t } from '../core/localize';
 
 /** Keys in a volume outlive their container, so only the warning about “down” depends on containers. */
 export async function costsHere(context: CommandContext, fix: LintFix): Promise<Text[]> {

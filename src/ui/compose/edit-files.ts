@@ -1,8 +1,8 @@
 import { EndOfLine, Range, type TextDocument, TextEdit, Uri, WorkspaceEdit, workspace } from 'vscode';
-import { writePatch } from '../../app/compose/write-patch';
-import type { PatchedFile } from '../../domain/compose/next-start';
-import { Failure } from '../../domain/model/failure';
-import { text } from '../../domain/model/text';
+import { writePatch } from '../../compose/projects/write-patch';
+import { Failure } from '../../core/model/failure';
+import type { PatchedFile } from '../../core/model/observed/next-start';
+import { text } from '../../core/model/text';
 import { namesOf } from './documents';
 import { hasOwnEdits, trackEdit } from './save-together';
 import { asEdited, textChanges } from './text-changes';

@@ -1,7 +1,7 @@
 import { Disposable, workspace } from 'vscode';
-import { errorMessage } from '../../domain/model/failure';
-import type { Log } from '../../domain/model/log';
-import { settings } from '../settings';
+import { errorMessage } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import { settings } from '../core/settings';
 import { isComposeDocument } from './documents';
 import type { NextStarts } from './next-starts';
 

@@ -1,12 +1,12 @@
 /** The entries of Problems, from the checks of files and of running projects together. */
 import { Diagnostic, DiagnosticSeverity, Range, Uri } from 'vscode';
-import type { LintProblem } from '../../domain/compose/lint/lint-result';
-import type { StartProblem } from '../../domain/compose/next-start';
-import { UnreadableFile } from '../../domain/compose/read/limits';
-import { withCause } from '../../domain/model/failure';
-import type { Place } from '../../domain/model/startup/traced';
-import { groupBy } from '../../domain/model/util/group-by';
-import { localize, t } from '../localize';
+import type { LintProblem } from '../../compose/lint/lint-result';
+import { UnreadableFile } from '../../compose/read/limits';
+import { withCause } from '../../core/model/failure';
+import type { StartProblem } from '../../core/model/observed/next-start';
+import { groupBy } from '../../core/model/util/group-by';
+import type { Place } from '../../core/startup/traced';
+import { localize, t } from '../core/localize';
 import type { CheckedProject } from './checked-project';
 import { fileKey } from './documents';
 import type { RunningProject } from './running-project';

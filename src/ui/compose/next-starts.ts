@@ -1,13 +1,13 @@
 import { Disposable, type TextDocument, workspace } from 'vscode';
-import type { NextStart } from '../../domain/compose/next-start';
-import { errorMessage } from '../../domain/model/failure';
-import type { Log } from '../../domain/model/log';
-import type { Examination } from '../../domain/model/rules/examination';
-import type { Finding } from '../../domain/model/rules/rule';
-import type { TopologySnapshot } from '../../domain/model/snapshot';
-import { observedRole } from '../../domain/model/topology';
-import { Emitter } from '../../domain/model/util/emitter';
-import type { EngineSession, EngineSessions } from '../../monitor/engine-sessions';
+import { errorMessage } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import type { NextStart } from '../../core/model/observed/next-start';
+import type { Examination } from '../../core/model/rules/examination';
+import type { Finding } from '../../core/model/rules/rule';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { observedRole } from '../../core/model/topology';
+import { Emitter } from '../../core/model/util/emitter';
+import type { EngineSession, EngineSessions } from '../../core/monitor/engine-sessions';
 import { fileKey } from './documents';
 
 /** What the next start of a Compose project would do, with the findings that it was worked out from. */

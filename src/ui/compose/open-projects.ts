@@ -1,6 +1,6 @@
 import { Disposable, type Uri, window, workspace } from 'vscode';
-import type { Log } from '../../domain/model/log';
-import { settings } from '../settings';
+import type { Log } from '../../core/model/log';
+import { settings } from '../core/settings';
 import { CheckedProject } from './checked-project';
 import { filesInTabs, isComposeDocument } from './documents';
 import { InputWatcher } from './input-watcher';

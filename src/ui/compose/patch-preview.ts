@@ -12,14 +12,14 @@ import {
   window,
   workspace,
 } from 'vscode';
-import type { PatchedFile } from '../../domain/compose/next-start';
-import { Failure } from '../../domain/model/failure';
-import type { Place } from '../../domain/model/startup/traced';
-import { type Text, text } from '../../domain/model/text';
-import { groupBy } from '../../domain/model/util/group-by';
-import { tellPreviewsPatch } from '../context-keys';
-import { joinNames, localize, t } from '../localize';
-import { escapeMarkdown } from '../tree/topology-rows';
+import { Failure } from '../../core/model/failure';
+import type { PatchedFile } from '../../core/model/observed/next-start';
+import { type Text, text } from '../../core/model/text';
+import { groupBy } from '../../core/model/util/group-by';
+import type { Place } from '../../core/startup/traced';
+import { tellPreviewsPatch } from '../core/context-keys';
+import { joinNames, localize, t } from '../core/localize';
+import { escapeMarkdown } from '../core/tree/topology-rows';
 import { asEdited, changedLineNear } from './text-changes';
 
 const SCHEME = 'redis-topology-patch';

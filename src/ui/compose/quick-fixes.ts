@@ -11,15 +11,15 @@ import {
   type Range,
   Uri,
 } from 'vscode';
-import { briefCost, briefPatchCost } from '../../domain/compose/lint/cautions';
-import type { FixScope, LintFix, LintProblem } from '../../domain/compose/lint/lint-result';
-import type { PatchedFile } from '../../domain/compose/next-start';
-import type { LintRule } from '../../domain/compose/rules';
-import type { Place } from '../../domain/model/startup/traced';
-import { type Text, text } from '../../domain/model/text';
-import { groupBy } from '../../domain/model/util/group-by';
-import type { CommandId } from '../commands/command-ids';
-import { joinNames, localize, t } from '../localize';
+import { briefCost, briefPatchCost } from '../../compose/lint/cautions';
+import type { FixScope, LintFix, LintProblem } from '../../compose/lint/lint-result';
+import type { LintRule } from '../../compose/rules';
+import type { PatchedFile } from '../../core/model/observed/next-start';
+import { type Text, text } from '../../core/model/text';
+import { groupBy } from '../../core/model/util/group-by';
+import type { Place } from '../../core/startup/traced';
+import type { CommandId } from '../command-ids';
+import { joinNames, localize, t } from '../core/localize';
 import type { CheckedProject } from './checked-project';
 import { fileKey } from './documents';
 import type { RunningProject } from './running-project';

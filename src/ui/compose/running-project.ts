@@ -1,11 +1,11 @@
 import { statSync } from 'node:fs';
-import { losesKeys } from '../../domain/compose/lint/cautions';
-import type { LintFix } from '../../domain/compose/lint/lint-result';
-import type { NextStart, StartProblem } from '../../domain/compose/next-start';
-import type { LintRule } from '../../domain/compose/rules';
-import type { Finding } from '../../domain/model/rules/rule';
-import { joinTexts, type Text, text } from '../../domain/model/text';
-import { oncePer } from '../../domain/model/util/cache';
+import { losesKeys } from '../../compose/lint/cautions';
+import type { LintFix } from '../../compose/lint/lint-result';
+import type { LintRule } from '../../compose/rules';
+import type { NextStart, StartProblem } from '../../core/model/observed/next-start';
+import type { Finding } from '../../core/model/rules/rule';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { oncePer } from '../../core/model/util/cache';
 import type { CheckedProject } from './checked-project';
 import { fileKey, unsavedAmong } from './documents';
 import { filesOfStart, type KnownStart, type NextStarts } from './next-starts';

@@ -3,10 +3,10 @@
  * not, so they are saved as soon as any file of their project is.
  */
 import { Disposable, type TextDocument, workspace } from 'vscode';
-import { errorMessage } from '../../domain/model/failure';
-import type { Log } from '../../domain/model/log';
-import { inform, type Offer } from '../commands/dialogs/inform';
-import { t } from '../localize';
+import { errorMessage } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import { inform, type Offer } from '../core/dialogs/inform';
+import { t } from '../core/localize';
 import { fileKey, namesOf } from './documents';
 
 interface FixedFile {

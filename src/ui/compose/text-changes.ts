@@ -1,6 +1,6 @@
 /** The difference between two versions of a file, as an editor needs it. */
 import { diffArrays } from 'diff';
-import type { PatchedFile } from '../../domain/compose/next-start';
+import type { PatchedFile } from '../../core/model/observed/next-start';
 
 type Versions = Pick<PatchedFile, 'before' | 'after'>;
 

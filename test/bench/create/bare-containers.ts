@@ -1,6 +1,6 @@
 import type Dockerode from 'dockerode';
-import { packFiles } from '../../../src/docker/files/tar';
-import { settleAll } from '../../../src/operations/nodes/wait';
+import { packFiles } from '../../../src/core/docker/files/tar';
+import { settleAll } from '../../../src/topologies/nodes/wait';
 import { uniqueName } from '../../lab/run-record';
 
 /** What our containers have, and bare ones do not. */

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import Redis, { Cluster, type RedisOptions } from 'ioredis';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import type { Client } from './writer';
 
 const HOST = '127.0.0.1';

@@ -1,4 +1,4 @@
-import type { NodeConnection } from '../../../src/redis/connection';
+import type { NodeConnection } from '../../../src/core/redis/connection';
 import type { Writer } from './writer';
 
 const AT_A_TIME = 1000;

@@ -1,6 +1,6 @@
-import { keyInSlots } from '../../../src/domain/model/slots/key-slot';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { ownSlots } from '../../../src/domain/model/topology';
+import { keyInSlots } from '../../../src/core/model/slots/key-slot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { ownSlots } from '../../../src/core/model/topology';
 
 let runs = 0;
 

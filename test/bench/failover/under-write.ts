@@ -1,6 +1,6 @@
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { topologyStructure } from '../../../src/domain/model/topology';
-import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { topologyStructure } from '../../../src/core/model/topology';
+import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
 import { clientFor } from './clients';
 import { lost } from './lost';
 import { prefixOn } from './prefix';

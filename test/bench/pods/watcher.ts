@@ -1,13 +1,13 @@
 // Watches a namespace or a URL as the editor does, until it is killed.
 
-import { findByAddress } from '../../../src/app/addresses/watch-address';
-import { findPods } from '../../../src/app/kubernetes/watch-pods';
-import { isUrl, parseServerUrl } from '../../../src/domain/model/addresses/server-url';
-import { silentLog } from '../../../src/domain/model/log';
-import { NEVER } from '../../../src/domain/model/operation-context';
+import { isUrl, parseServerUrl } from '../../../src/core/model/addresses/server-url';
+import { silentLog } from '../../../src/core/model/log';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { Session } from '../../../src/core/monitor/engine-sessions';
+import { AddressMonitor } from '../../../src/diagnosis/addresses/address-monitor';
+import { findByAddress } from '../../../src/diagnosis/addresses/watch-address';
+import { findPods } from '../../../src/diagnosis/kubernetes/watch-pods';
 import { FEATURES } from '../../../src/features';
-import { AddressMonitor } from '../../../src/monitor/addresses/address-monitor';
-import { Session } from '../../../src/monitor/engine-sessions';
 
 const [, , what] = process.argv;
 const { monitor } = new Session(

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { containerOf } from '../../../src/domain/model/topology';
+import { containerOf } from '../../../src/core/model/topology';
 import { missing } from '../../fixtures/slot-data';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';

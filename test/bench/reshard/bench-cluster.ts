@@ -1,20 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { OperationContext } from '../../../src/domain/model/operation-context';
-import { rangesOf } from '../../../src/domain/model/slot-ranges';
-import type { Move } from '../../../src/domain/model/slots/move';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { defaultSpec } from '../../../src/domain/model/spec';
-import { observedRole, ownSlots } from '../../../src/domain/model/topology';
-import type {
-  MigrationResult,
-  MoveMethod,
-} from '../../../src/domain/topologies/migration/migration-progress';
-import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { choosePorts } from '../../../src/operations/create/choose-ports';
-import { createTopology } from '../../../src/operations/create/create-topology';
-import { moveSlots } from '../../../src/operations/migration/move-slots';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import type { OperationContext } from '../../../src/core/model/operation-context';
+import { rangesOf } from '../../../src/core/model/slot-ranges';
+import type { MigrationResult, MoveMethod } from '../../../src/core/model/slots/migration-progress';
+import type { Move } from '../../../src/core/model/slots/move';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { defaultSpec } from '../../../src/core/model/spec';
+import { observedRole, ownSlots } from '../../../src/core/model/topology';
+import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
+import { choosePorts } from '../../../src/topologies/create/choose-ports';
+import { createTopology } from '../../../src/topologies/create/create-topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { moveSlots } from '../../../src/topologies/slots/move-slots';
 import { fill } from '../../fixtures/slot-data';
 import { uniqueName } from '../../lab/run-record';
 

@@ -1,10 +1,10 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import { silentLog } from '../../../src/domain/model/log';
-import type { Move } from '../../../src/domain/model/slots/move';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import { silentLog } from '../../../src/core/model/log';
+import type { Move } from '../../../src/core/model/slots/move';
 import { createMonitor } from '../../../src/features';
-import { moveSlots } from '../../../src/operations/migration/move-slots';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
+import { moveSlots } from '../../../src/topologies/slots/move-slots';
 
 /** A mover that will be killed: moves the slots given as its second argument, and says when the first have moved. */
 async function main(): Promise<void> {

@@ -1,4 +1,4 @@
-import { eachSlot } from '../../../src/domain/model/slot-ranges';
+import { eachSlot } from '../../../src/core/model/slot-ranges';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';
 import type { Say } from '../../lab/say';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Engine } from '../../../src/docker/engine';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
+import type { Engine } from '../../../src/core/docker/engine';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
 
 /** How many are asked at a time: the engine reads a cgroup for each. */
 const AT_A_TIME = 10;

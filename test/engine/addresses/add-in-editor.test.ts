@@ -1,9 +1,9 @@
 // @module-tag linux
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Cancelled } from '../../../src/domain/model/failure';
-import type { CommandContext } from '../../../src/ui/command-context';
-import { addServers } from '../../../src/ui/commands/connections/addresses';
-import { SavedAddresses } from '../../../src/ui/saved-addresses';
+import { Cancelled } from '../../../src/core/model/failure';
+import type { CommandContext } from '../../../src/ui/core/command-context';
+import { addServers } from '../../../src/ui/diagnosis/addresses';
+import { SavedAddresses } from '../../../src/ui/diagnosis/saved-addresses';
 import { window } from '../../fixtures/offline/fake-vscode';
 import { freePort } from '../../lab/free-port';
 import { PlainServers } from '../../lab/plain-servers';

@@ -2,7 +2,7 @@
 // Advice must hold where the servers are, whatever way we have to them.
 import dns from 'node:dns';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
 import { Wire } from '../../lab/engines/wire';
 import { freePort } from '../../lab/free-port';
 import { type PlainServer, PlainServers, says } from '../../lab/plain-servers';

@@ -1,10 +1,10 @@
 import { writeSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { proposeApply } from '../../../src/app/apply/apply';
-import { queryTopology } from '../../../src/app/topologies';
-import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import { NEVER } from '../../../src/domain/model/operation-context';
+import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import { NEVER } from '../../../src/core/model/operation-context';
 import { applicationOn, createMonitor } from '../../../src/features';
+import { proposeApply } from '../../../src/topologies/apply/apply';
+import { queryTopology } from '../../../src/topologies/find-topologies';
 import { testLog } from '../../lab/test-log';
 import { atNewPoint } from './interrupt';
 

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { proposeNodeAction } from '../../../src/app/proposals/nodes';
-import { killContainer } from '../../../src/docker/containers/containers';
-import { Failure } from '../../../src/domain/model/failure';
-import type { Shape, Spec } from '../../../src/domain/model/spec';
-import type { Text } from '../../../src/domain/model/text';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
+import { killContainer } from '../../../src/core/docker/containers/containers';
+import { Failure } from '../../../src/core/model/failure';
+import type { Shape, Spec } from '../../../src/core/model/spec';
+import type { Text } from '../../../src/core/model/text';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { proposeNodeAction } from '../../../src/topologies/start-stop/propose-node-action';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { deleteBackupsOf } from '../../fixtures/backups';
 import { isMaster } from '../../fixtures/checked-data';

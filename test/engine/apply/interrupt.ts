@@ -1,4 +1,4 @@
-import type { Text } from '../../../src/domain/model/text';
+import type { Text } from '../../../src/core/model/text';
 
 export const EVERY_STEP = /./;
 

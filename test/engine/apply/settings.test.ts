@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { readDifferences } from '../../../src/app/apply/apply';
-import { LossRefused } from '../../../src/domain/model/loss';
-import { render } from '../../../src/domain/model/text';
-import { CannotChangeInPlace } from '../../../src/domain/topologies/apply/apply-plan';
-import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
-import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { LossRefused } from '../../../src/core/model/loss';
+import { render } from '../../../src/core/model/text';
+import { readDifferences } from '../../../src/topologies/apply/apply';
+import { CannotChangeInPlace } from '../../../src/topologies/apply/apply-plan';
+import { waitUntilVerified } from '../../../src/topologies/start-stop/bring-up';
+import { killNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { ApplyFixture, file, only } from '../../fixtures/apply-fixture';
 import { Fixture, work } from '../../fixtures/fixture';
 import { serverImage } from '../../lab/chosen-image';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { fieldsOf } from '../../../src/domain/model/parse/sentinel';
-import { sizesOf } from '../../../src/domain/model/sizes';
+import { fieldsOf } from '../../../src/core/model/parse/sentinel';
+import { sizesOf } from '../../../src/core/model/sizes';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { whileWriting } from '../scaling/cluster-writer';

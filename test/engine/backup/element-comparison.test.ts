@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { comparerOf } from '../../../src/operations/keys/compare-keys';
-import { type Command, infoOf, runIn, type Server } from '../../../src/operations/keys/keyspace';
-import { ownConnection } from '../../../src/operations/nodes/node-handle';
-import type { NodeConnection } from '../../../src/redis/connection';
+import { NEVER } from '../../../src/core/model/operation-context';
+import type { NodeConnection } from '../../../src/core/redis/connection';
+import { comparerOf } from '../../../src/topologies/compare-data/compare-keys';
+import { type Command, infoOf, runIn, type Server } from '../../../src/topologies/compare-data/keyspace';
+import { ownConnection } from '../../../src/topologies/nodes/node-handle';
 import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

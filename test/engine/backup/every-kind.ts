@@ -1,8 +1,8 @@
-import { keySlotOfBytes } from '../../../src/domain/model/slots/key-slot';
-import { slotOwners } from '../../../src/domain/model/slots/slot-owners';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { observedRole } from '../../../src/domain/model/topology';
-import { ServerError } from '../../../src/redis/reply';
+import { keySlotOfBytes } from '../../../src/core/model/slots/key-slot';
+import { slotOwners } from '../../../src/core/model/slots/slot-owners';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { observedRole } from '../../../src/core/model/topology';
+import { ServerError } from '../../../src/core/redis/reply';
 import type { Fixture } from '../../fixtures/fixture';
 
 type Command = readonly (string | Buffer)[];

@@ -1,11 +1,11 @@
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
-import { announcedFor } from '../../../src/domain/model/connection-info';
-import { Cancelled } from '../../../src/domain/model/failure';
-import { totalKeys } from '../../../src/domain/topologies/backup/backup';
-import { createBackup, deleteBackup } from '../../../src/operations/backup/create-backup';
-import { restoreAnew, restoreBackup } from '../../../src/operations/backup/restore-backup';
-import { announceFor } from '../../../src/operations/nodes/announce-endpoints';
+import { announcedFor } from '../../../src/core/model/connection-info';
+import { Cancelled } from '../../../src/core/model/failure';
+import { totalKeys } from '../../../src/topologies/backup/backup-layout';
+import { createBackup, deleteBackup } from '../../../src/topologies/backup/create-backup';
+import { restoreAnew, restoreBackup } from '../../../src/topologies/backup/restore/restore-backup';
+import { announceFor } from '../../../src/topologies/nodes/announce-endpoints';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { backUpTopology, restoreTopology } from '../../../src/app/backup/backup';
-import { listBackups } from '../../../src/docker/volumes/volumes';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import { render } from '../../../src/domain/model/text';
-import { selfPeer } from '../../../src/domain/model/topology';
-import { deleteBackup } from '../../../src/operations/backup/create-backup';
+import { listBackups } from '../../../src/core/docker/volumes/volumes';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import { render } from '../../../src/core/model/text';
+import { selfPeer } from '../../../src/core/model/topology';
+import { backUpTopology, restoreTopology } from '../../../src/topologies/backup/backup';
+import { deleteBackup } from '../../../src/topologies/backup/create-backup';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { work } from '../../fixtures/fixture';
 import { master, plant } from '../../fixtures/slot-moves';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { deleteBackup } from '../../../src/operations/backup/create-backup';
+import { deleteBackup } from '../../../src/topologies/backup/create-backup';
 import { savedVolumes } from '../../fixtures/backup-remains';
 import { backupsOf } from '../../fixtures/checked-data';
 import { cli, start, succeed } from '../../fixtures/command-line';

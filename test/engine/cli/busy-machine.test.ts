@@ -4,8 +4,8 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { afterAll, beforeAll, expect, onTestFinished, vi } from 'vitest';
-import type { Shape } from '../../../src/domain/model/spec';
-import { SCALE_VARIABLE } from '../../../src/time-limits';
+import type { Shape } from '../../../src/core/model/spec';
+import { SCALE_VARIABLE } from '../../../src/core/time-limits';
 import { ensureStockClients } from '../../fixtures/client-programs';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { Fixture } from '../../fixtures/fixture';
 import { condaPackages } from '../../lab/conda';
 import { programOf } from '../../lab/engines/program';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { topologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
+import { topologyFile } from '../../../src/topologies/topology-file/topology-file';
 import { cli } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { isTopologyFile } from '../../../src/domain/topologies/topology-file/topology-file-name';
+import { isTopologyFile } from '../../../src/topologies/topology-file/topology-file-name';
 import { succeed } from '../../fixtures/command-line';
 import { projectDir } from '../../lab/paths';
 

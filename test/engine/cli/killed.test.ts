@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { cli, start, succeed } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';
 import { headOf } from '../../fixtures/shards';

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { proposeNodeAction } from '../../../src/app/proposals/nodes';
-import { Cancelled } from '../../../src/domain/model/failure';
-import { containerOf } from '../../../src/domain/model/topology';
+import { Cancelled } from '../../../src/core/model/failure';
+import { containerOf } from '../../../src/core/model/topology';
 import { applicationOn } from '../../../src/features';
+import { proposeNodeAction } from '../../../src/topologies/start-stop/propose-node-action';
 import { ByHand } from '../../fixtures/by-hand';
 import { cli, start, succeed } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import type { Shape } from '../../../src/domain/model/spec';
-import { ofName } from '../../../src/monitor/known-topologies';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import type { Shape } from '../../../src/core/model/spec';
+import { ofName } from '../../../src/core/monitor/known-topologies';
 import { Fixture } from '../../fixtures/fixture';
 import { dataPorts } from '../../fixtures/generated-data/round-trip';
 import { type Contents, readData } from '../../fixtures/generated-data/servers';

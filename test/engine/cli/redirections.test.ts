@@ -1,7 +1,7 @@
 // @module-tag release
 import { afterAll, expect, test } from 'vitest';
-import { CliSession } from '../../../src/app/redis-cli/session';
-import { containerOf } from '../../../src/domain/model/topology';
+import { containerOf } from '../../../src/core/model/topology';
+import { CliSession } from '../../../src/learn/redis-cli/session';
 import { startWithInput, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 import { describeRows, forRelease } from '../../fixtures/variants';

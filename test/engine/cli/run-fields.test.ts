@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { startTopology } from '../../../src/cli/library/start-topology';
-import type { SentinelSpec } from '../../../src/domain/model/spec';
+import type { SentinelSpec } from '../../../src/core/model/spec';
 import { COMMAND, cli } from '../../fixtures/command-line';
 import { ProjectFolder } from './project-folder';
 

@@ -1,19 +1,23 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { keepTopology } from '../../../src/app/temporary/keep-topology';
-import { removeLeftovers } from '../../../src/app/temporary/run-cleanup';
-import { createTemporary } from '../../../src/app/temporary/temporary-topology';
-import { TOOLS } from '../../../src/app/tools/tools';
-import { removeContainer } from '../../../src/docker/containers/containers';
-import { LABEL } from '../../../src/docker/labels';
-import { readPins } from '../../../src/docker/leases/run-lease';
-import { writeOffer } from '../../../src/docker/records/reuse-offers';
-import { listLeaseVolumes, listTopologyVolumes, removeVolume } from '../../../src/docker/volumes/volumes';
-import { existing } from '../../../src/domain/model/failure';
-import type { TemporaryState, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render, type Text } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
+import { TOOLS } from '../../../src/api/tools';
+import { removeContainer } from '../../../src/core/docker/containers/containers';
+import { LABEL } from '../../../src/core/docker/labels';
+import { writeOffer } from '../../../src/core/docker/records/reuse-offers';
+import {
+  listLeaseVolumes,
+  listTopologyVolumes,
+  removeVolume,
+} from '../../../src/core/docker/volumes/volumes';
+import { readPins } from '../../../src/core/locks/run-lease';
+import { existing } from '../../../src/core/model/failure';
+import type { TemporaryState, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render, type Text } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
 import { applicationOn } from '../../../src/features';
-import { removeByLabel } from '../../../src/operations/removal/remove-topology';
+import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
+import { keepTopology } from '../../../src/topologies/temporary/keep-topology';
+import { removeLeftovers } from '../../../src/topologies/temporary/run-cleanup';
+import { createTemporary } from '../../../src/topologies/temporary/temporary-topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';
 import { Typist } from '../console/typist';

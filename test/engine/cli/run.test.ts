@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { ofName } from '../../../src/monitor/known-topologies';
+import { ofName } from '../../../src/core/monitor/known-topologies';
 import { ByHand } from '../../fixtures/by-hand';
 import { COMMAND, cli, type Started, start } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';

@@ -1,7 +1,7 @@
 // @module-tag posix
 // @module-tag release
 import { beforeAll, expect, test } from 'vitest';
-import { shellWord } from '../../../src/domain/model/quoting';
+import { shellWord } from '../../../src/core/model/quoting';
 import { COMMAND, cli } from '../../fixtures/command-line';
 import { buildSpringApplication } from '../../fixtures/spring-application';
 

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { killContainer } from '../../../src/docker/containers/containers';
-import { topologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
+import { killContainer } from '../../../src/core/docker/containers/containers';
+import { topologyFile } from '../../../src/topologies/topology-file/topology-file';
 import { cli } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 

@@ -2,7 +2,7 @@
 // @module-tag linux
 // Our answer is compared with the fate of a real client, which has no route to the containers.
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import type { NodeCure } from '../../../src/domain/model/observed/client-access';
+import type { NodeCure } from '../../../src/core/model/observed/client-access';
 import { copyImage } from '../../lab/engines/docker-at';
 import { NetworkNamespace } from '../../lab/engines/network-namespace';
 import { LAN_ADDRESS, startDesktopMachine } from '../../lab/machines/desktop';

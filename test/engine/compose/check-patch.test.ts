@@ -4,11 +4,11 @@ import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:f
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { objectionTo } from '../../../src/app/compose/check-patch';
-import { Compose, namedProfiles } from '../../../src/app/compose/compose-config';
-import { ProjectFiles } from '../../../src/app/compose/project-files';
-import { type Project, readProject } from '../../../src/domain/compose/read/project';
-import { render } from '../../../src/domain/model/text';
+import { objectionTo } from '../../../src/compose/projects/check-patch';
+import { Compose, namedProfiles } from '../../../src/compose/projects/compose-config';
+import { ProjectFiles } from '../../../src/compose/projects/project-files';
+import { type Project, readProject } from '../../../src/compose/read/project';
+import { render } from '../../../src/core/model/text';
 import { composeCommand } from '../../lab/engines/compose';
 import { testLog } from '../../lab/test-log';
 

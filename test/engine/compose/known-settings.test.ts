@@ -1,7 +1,7 @@
 // @module-tag docker
 // @module-tag release
 import { expect, test } from 'vitest';
-import { KNOWN_SETTINGS } from '../../../src/domain/model/config/known-settings';
+import { KNOWN_SETTINGS } from '../../../src/core/model/config/known-settings';
 import { ensureImages } from '../../lab/images';
 import { inImage, PROBED_IMAGES, settingsOf, unite } from '../../lab/probe-settings';
 import { pickOne, randomNumbers } from '../../lab/random';

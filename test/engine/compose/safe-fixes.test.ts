@@ -1,7 +1,7 @@
 // @module-tag docker
 // @module-tag release
 import { expect, test } from 'vitest';
-import { LINT_RULES, RULES } from '../../../src/domain/compose/rules';
+import { LINT_RULES, RULES } from '../../../src/compose/rules';
 import { cli } from '../../fixtures/command-line';
 import { ComposeProject } from '../../fixtures/compose-project';
 import { run } from '../../lab/run';

@@ -5,10 +5,10 @@ import {
   comparableValues,
   differingKeys,
   differingServices,
-} from '../../../src/domain/compose/read/compare-readings';
-import { type Project, readProject, type Service } from '../../../src/domain/compose/read/project';
-import { Failure } from '../../../src/domain/model/failure';
-import { textOf } from '../../../src/domain/model/startup/traced';
+} from '../../../src/compose/read/compare-readings';
+import { type Project, readProject, type Service } from '../../../src/compose/read/project';
+import { Failure } from '../../../src/core/model/failure';
+import { textOf } from '../../../src/core/startup/traced';
 import { tryRun } from '../../lab/run';
 import { generateProject } from './generate-project';
 

@@ -1,8 +1,8 @@
 // @module-tag posix
 import { expect } from 'vitest';
-import { connectionInfo, PASSWORD_VARIABLE } from '../../../src/domain/model/connection-info';
-import type { Shape } from '../../../src/domain/model/spec';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { connectionInfo, PASSWORD_VARIABLE } from '../../../src/core/model/connection-info';
+import type { Shape } from '../../../src/core/model/spec';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
 import { work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { clientFixture } from './client-fixture';

@@ -1,10 +1,10 @@
 import { expect } from 'vitest';
-import { ioredisCode } from '../../../src/domain/clients/connection-code/ioredis';
-import { nodeRedisCode } from '../../../src/domain/clients/connection-code/node-redis';
-import { redisCliCode } from '../../../src/domain/clients/connection-code/redis-cli';
-import { redisPyCode } from '../../../src/domain/clients/connection-code/redis-py';
-import { connectionInfo } from '../../../src/domain/model/connection-info';
-import { announceFor } from '../../../src/operations/nodes/announce-endpoints';
+import { connectionInfo } from '../../../src/core/model/connection-info';
+import { ioredisCode } from '../../../src/topologies/connection-code/ioredis';
+import { nodeRedisCode } from '../../../src/topologies/connection-code/node-redis';
+import { redisCliCode } from '../../../src/topologies/connection-code/redis-cli';
+import { redisPyCode } from '../../../src/topologies/connection-code/redis-py';
+import { announceFor } from '../../../src/topologies/nodes/announce-endpoints';
 import { PYTHON, runProgram } from '../../fixtures/client-programs';
 import { work } from '../../fixtures/fixture';
 import type { ClientFixture } from './client-fixture';

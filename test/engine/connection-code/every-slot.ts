@@ -1,4 +1,4 @@
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
 
 /** One key for each of the 16384 slots. */
 export function keyOfEverySlot(): string[] {

@@ -1,7 +1,7 @@
 // @module-tag linux
 // @module-tag release
 import { expect, test } from 'vitest';
-import type { Shape, Spec } from '../../../src/domain/model/spec';
+import type { Shape, Spec } from '../../../src/core/model/spec';
 import { runProgram } from '../../fixtures/client-programs';
 import { succeed } from '../../fixtures/command-line';
 import { buildGoProgram } from '../../fixtures/go-programs';

@@ -2,7 +2,7 @@
 // @module-tag docker
 // @module-tag release
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import type { Shape, Spec } from '../../../src/domain/model/spec';
+import type { Shape, Spec } from '../../../src/core/model/spec';
 import { runProgram, Scratch } from '../../fixtures/client-programs';
 import { succeed } from '../../fixtures/command-line';
 import { buildSpringApplication } from '../../fixtures/spring-application';

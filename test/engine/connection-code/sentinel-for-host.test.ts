@@ -3,10 +3,10 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
-import { killContainer } from '../../../src/docker/containers/containers';
-import { connectionInfo, environmentOf } from '../../../src/domain/model/connection-info';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { runFailover } from '../../../src/operations/failover/run-failover';
+import { killContainer } from '../../../src/core/docker/containers/containers';
+import { connectionInfo, environmentOf } from '../../../src/core/model/connection-info';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
 import { node, pollTopology, quickFailover, work } from '../../fixtures/fixture';
 import { clientFixture } from './client-fixture';
 import { AWKWARD } from './copied-code';

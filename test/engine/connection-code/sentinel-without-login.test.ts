@@ -5,9 +5,9 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { killContainer } from '../../../src/docker/containers/containers';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { aclLogIn } from '../../../src/redis/query-records';
+import { killContainer } from '../../../src/core/docker/containers/containers';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { aclLogIn } from '../../../src/core/redis/queries/query-records';
 import { PYTHON } from '../../fixtures/client-programs';
 import { succeed } from '../../fixtures/command-line';
 import { node, pollTopology, quickFailover } from '../../fixtures/fixture';

@@ -1,12 +1,12 @@
 // @module-tag release
 import { expect, test } from 'vitest';
-import { announcedFor } from '../../../src/domain/model/connection-info';
-import { observedRole } from '../../../src/domain/model/topology';
-import { runFailover } from '../../../src/operations/failover/run-failover';
-import { moveSlots } from '../../../src/operations/migration/move-slots';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { announceFor } from '../../../src/operations/nodes/announce-endpoints';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import { announcedFor } from '../../../src/core/model/connection-info';
+import { observedRole } from '../../../src/core/model/topology';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
+import { announceFor } from '../../../src/topologies/nodes/announce-endpoints';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { moveSlots } from '../../../src/topologies/slots/move-slots';
 import { PYTHON, runProgram } from '../../fixtures/client-programs';
 import { work } from '../../fixtures/fixture';
 import { firstSlots, master, moveOf } from '../../fixtures/slot-moves';

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { findCommand } from '../../../src/domain/console/command-list';
-import { text } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
+import { text } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
 import { applicationOn } from '../../../src/features';
+import { findCommand } from '../../../src/learn/console/command-list';
 import { ByHand } from '../../fixtures/by-hand';
 import { Fixture, work } from '../../fixtures/fixture';
 import { describeRows, forRelease } from '../../fixtures/variants';

@@ -1,15 +1,15 @@
 import { expect } from 'vitest';
-import type { Application } from '../../../src/app/application';
-import { ConsoleSession } from '../../../src/app/console/session';
-import { type ConsoleEntry, hasWorked } from '../../../src/domain/console/entry';
-import type { NodeNames } from '../../../src/domain/console/paste/match-servers';
-import { stepsOf } from '../../../src/domain/console/paste/paste-steps';
-import { planPaste } from '../../../src/domain/console/paste/plan-paste';
-import { readPaste } from '../../../src/domain/console/paste/read-paste';
-import { Cancelled, existing } from '../../../src/domain/model/failure';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { transcriptOf } from '../../../src/monitor/transcript';
+import type { Application } from '../../../src/core/application';
+import { Cancelled, existing } from '../../../src/core/model/failure';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { type ConsoleEntry, hasWorked } from '../../../src/learn/console/entry';
+import { ConsoleSession } from '../../../src/learn/console/session';
+import { transcriptOf } from '../../../src/learn/exercises/transcript';
+import type { NodeNames } from '../../../src/learn/paste/match-servers';
+import { stepsOf } from '../../../src/learn/paste/paste-steps';
+import { planPaste } from '../../../src/learn/paste/plan-paste';
+import { readPaste } from '../../../src/learn/paste/read-paste';
 
 export const PATIENCE = { timeout: 40_000 };
 

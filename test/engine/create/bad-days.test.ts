@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { startContainer, stopContainer } from '../../../src/docker/containers/containers';
-import { writeNodeLabels } from '../../../src/docker/labels';
-import { Cancelled, errorMessage, Failure } from '../../../src/domain/model/failure';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import type { Shape } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
-import { createTopology } from '../../../src/operations/create/create-topology';
-import { killNodes, pauseNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { startContainer, stopContainer } from '../../../src/core/docker/containers/containers';
+import { writeNodeLabels } from '../../../src/core/docker/labels';
+import { Cancelled, errorMessage, Failure } from '../../../src/core/model/failure';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import type { Shape } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { createTopology } from '../../../src/topologies/create/create-topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { killNodes, pauseNodes, unpauseNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 

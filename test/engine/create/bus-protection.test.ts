@@ -3,11 +3,11 @@
 // tests are about the rule, and prove nothing else about 8.12.
 import { connect } from 'node:net';
 import { afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { diagnoseTopology } from '../../../src/app/findings/diagnose';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { diagnoseTopology } from '../../../src/diagnosis/findings/diagnose';
 import { applicationOn } from '../../../src/features';
-import { deleteBackup } from '../../../src/operations/backup/create-backup';
+import { deleteBackup } from '../../../src/topologies/backup/create-backup';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { ByHand } from '../../fixtures/by-hand';
 import { backupsOf } from '../../fixtures/checked-data';

@@ -1,11 +1,11 @@
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
-import { inspectContainer } from '../../../src/docker/containers/containers';
-import { exec } from '../../../src/docker/exec/exec';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import { startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { inspectContainer } from '../../../src/core/docker/containers/containers';
+import { exec } from '../../../src/core/docker/exec/exec';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { startNodes, stopNodes } from '../../../src/topologies/start-stop/lifecycle';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { onServers } from '../../fixtures/variants';
 import { run, tryRun } from '../../lab/run';

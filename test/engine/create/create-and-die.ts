@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import type { Spec } from '../../../src/domain/model/spec';
+import type { Spec } from '../../../src/core/model/spec';
 import { expireWork } from '../../fixtures/expire-work';
 
 /** Runs a creation in a process of its own and kills it when a step is reached. */

@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import type { Spec } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
+import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import type { Spec } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
 import { createMonitor } from '../../../src/features';
-import { createTopology } from '../../../src/operations/create/create-topology';
+import { createTopology } from '../../../src/topologies/create/create-topology';
 import { testLog } from '../../lab/test-log';
 
 /**

@@ -1,11 +1,11 @@
 import { afterAll, expect, test } from 'vitest';
-import { exec } from '../../../src/docker/exec/exec';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import { countSlots } from '../../../src/domain/model/slot-ranges';
-import { render } from '../../../src/domain/model/text';
-import { containerOf, observedRole, ownSlots, topologyStructure } from '../../../src/domain/model/topology';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { exec } from '../../../src/core/docker/exec/exec';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import { countSlots } from '../../../src/core/model/slot-ranges';
+import { render } from '../../../src/core/model/text';
+import { containerOf, observedRole, ownSlots, topologyStructure } from '../../../src/core/model/topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { onEveryServer } from '../../fixtures/variants';
 

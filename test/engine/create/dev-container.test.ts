@@ -2,7 +2,7 @@
 // @module-tag docker
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
 import { Fixture } from '../../fixtures/fixture';
 import { projectDir } from '../../lab/paths';
 import { run } from '../../lab/run';

@@ -1,10 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf, observedRole, topologyStructure } from '../../../src/domain/model/topology';
-import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { containerOf, observedRole, topologyStructure } from '../../../src/core/model/topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { killNodes, startNodes, stopNodes } from '../../../src/topologies/start-stop/lifecycle';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { Fixture, node, quickFailover, work } from '../../fixtures/fixture';
 import { onServers } from '../../fixtures/variants';
 

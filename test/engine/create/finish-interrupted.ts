@@ -1,8 +1,9 @@
 // Finishes the interrupted creation with the given name, and prints the ports that its nodes then publish.
-import { finishTopology } from '../../../src/app/create/bring-up';
-import { createApplication } from '../../../src/cli/application';
-import { silentLog } from '../../../src/domain/model/log';
-import { ofName } from '../../../src/monitor/known-topologies';
+
+import { createApplication } from '../../../src/cli/core/application';
+import { silentLog } from '../../../src/core/model/log';
+import { ofName } from '../../../src/core/monitor/known-topologies';
+import { finishTopology } from '../../../src/topologies/create/bring-up';
 import { work } from '../../fixtures/fixture';
 
 async function main(name: string): Promise<void> {

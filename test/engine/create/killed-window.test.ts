@@ -6,16 +6,16 @@ import {
   listTopologyContainers,
   removeContainer,
   startContainer,
-} from '../../../src/docker/containers/containers';
-import { Failure } from '../../../src/domain/model/failure';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import type { Shape } from '../../../src/domain/model/spec';
+} from '../../../src/core/docker/containers/containers';
+import { Failure } from '../../../src/core/model/failure';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import type { Shape } from '../../../src/core/model/spec';
+import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../../src/features';
-import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { finishCreation } from '../../../src/operations/lifecycle/bring-up';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { finishCreation } from '../../../src/topologies/start-stop/bring-up';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { runProgram } from '../../fixtures/client-programs';
 import { cli } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';

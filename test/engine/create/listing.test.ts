@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { Listing } from '../../../src/monitor/listing';
+import { Listing } from '../../../src/core/monitor/listing/listing';
 import { EngineRelay } from '../../fixtures/engine-relay';
 
 const relay = new EngineRelay();

@@ -1,16 +1,16 @@
 // @module-tag docker
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { exec } from '../../../src/docker/exec/exec';
-import { startRelay } from '../../../src/docker/networks/loopback-relay';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { searchCutOff } from '../../../src/domain/diagnosis/findings/servers/search';
-import type { NodeEvidence } from '../../../src/domain/model/observed/evidence';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
-import { portsSearchMisses } from '../../../src/monitor/search-evidence';
-import { cliCommand } from '../../../src/operations/nodes/cli-command';
+import { exec } from '../../../src/core/docker/exec/exec';
+import { startRelay } from '../../../src/core/docker/networks/loopback-relay';
+import type { NodeEvidence } from '../../../src/core/model/observed/evidence';
+import { NEVER } from '../../../src/core/model/operation-context';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
+import { portsSearchMisses } from '../../../src/diagnosis/evidence/search-evidence';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { searchCutOff } from '../../../src/diagnosis/findings/servers/search';
+import { cliCommand } from '../../../src/topologies/nodes/cli-command';
 import { succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 import { run } from '../../lab/run';

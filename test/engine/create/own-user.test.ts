@@ -1,10 +1,10 @@
 // @module-tag docker
 
 import { afterAll, expect } from 'vitest';
-import { exec } from '../../../src/docker/exec/exec';
-import { containerOf } from '../../../src/domain/model/topology';
-import { startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { exec } from '../../../src/core/docker/exec/exec';
+import { containerOf } from '../../../src/core/model/topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { startNodes, stopNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { derivedImage, removeImage } from './derived-image';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import type { SentinelSpec } from '../../../src/domain/model/spec';
+import type { SentinelSpec } from '../../../src/core/model/spec';
 import { runProgram } from '../../fixtures/client-programs';
 import { Fixture } from '../../fixtures/fixture';
 import { onlyPublishedPorts } from '../connection-code/only-published-ports';

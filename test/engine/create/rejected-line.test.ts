@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
-import { RejectedLine } from '../../../src/domain/topologies/create/rejected-line';
+import { render } from '../../../src/core/model/text';
+import { RejectedLine } from '../../../src/topologies/create/rejected-line';
 import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

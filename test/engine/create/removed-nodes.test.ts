@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { render } from '../../../src/core/model/text';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { waitUntilVerified } from '../../../src/topologies/start-stop/bring-up';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { docker } from '../../fixtures/docker-command';
 import { Fixture, node, work } from '../../fixtures/fixture';
 

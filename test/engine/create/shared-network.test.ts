@@ -1,17 +1,17 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { killContainer, startContainer, stopContainer } from '../../../src/core/docker/containers/containers';
+import { isHostPortFree } from '../../../src/core/docker/networks/ports';
+import { listBackups } from '../../../src/core/docker/volumes/volumes';
+import { sentinelViews } from '../../../src/core/model/health/node-health';
+import { diagnoseTopology } from '../../../src/diagnosis/findings/diagnose';
 import {
   backUpTopology,
   deleteBackups,
   restoreAsNewTopology,
   restoreTopology,
-} from '../../../src/app/backup/backup';
-import { tearDownTopology } from '../../../src/app/create/create';
-import { diagnoseTopology } from '../../../src/app/findings/diagnose';
-import { killContainer, startContainer, stopContainer } from '../../../src/docker/containers/containers';
-import { isHostPortFree } from '../../../src/docker/networks/ports';
-import { listBackups } from '../../../src/docker/volumes/volumes';
-import { sentinelViews } from '../../../src/domain/model/health/node-health';
-import { restartNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
+} from '../../../src/topologies/backup/backup';
+import { tearDownTopology } from '../../../src/topologies/create/create';
+import { restartNodes, stopNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { node, pollTopology, work } from '../../fixtures/fixture';
 

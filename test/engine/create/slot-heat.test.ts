@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import { countsPerSlot, isSlotHeat } from '../../../src/domain/model/slots/slot-stats';
-import { observedRole, ownSlots } from '../../../src/domain/model/topology';
-import { slotHeat } from '../../../src/operations/migration/estimate';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import { countsPerSlot, isSlotHeat } from '../../../src/core/model/slots/slot-stats';
+import { observedRole, ownSlots } from '../../../src/core/model/topology';
+import { slotHeat } from '../../../src/topologies/slots/estimate';
 import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

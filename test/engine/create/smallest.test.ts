@@ -1,7 +1,7 @@
 import { Cluster, Redis } from 'ioredis';
 import { expect } from 'vitest';
-import type { Shape, Spec } from '../../../src/domain/model/spec';
-import { runFailover } from '../../../src/operations/failover/run-failover';
+import type { Shape, Spec } from '../../../src/core/model/spec';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

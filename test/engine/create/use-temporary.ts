@@ -1,7 +1,8 @@
 // Creates a temporary Sentinel topology, and prints what a program on this machine gets.
-import { createTemporary } from '../../../src/app/temporary/temporary-topology';
-import { createApplication } from '../../../src/cli/application';
-import { silentLog } from '../../../src/domain/model/log';
+
+import { createApplication } from '../../../src/cli/core/application';
+import { silentLog } from '../../../src/core/model/log';
+import { createTemporary } from '../../../src/topologies/temporary/temporary-topology';
 import { work } from '../../fixtures/fixture';
 
 async function main(): Promise<void> {

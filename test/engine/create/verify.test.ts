@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { docker } from '../../fixtures/docker-command';
 import { Fixture, node, work } from '../../fixtures/fixture';
 

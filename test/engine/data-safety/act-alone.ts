@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
-import { errorMessage, Failure } from '../../../src/domain/model/failure';
-import { render } from '../../../src/domain/model/text';
+import { errorMessage, Failure } from '../../../src/core/model/failure';
+import { render } from '../../../src/core/model/text';
 import { applicationOn } from '../../../src/features';
 import { Fixture, pollTopology } from '../../fixtures/fixture';
 import { ACTS } from './acts';

@@ -2,17 +2,17 @@
 // No server here writes or loads these files: they are snapshots of Valkey 9.1, compressed as 9.2 does it.
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { putFiles, readFile } from '../../../src/docker/files/files';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { EMPTY_SNAPSHOT } from '../../../src/domain/model/rdb/sync-snapshot';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
-import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { planStarts } from '../../../src/operations/newest-copy/plan-starts';
-import { readLeftNode } from '../../../src/operations/rebuild/left-nodes';
-import { decodeBeginning } from '../../../src/operations/snapshots/decode-snapshot';
-import { discardSyncSnapshots } from '../../../src/operations/snapshots/sync-snapshot';
-import type { NodeVolume } from '../../../src/stored/node-volumes';
+import { putFiles, readFile } from '../../../src/core/docker/files/files';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { EMPTY_SNAPSHOT } from '../../../src/core/model/rdb/sync-snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
+import type { NodeVolume } from '../../../src/core/stored/node-volumes';
+import { decodeBeginning } from '../../../src/topologies/backup/snapshots/decode-snapshot';
+import { discardSyncSnapshots } from '../../../src/topologies/backup/snapshots/sync-snapshot';
+import { readLeftNode } from '../../../src/topologies/rebuild/left-nodes';
+import { killNodes, startNodes, stopNodes } from '../../../src/topologies/start-stop/lifecycle';
+import { planStarts } from '../../../src/topologies/start-stop/newest-copy/prepare-starts';
 import { docker } from '../../fixtures/docker-command';
 import { work } from '../../fixtures/fixture';
 import { headOf, replicasOf } from '../../fixtures/shards';

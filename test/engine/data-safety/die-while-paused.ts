@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { readTopology } from '../../../src/app/topologies';
-import { createApplication } from '../../../src/cli/application';
-import { silentLog } from '../../../src/domain/model/log';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { findNodeByName } from '../../../src/domain/model/topology';
-import { withoutMisledSentinels } from '../../../src/operations/take-down/misled-sentinels';
+import { createApplication } from '../../../src/cli/core/application';
+import { silentLog } from '../../../src/core/model/log';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { findNodeByName } from '../../../src/core/model/topology';
+import { readTopology } from '../../../src/topologies/find-topologies';
+import { withoutMisledSentinels } from '../../../src/topologies/start-stop/misled-sentinels';
 
 /**
  * A process that is killed while it has misled sentinels paused. Arguments: the topology, its new master, and

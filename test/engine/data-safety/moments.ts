@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { OperationContext } from '../../../src/domain/model/operation-context';
-import { render, type TextArg } from '../../../src/domain/model/text';
-import { NodeConnection } from '../../../src/redis/connection';
+import type { OperationContext } from '../../../src/core/model/operation-context';
+import { render, type TextArg } from '../../../src/core/model/text';
+import { NodeConnection } from '../../../src/core/redis/connection';
 
 /**
  * Moments at which an operation reports a step, by the step's key in the translation bundles. If one is reworded,

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { restartNodes, startNodes, stopNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { ByHand } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { putFiles, readPlainFile } from '../../../src/docker/files/files';
-import { render, type Text } from '../../../src/domain/model/text';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { runFailover } from '../../../src/operations/failover/run-failover';
+import { putFiles, readPlainFile } from '../../../src/core/docker/files/files';
+import { render, type Text } from '../../../src/core/model/text';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
 import {
   killNodes,
   pauseNodes,
@@ -12,7 +12,7 @@ import {
   startNodes,
   stopNodes,
   unpauseNodes,
-} from '../../../src/operations/lifecycle/lifecycle';
+} from '../../../src/topologies/start-stop/lifecycle';
 import { work } from '../../fixtures/fixture';
 import { headOf, replicasOf } from '../../fixtures/shards';
 import { faultAt, topologiesPerTest } from '../../fixtures/topologies-per-test';

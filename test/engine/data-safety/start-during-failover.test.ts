@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { pauseNodes, startNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { pauseNodes, startNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { docker } from '../../fixtures/docker-command';
 import { quickFailover, work } from '../../fixtures/fixture';
 import { headOf } from '../../fixtures/shards';

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { Cancelled } from '../../../src/domain/model/failure';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { observedRole } from '../../../src/domain/model/topology';
-import { drill } from '../../../src/operations/drill/run-drill';
-import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { lossByRestarting, lossByStopping } from '../../../src/operations/newest-copy/before-stop';
+import { Cancelled } from '../../../src/core/model/failure';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { observedRole } from '../../../src/core/model/topology';
+import { drill } from '../../../src/drills/drill/run-drill';
+import { killNodes, restartNodes, startNodes, stopNodes } from '../../../src/topologies/start-stop/lifecycle';
+import { lossByRestarting, lossByStopping } from '../../../src/topologies/start-stop/newest-copy/before-stop';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { work } from '../../fixtures/fixture';
 import { headOf, replicasOf } from '../../fixtures/shards';

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { exec } from '../../../src/docker/exec/exec';
-import { containerOf, isUp } from '../../../src/domain/model/topology';
-import { readStartup } from '../../../src/monitor/discovery/startup';
-import { stopNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { exec } from '../../../src/core/docker/exec/exec';
+import { containerOf, isUp } from '../../../src/core/model/topology';
+import { readStartup } from '../../../src/core/startup/read-startup';
+import { stopNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { work } from '../../fixtures/fixture';
 import { headOf } from '../../fixtures/shards';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { deleteBackups } from '../../../src/app/backup/backup';
-import { listBackups } from '../../../src/docker/volumes/volumes';
-import { containerOf, hostOf, topologyStructure } from '../../../src/domain/model/topology';
+import { listBackups } from '../../../src/core/docker/volumes/volumes';
+import { containerOf, hostOf, topologyStructure } from '../../../src/core/model/topology';
+import { deleteBackups } from '../../../src/topologies/backup/backup';
 import { succeed } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';
 import { work } from '../../fixtures/fixture';

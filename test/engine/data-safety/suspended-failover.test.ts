@@ -1,8 +1,8 @@
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { render } from '../../../src/domain/model/text';
-import { unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { render } from '../../../src/core/model/text';
+import { unpauseNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { cli, succeed } from '../../fixtures/command-line';
 import { work } from '../../fixtures/fixture';
 import { SERVER, UserProject } from '../../fixtures/user-project';

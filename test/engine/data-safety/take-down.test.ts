@@ -1,15 +1,18 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
-import { putFiles, readPlainFile } from '../../../src/docker/files/files';
-import { readTakeDownRecords } from '../../../src/docker/records/take-down-records';
-import { sentinelViews } from '../../../src/domain/model/health/node-health';
-import { LossRefused } from '../../../src/domain/model/loss';
-import { LockLost } from '../../../src/domain/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render, text } from '../../../src/domain/model/text';
-import { containerOf, observedRole, sentinelsMaster } from '../../../src/domain/model/topology';
-import { runFailover } from '../../../src/operations/failover/run-failover';
+import { putFiles, readPlainFile } from '../../../src/core/docker/files/files';
+import { readTakeDownRecords } from '../../../src/core/docker/records/take-down-records';
+import { sentinelViews } from '../../../src/core/model/health/node-health';
+import { LossRefused } from '../../../src/core/model/loss';
+import { LockLost } from '../../../src/core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render, text } from '../../../src/core/model/text';
+import { containerOf, observedRole, sentinelsMaster } from '../../../src/core/model/topology';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
+import { ownConnection } from '../../../src/topologies/nodes/node-handle';
+import type { Remark } from '../../../src/topologies/nodes/remark';
+import { DataNotLoaded } from '../../../src/topologies/start-stop/confirm-data';
 import {
   killNodes,
   pauseNodes,
@@ -17,10 +20,7 @@ import {
   startNodes,
   stopNodes,
   unpauseNodes,
-} from '../../../src/operations/lifecycle/lifecycle';
-import { ownConnection } from '../../../src/operations/nodes/node-handle';
-import type { Remark } from '../../../src/operations/nodes/remark';
-import { DataNotLoaded } from '../../../src/operations/take-down/confirm-data';
+} from '../../../src/topologies/start-stop/lifecycle';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { node, quickFailover, work } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';

@@ -1,8 +1,8 @@
 // A master that comes back from a pause, while a client that never asks the sentinels keeps its connection.
 import { expect, onTestFinished, test } from 'vitest';
-import type { Spec } from '../../../src/domain/model/spec';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { waitUntilVerified } from '../../../src/operations/lifecycle/bring-up';
+import type { Spec } from '../../../src/core/model/spec';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { waitUntilVerified } from '../../../src/topologies/start-stop/bring-up';
 import { succeed } from '../../fixtures/command-line';
 import { Counter } from '../../fixtures/counter';
 import { docker } from '../../fixtures/docker-command';

@@ -2,8 +2,8 @@
 // @module-tag docker
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { observedRole } from '../../../src/domain/model/topology';
-import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { observedRole } from '../../../src/core/model/topology';
+import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
 import { ByHand, ports } from '../../fixtures/by-hand';
 
 const IMAGE = 'redis:7.0';

@@ -1,11 +1,11 @@
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { enterPassword } from '../../../src/app/discovery/enter-password';
-import { Failure } from '../../../src/domain/model/failure';
-import { nodeHealth } from '../../../src/domain/model/health/node-health';
-import { render } from '../../../src/domain/model/text';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { Failure } from '../../../src/core/model/failure';
+import { nodeHealth } from '../../../src/core/model/health/node-health';
+import { render } from '../../../src/core/model/text';
+import { enterPassword } from '../../../src/diagnosis/discovery/enter-password';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 import { busyboxImage } from '../../lab/images';

@@ -2,8 +2,8 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import type { Diagnosis } from '../../../src/app/findings/diagnose';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
+import type { Diagnosis } from '../../../src/diagnosis/findings/diagnose';
 import { run } from '../../lab/run';
 import {
   configOf,

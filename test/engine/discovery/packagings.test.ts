@@ -3,8 +3,8 @@
 // @module-tag linux
 import Dockerode from 'dockerode';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { diagnoseTopology } from '../../../src/app/findings/diagnose';
-import { Diagnostics } from '../../../src/monitor/diagnostics';
+import { Diagnostics } from '../../../src/diagnosis/evidence/diagnostics';
+import { diagnoseTopology } from '../../../src/diagnosis/findings/diagnose';
 import { ByHand } from '../../fixtures/by-hand';
 import {
   CONTAINER_PACKAGINGS,

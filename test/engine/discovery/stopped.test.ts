@@ -1,7 +1,7 @@
 // @module-tag release
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
-import { refreshAll } from '../../../src/monitor/lookup';
+import { refreshAll } from '../../../src/core/monitor/lookup';
 import { ByHand } from '../../fixtures/by-hand';
 
 const hand = new ByHand();

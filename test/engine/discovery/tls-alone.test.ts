@@ -2,14 +2,14 @@
 
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { foundCliCommand } from '../../../src/app/redis-cli/redis-cli';
-import { exec } from '../../../src/docker/exec/exec';
-import { nodeHealth } from '../../../src/domain/model/health/node-health';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
-import { runFailover } from '../../../src/operations/failover/run-failover';
-import { newAuthority } from '../../../src/operations/tls/authority';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { exec } from '../../../src/core/docker/exec/exec';
+import { nodeHealth } from '../../../src/core/model/health/node-health';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { foundCliCommand } from '../../../src/learn/redis-cli/redis-cli';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
+import { newAuthority } from '../../../src/topologies/tls/authority';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { ByHand } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { enterPassword } from '../../../src/app/discovery/enter-password';
+import { enterPassword } from '../../../src/diagnosis/discovery/enter-password';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

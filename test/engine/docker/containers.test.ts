@@ -3,7 +3,7 @@
 
 import type Dockerode from 'dockerode';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { pingEngine } from '../../../src/docker/connection/connect-engine';
+import { pingEngine } from '../../../src/core/docker/connection/connect-engine';
 import {
   createContainer,
   inspectContainer,
@@ -15,19 +15,19 @@ import {
   startContainer,
   stopContainer,
   unpauseContainer,
-} from '../../../src/docker/containers/containers';
-import { followLogs } from '../../../src/docker/containers/logs';
-import { startServer } from '../../../src/docker/containers/start-server';
-import { stopServer } from '../../../src/docker/containers/stop-server';
-import { isConflict, isNotFound } from '../../../src/docker/engine-errors';
-import { exec } from '../../../src/docker/exec/exec';
-import { putFiles, readFile } from '../../../src/docker/files/files';
-import { hasImage, inspectImage, listLocalImages } from '../../../src/docker/images/images';
-import { pullImage } from '../../../src/docker/images/pull-image';
-import { LABEL } from '../../../src/docker/labels';
-import { isHostPortFree, takenPorts } from '../../../src/docker/networks/ports';
-import { createVolume, listTopologyVolumes, removeVolume } from '../../../src/docker/volumes/volumes';
-import { Cancelled, Failure } from '../../../src/domain/model/failure';
+} from '../../../src/core/docker/containers/containers';
+import { followLogs } from '../../../src/core/docker/containers/logs';
+import { startServer } from '../../../src/core/docker/containers/start-server';
+import { stopServer } from '../../../src/core/docker/containers/stop-server';
+import { isConflict, isNotFound } from '../../../src/core/docker/engine-errors';
+import { exec } from '../../../src/core/docker/exec/exec';
+import { putFiles, readFile } from '../../../src/core/docker/files/files';
+import { hasImage, inspectImage, listLocalImages } from '../../../src/core/docker/images/images';
+import { pullImage } from '../../../src/core/docker/images/pull-image';
+import { LABEL } from '../../../src/core/docker/labels';
+import { isHostPortFree, takenPorts } from '../../../src/core/docker/networks/ports';
+import { createVolume, listTopologyVolumes, removeVolume } from '../../../src/core/docker/volumes/volumes';
+import { Cancelled, Failure } from '../../../src/core/model/failure';
 import { isBuiltIn } from '../../lab/built-in-engine';
 import { IMAGE, type Lab, openLab } from './lab';
 

@@ -4,13 +4,13 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine } from '../../../src/docker/connection/connect-engine';
-import { startContainer, stopContainer } from '../../../src/docker/containers/containers';
-import { followLogs } from '../../../src/docker/containers/logs';
-import { engineTrouble } from '../../../src/docker/engine-errors';
-import { type EngineEvent, watchEvents } from '../../../src/docker/events';
-import { exec, openExec } from '../../../src/docker/exec/exec';
-import { RESTORE_VOLUME } from '../../../src/docker/records/restore-records';
+import { connectEngine } from '../../../src/core/docker/connection/connect-engine';
+import { startContainer, stopContainer } from '../../../src/core/docker/containers/containers';
+import { followLogs } from '../../../src/core/docker/containers/logs';
+import { engineTrouble } from '../../../src/core/docker/engine-errors';
+import { type EngineEvent, watchEvents } from '../../../src/core/docker/events';
+import { exec, openExec } from '../../../src/core/docker/exec/exec';
+import { RESTORE_VOLUME } from '../../../src/core/docker/records/restore-records';
 import { Wire } from '../../lab/engines/wire';
 import { type Lab, openLab } from './lab';
 

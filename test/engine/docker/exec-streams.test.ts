@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { connectEngine } from '../../../src/docker/connection/connect-engine';
-import { startContainer } from '../../../src/docker/containers/containers';
-import { execWithStreams } from '../../../src/docker/exec/exec-streams';
-import { NEVER } from '../../../src/domain/model/operation-context';
+import { connectEngine } from '../../../src/core/docker/connection/connect-engine';
+import { startContainer } from '../../../src/core/docker/containers/containers';
+import { execWithStreams } from '../../../src/core/docker/exec/exec-streams';
+import { NEVER } from '../../../src/core/model/operation-context';
 import { openLab } from './lab';
 
 test('output after the end of the input arrives over a connection without half-close, such as a named pipe', async () => {

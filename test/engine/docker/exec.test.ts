@@ -5,10 +5,10 @@ import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { startContainer } from '../../../src/docker/containers/containers';
-import { exec, openExec, openTunnel } from '../../../src/docker/exec/exec';
-import { Cancelled, Failure } from '../../../src/domain/model/failure';
-import { dial } from '../../../src/redis/dial';
+import { startContainer } from '../../../src/core/docker/containers/containers';
+import { exec, openExec, openTunnel } from '../../../src/core/docker/exec/exec';
+import { Cancelled, Failure } from '../../../src/core/model/failure';
+import { dial } from '../../../src/core/redis/dial';
 import { type Lab, openLab } from './lab';
 
 let lab: Lab;

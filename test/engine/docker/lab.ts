@@ -1,16 +1,16 @@
 import { homedir } from 'node:os';
-import { connectEngine } from '../../../src/docker/connection/connect-engine';
-import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import { isPodman } from '../../../src/docker/connection/podman';
+import { connectEngine } from '../../../src/core/docker/connection/connect-engine';
+import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import { isPodman } from '../../../src/core/docker/connection/podman';
 import {
   createContainer,
   listAllContainers,
   removeContainer,
-} from '../../../src/docker/containers/containers';
-import type { Engine } from '../../../src/docker/engine';
-import { LABEL, writeNodeLabels } from '../../../src/docker/labels';
-import { listTopologyNetworks, removeNetwork } from '../../../src/docker/networks/networks';
-import { listTopologyVolumes, removeVolume } from '../../../src/docker/volumes/volumes';
+} from '../../../src/core/docker/containers/containers';
+import type { Engine } from '../../../src/core/docker/engine';
+import { LABEL, writeNodeLabels } from '../../../src/core/docker/labels';
+import { listTopologyNetworks, removeNetwork } from '../../../src/core/docker/networks/networks';
+import { listTopologyVolumes, removeVolume } from '../../../src/core/docker/volumes/volumes';
 import { busyboxImage } from '../../lab/images';
 import { uniqueName } from '../../lab/run-record';
 

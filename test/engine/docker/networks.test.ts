@@ -5,18 +5,18 @@ import {
   listTopologyContainers,
   startContainer,
   stopContainer,
-} from '../../../src/docker/containers/containers';
-import { allowsFixedAddress } from '../../../src/docker/containers/helper-container';
-import { replaceContainer } from '../../../src/docker/containers/replace-container';
-import { LABEL } from '../../../src/docker/labels';
+} from '../../../src/core/docker/containers/containers';
+import { allowsFixedAddress } from '../../../src/core/docker/containers/helper-container';
+import { replaceContainer } from '../../../src/core/docker/containers/replace-container';
+import { LABEL } from '../../../src/core/docker/labels';
 import {
   createTopologyNetwork,
   listTopologyNetworks,
   networkAddresses,
   removeNetwork,
-} from '../../../src/docker/networks/networks';
-import { hostAddresses } from '../../../src/domain/model/addresses/subnets';
-import { Cancelled } from '../../../src/domain/model/failure';
+} from '../../../src/core/docker/networks/networks';
+import { hostAddresses } from '../../../src/core/model/addresses/subnets';
+import { Cancelled } from '../../../src/core/model/failure';
 import { IMAGE, type Lab, openLab } from './lab';
 
 let lab: Lab;

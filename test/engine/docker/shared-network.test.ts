@@ -1,9 +1,13 @@
 // @module-tag core
 // @module-tag docker
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { inspectContainer, startContainer, stopContainer } from '../../../src/docker/containers/containers';
-import { LABEL } from '../../../src/docker/labels';
-import { assertHolder, stopIdleHolder } from '../../../src/docker/networks/shared-network';
+import {
+  inspectContainer,
+  startContainer,
+  stopContainer,
+} from '../../../src/core/docker/containers/containers';
+import { LABEL } from '../../../src/core/docker/labels';
+import { assertHolder, stopIdleHolder } from '../../../src/core/docker/networks/shared-network';
 import { type Lab, openLab } from './lab';
 
 let lab: Lab;

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect, onTestFinished, test } from 'vitest';
-import { stopServer } from '../../../src/docker/containers/stop-server';
+import { stopServer } from '../../../src/core/docker/containers/stop-server';
 import { ByHand } from '../../fixtures/by-hand';
 
 interface Event {

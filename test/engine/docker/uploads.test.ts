@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine } from '../../../src/docker/connection/connect-engine';
-import type { Engine } from '../../../src/docker/engine';
-import { putFiles, readFile } from '../../../src/docker/files/files';
+import { connectEngine } from '../../../src/core/docker/connection/connect-engine';
+import type { Engine } from '../../../src/core/docker/engine';
+import { putFiles, readFile } from '../../../src/core/docker/files/files';
 import { type Lab, openLab } from './lab';
 
 /** Larger than a socket's buffer, so that the request takes several writes. */

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { Fault } from '../../../src/domain/model/observed/drill-report';
-import { OWN_CLIENT_NAME } from '../../../src/domain/model/parse/client-list';
-import { render } from '../../../src/domain/model/text';
-import { drill } from '../../../src/operations/drill/run-drill';
-import { endScript, startScript } from '../../../src/operations/drill/scripts';
-import { ownConnection } from '../../../src/operations/nodes/node-handle';
+import type { Fault } from '../../../src/core/model/observed/drill-report';
+import { OWN_CLIENT_NAME } from '../../../src/core/model/parse/client-list';
+import { render } from '../../../src/core/model/text';
+import { drill } from '../../../src/drills/drill/run-drill';
+import { endScript, startScript } from '../../../src/drills/faults/scripts';
+import { ownConnection } from '../../../src/topologies/nodes/node-handle';
 import { quickFailover, work } from '../../fixtures/fixture';
 import { headOf } from '../../fixtures/shards';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';

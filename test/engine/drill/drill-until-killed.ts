@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import type { Fault } from '../../../src/domain/model/observed/drill-report';
-import { render } from '../../../src/domain/model/text';
+import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import type { Fault } from '../../../src/core/model/observed/drill-report';
+import { render } from '../../../src/core/model/text';
+import { drill } from '../../../src/drills/drill/run-drill';
 import { createMonitor } from '../../../src/features';
-import { drill } from '../../../src/operations/drill/run-drill';
 import { testLog } from '../../lab/test-log';
 
 /** A window that crashes: starts the drill that its arguments describe and prints its steps until the test kills it. */

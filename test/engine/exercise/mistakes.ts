@@ -1,10 +1,10 @@
-import { isReached } from '../../../src/domain/model/exercise/progress';
-import { currentStep, type StepId } from '../../../src/domain/model/exercise-steps';
-import { slotsInBoth } from '../../../src/domain/model/slot-ranges';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import type { Shape } from '../../../src/domain/model/spec';
-import { observedRole, ownSlots, viewsOf } from '../../../src/domain/model/topology';
-import { allotSlots } from '../../../src/domain/topologies/create/cluster-config';
+import { currentStep, type StepId } from '../../../src/core/model/exercise-steps';
+import { slotsInBoth } from '../../../src/core/model/slot-ranges';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import type { Shape } from '../../../src/core/model/spec';
+import { observedRole, ownSlots, viewsOf } from '../../../src/core/model/topology';
+import { isReached } from '../../../src/learn/exercises/goals/progress';
+import { allotSlots } from '../../../src/topologies/create/cluster-config';
 
 /** Chooses at random. */
 export type Pick = <T>(among: readonly T[]) => T;

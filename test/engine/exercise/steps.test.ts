@@ -1,22 +1,27 @@
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import type { ClosableApplication } from '../../../src/app/application';
-import { doExerciseStep, endExercise, exerciseSpec, startExercise } from '../../../src/app/exercise/exercise';
-import { exercisesOn, reportExercises } from '../../../src/app/exercise/exercise-report';
-import { diagnoseTopology } from '../../../src/app/findings/diagnose';
-import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
-import { repairTopology } from '../../../src/app/repair/repair';
-import { markdownText } from '../../../src/app/reports/document';
-import { verifyAndDiagnose } from '../../../src/app/verify/verify';
-import { currentStep, STEPS } from '../../../src/domain/model/exercise-steps';
-import { seriousIn } from '../../../src/domain/model/health/topology-health';
-import { LossRefused } from '../../../src/domain/model/loss';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import type { Shape } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { masterOf, observedRole, ownSlots } from '../../../src/domain/model/topology';
+import type { ClosableApplication } from '../../../src/core/application';
+import { markdownText } from '../../../src/core/document';
+import { currentStep, STEPS } from '../../../src/core/model/exercise-steps';
+import { seriousIn } from '../../../src/core/model/health/topology-health';
+import { LossRefused } from '../../../src/core/model/loss';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import type { Shape } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { masterOf, observedRole, ownSlots } from '../../../src/core/model/topology';
+import { diagnoseTopology } from '../../../src/diagnosis/findings/diagnose';
+import { verifyAndDiagnose } from '../../../src/diagnosis/findings/verify';
+import { repairTopology } from '../../../src/diagnosis/repair/repair';
 import { applicationOn } from '../../../src/features';
-import { choosePorts } from '../../../src/operations/create/choose-ports';
-import { removeByLabel } from '../../../src/operations/removal/remove-topology';
+import {
+  doExerciseStep,
+  endExercise,
+  exerciseSpec,
+  startExercise,
+} from '../../../src/learn/exercises/exercise';
+import { exercisesOn, reportExercises } from '../../../src/learn/report/report-exercises';
+import { choosePorts } from '../../../src/topologies/create/choose-ports';
+import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
+import { actOnNodes } from '../../../src/topologies/start-stop/node-actions';
 import { cli } from '../../fixtures/command-line';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { shortcomings } from '../../../src/domain/model/exercise/progress';
-import { render } from '../../../src/domain/model/text';
-import { keysOf } from '../../../src/domain/model/topology';
+import { render } from '../../../src/core/model/text';
+import { keysOf } from '../../../src/core/model/topology';
+import { shortcomings } from '../../../src/learn/exercises/goals/progress';
 import { Student } from './student';
 
 async function make(me: Student, ...moves: string[]): Promise<void> {

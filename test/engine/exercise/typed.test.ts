@@ -2,18 +2,23 @@ import { exec } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
-import type { ClosableApplication } from '../../../src/app/application';
-import { doExerciseStep, endExercise, exerciseSpec, startExercise } from '../../../src/app/exercise/exercise';
-import { exercisesOn, reportExercises } from '../../../src/app/exercise/exercise-report';
-import { markdownText } from '../../../src/app/reports/document';
-import { shortcomings } from '../../../src/domain/model/exercise/progress';
-import { currentStep, type StepId } from '../../../src/domain/model/exercise-steps';
-import type { Shape } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { containerOf, selfPeer } from '../../../src/domain/model/topology';
+import type { ClosableApplication } from '../../../src/core/application';
+import { markdownText } from '../../../src/core/document';
+import { currentStep, type StepId } from '../../../src/core/model/exercise-steps';
+import type { Shape } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { containerOf, selfPeer } from '../../../src/core/model/topology';
 import { applicationOn } from '../../../src/features';
-import { choosePorts } from '../../../src/operations/create/choose-ports';
-import { removeByLabel } from '../../../src/operations/removal/remove-topology';
+import {
+  doExerciseStep,
+  endExercise,
+  exerciseSpec,
+  startExercise,
+} from '../../../src/learn/exercises/exercise';
+import { shortcomings } from '../../../src/learn/exercises/goals/progress';
+import { exercisesOn, reportExercises } from '../../../src/learn/report/report-exercises';
+import { choosePorts } from '../../../src/topologies/create/choose-ports';
+import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { nextPorts } from '../../lab/port-blocks';

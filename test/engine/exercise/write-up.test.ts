@@ -1,7 +1,7 @@
 // @module-tag release
 // @module-tag docker
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { observedRole } from '../../../src/domain/model/topology';
+import { observedRole } from '../../../src/core/model/topology';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { FAILOVER_TIMEOUT_MS } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { beforeAll, expect, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import type { Shape } from '../../../src/domain/model/spec';
+import type { Shape } from '../../../src/core/model/spec';
 import { runProgram } from '../../fixtures/client-programs';
 import { readText } from '../../fixtures/offline/project-files';
 import { forRelease, testRows } from '../../fixtures/variants';

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
-import { blueprintNow } from '../../../src/app/export/export';
-import { takenPorts } from '../../../src/docker/networks/ports';
+import { takenPorts } from '../../../src/core/docker/networks/ports';
+import { blueprintNow } from '../../../src/topologies/export/export';
 import { Fixture, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import type { Shape, Spec } from '../../../src/domain/model/spec';
+import type { Shape, Spec } from '../../../src/core/model/spec';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

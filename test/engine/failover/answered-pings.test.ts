@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
-import { pauseContainer, unpauseContainer } from '../../../src/docker/containers/containers';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { provePingsAnswered } from '../../../src/operations/failover/answered-pings';
-import { nodeHandles } from '../../../src/operations/nodes/node-handle';
-import type { NodeConnection } from '../../../src/redis/connection';
+import { pauseContainer, unpauseContainer } from '../../../src/core/docker/containers/containers';
+import { NEVER } from '../../../src/core/model/operation-context';
+import type { NodeConnection } from '../../../src/core/redis/connection';
+import { provePingsAnswered } from '../../../src/topologies/failover/answered-pings';
+import { nodeHandles } from '../../../src/topologies/nodes/node-handle';
 import { Fixture } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
-import { failOver } from '../../../src/app/failover/failover';
-import { failOverTool } from '../../../src/app/tools/changing';
-import { observedRole } from '../../../src/domain/model/topology';
+import { failOverTool } from '../../../src/api/changing-tools';
+import { observedRole } from '../../../src/core/model/topology';
 import { applicationOn } from '../../../src/features';
+import { failOver } from '../../../src/topologies/failover/failover';
 import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

@@ -1,12 +1,12 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { killContainer } from '../../../src/docker/containers/containers';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf, observedRole, topologyStructure } from '../../../src/domain/model/topology';
-import { promote } from '../../../src/operations/failover/promote';
-import { runFailover } from '../../../src/operations/failover/run-failover';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
-import { rest } from '../../../src/wait';
+import { killContainer } from '../../../src/core/docker/containers/containers';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf, observedRole, topologyStructure } from '../../../src/core/model/topology';
+import { rest } from '../../../src/core/wait';
+import { promote } from '../../../src/topologies/failover/promote';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
 import { Fixture, work } from '../../fixtures/fixture';
 import { onServers } from '../../fixtures/variants';
 

@@ -1,16 +1,16 @@
 // A cache is full most of its life. Whatever is done to it evicts some keys, which is reported, and no reason to refuse.
 
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { deleteBackups } from '../../../src/app/backup/backup';
-import { listBackups } from '../../../src/docker/volumes/volumes';
-import { LossRefused } from '../../../src/domain/model/loss';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import type { Shape, Spec } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { observedRole } from '../../../src/domain/model/topology';
-import { runFailover } from '../../../src/operations/failover/run-failover';
-import { moveSlots } from '../../../src/operations/migration/move-slots';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import { listBackups } from '../../../src/core/docker/volumes/volumes';
+import { LossRefused } from '../../../src/core/model/loss';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { observedRole } from '../../../src/core/model/topology';
+import { deleteBackups } from '../../../src/topologies/backup/backup';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
+import { moveSlots } from '../../../src/topologies/slots/move-slots';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { tags } from '../../fixtures/slot-data';

@@ -1,18 +1,23 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, expect, test } from 'vitest';
-import { Cancelled, errorMessage, Failure } from '../../../src/domain/model/failure';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import { parseInfo } from '../../../src/domain/model/parse/info';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import type { Shape } from '../../../src/domain/model/spec';
-import { containerOf, observedRole, topologyStructure } from '../../../src/domain/model/topology';
-import { planFailover } from '../../../src/domain/topologies/failover/plan-failover';
-import { promote } from '../../../src/operations/failover/promote';
-import { execute, runFailover } from '../../../src/operations/failover/run-failover';
-import { killNodes, pauseNodes, startNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { Cancelled, errorMessage, Failure } from '../../../src/core/model/failure';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import { parseInfo } from '../../../src/core/model/parse/info';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import type { Shape } from '../../../src/core/model/spec';
+import { containerOf, observedRole, topologyStructure } from '../../../src/core/model/topology';
+import { planFailover } from '../../../src/topologies/failover/plan-failover';
+import { promote } from '../../../src/topologies/failover/promote';
+import { execute, runFailover } from '../../../src/topologies/failover/run-failover';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import {
+  killNodes,
+  pauseNodes,
+  startNodes,
+  unpauseNodes,
+} from '../../../src/topologies/start-stop/lifecycle';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { underWrite } from '../../bench/failover/under-write';
 import { Watch } from '../../fixtures/findings-watch';
 import { Fixture, node, work } from '../../fixtures/fixture';

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
-import { runFailover } from '../../../src/operations/failover/run-failover';
+import { render } from '../../../src/core/model/text';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
 import { ByHand } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runFailover } from '../../../src/operations/failover/run-failover';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
 import { work } from '../../fixtures/fixture';
 import { headOf } from '../../fixtures/shards';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';

@@ -1,10 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { nodeRef } from '../../../src/domain/topologies/failover/failover-plan';
-import { promote } from '../../../src/operations/failover/promote';
-import { rejoinAsReplicas } from '../../../src/operations/failover/rejoin-as-replica';
-import { StepLog } from '../../../src/operations/failover/switch-roles';
-import { startNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { nodeRef } from '../../../src/topologies/failover/failover-plan';
+import { promote } from '../../../src/topologies/failover/promote';
+import { rejoinAsReplicas } from '../../../src/topologies/failover/rejoin-as-replica';
+import { StepLog } from '../../../src/topologies/failover/switch-roles';
+import { startNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 import { observed, topology as topologyOf } from '../../fixtures/offline/observed';

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { failoverOutcome } from '../../../src/app/failover/failover';
-import { LossRefused } from '../../../src/domain/model/loss';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { keysOf } from '../../../src/domain/model/topology';
-import { runFailover } from '../../../src/operations/failover/run-failover';
+import { LossRefused } from '../../../src/core/model/loss';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { keysOf } from '../../../src/core/model/topology';
+import { failoverOutcome } from '../../../src/topologies/failover/failover';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
 import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { topologyStructure } from '../../../src/domain/model/topology';
-import { runFailover } from '../../../src/operations/failover/run-failover';
+import { topologyStructure } from '../../../src/core/model/topology';
+import { runFailover } from '../../../src/topologies/failover/run-failover';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { work } from '../../fixtures/fixture';
 

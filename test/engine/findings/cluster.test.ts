@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf, observedRole, selfPeer } from '../../../src/domain/model/topology';
-import { gatherEvidence } from '../../../src/monitor/collect-evidence';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf, observedRole, selfPeer } from '../../../src/core/model/topology';
+import { gatherEvidence } from '../../../src/diagnosis/evidence/collect-evidence';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { docker } from '../../fixtures/docker-command';
 import { Watch } from '../../fixtures/findings-watch';
 import { Fixture, work } from '../../fixtures/fixture';

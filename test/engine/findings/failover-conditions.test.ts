@@ -1,8 +1,8 @@
 // @module-tag docker
 import { expect, test } from 'vitest';
-import { type Diagnosis, diagnoseTopology } from '../../../src/app/findings/diagnose';
-import { verifyAndDiagnose } from '../../../src/app/verify/verify';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
+import { type Diagnosis, diagnoseTopology } from '../../../src/diagnosis/findings/diagnose';
+import { verifyAndDiagnose } from '../../../src/diagnosis/findings/verify';
 import { work } from '../../fixtures/fixture';
 import { SERVER, UserProject } from '../../fixtures/user-project';
 import { ensureImages } from '../../lab/images';

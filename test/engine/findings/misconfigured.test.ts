@@ -1,6 +1,6 @@
 // @module-tag docker
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { causesIn } from '../../../src/domain/model/rules/rule';
+import { causesIn } from '../../../src/core/model/rules/rule';
 import { ByHand } from '../../fixtures/by-hand';
 import { sentences, Watch } from '../../fixtures/findings-watch';
 

@@ -2,7 +2,7 @@
 // @module-tag docker
 import { writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { diagnoseTopology } from '../../../src/app/findings/diagnose';
+import { diagnoseTopology } from '../../../src/diagnosis/findings/diagnose';
 import { SERVER, UserProject } from '../../fixtures/user-project';
 
 test('a replica that is blocked in looking up its dead master is found and promoted', async () => {

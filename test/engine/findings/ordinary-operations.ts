@@ -1,16 +1,20 @@
 import { onTestFinished } from 'vitest';
-import { proposeApply } from '../../../src/app/apply/apply';
-import { changeRequest } from '../../../src/app/apply/requested-changes';
-import { backUpTopology, restoreTopology } from '../../../src/app/backup/backup';
-import { failOver } from '../../../src/app/failover/failover';
-import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
-import { proposeReshard } from '../../../src/app/migration/migration';
-import { type NamedAddition, proposeAddition, proposeNodeRemovals } from '../../../src/app/scaling/scaling';
-import { existing } from '../../../src/domain/model/failure';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { observedRole, ownSlots } from '../../../src/domain/model/topology';
-import type { TopologyFields } from '../../../src/domain/topologies/topology-file/topology-fields';
-import { discardBackup } from '../../../src/operations/backup/create-backup';
+import { existing } from '../../../src/core/model/failure';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { observedRole, ownSlots } from '../../../src/core/model/topology';
+import { proposeApply } from '../../../src/topologies/apply/apply';
+import { changeRequest } from '../../../src/topologies/apply/requested-changes';
+import { backUpTopology, restoreTopology } from '../../../src/topologies/backup/backup';
+import { discardBackup } from '../../../src/topologies/backup/create-backup';
+import { failOver } from '../../../src/topologies/failover/failover';
+import {
+  type NamedAddition,
+  proposeAddition,
+  proposeNodeRemovals,
+} from '../../../src/topologies/scaling/scaling';
+import { proposeReshard } from '../../../src/topologies/slots/migration';
+import { actOnNodes } from '../../../src/topologies/start-stop/node-actions';
+import type { TopologyFields } from '../../../src/topologies/topology-file/topology-fields';
 import type { AppFixture } from '../../fixtures/app-fixture';
 import { succeed } from '../../fixtures/command-line';
 import { node, work } from '../../fixtures/fixture';

@@ -1,11 +1,11 @@
 import { vi } from 'vitest';
-import type { Application } from '../../../src/app/application';
-import { isAlarm } from '../../../src/domain/model/health/shown-state';
-import { render } from '../../../src/domain/model/text';
-import { PageFeed } from '../../../src/ui/panel/page-feed';
-import { StatusBar } from '../../../src/ui/status-bar';
-import { topRows } from '../../../src/ui/tree/top-rows';
-import type { Row } from '../../../src/ui/tree/topology-rows';
+import type { Application } from '../../../src/core/application';
+import { isAlarm } from '../../../src/core/model/health/shown-state';
+import { render } from '../../../src/core/model/text';
+import { PageFeed } from '../../../src/ui/core/panel/page-feed';
+import { StatusBar } from '../../../src/ui/core/status-bar';
+import { topRows } from '../../../src/ui/core/tree/top-rows';
+import type { Row } from '../../../src/ui/core/tree/topology-rows';
 import type { Child } from '../../../webview-ui/rendering/elements';
 import { makeScene, type PageActions } from '../../../webview-ui/state/scene';
 import { LOADING, receive } from '../../../webview-ui/state/state';

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Diagnosis, diagnoseTopology } from '../../../src/app/findings/diagnose';
-import { describeNode } from '../../../src/domain/model/health/describe';
-import { causesIn, repairableFindings } from '../../../src/domain/model/rules/rule';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
-import { Diagnostics } from '../../../src/monitor/diagnostics';
-import { NodeConnection } from '../../../src/redis/connection';
+import { describeNode } from '../../../src/core/model/health/describe';
+import { causesIn, repairableFindings } from '../../../src/core/model/rules/rule';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { NodeConnection } from '../../../src/core/redis/connection';
+import { Diagnostics } from '../../../src/diagnosis/evidence/diagnostics';
+import { type Diagnosis, diagnoseTopology } from '../../../src/diagnosis/findings/diagnose';
 import { docker } from '../../fixtures/docker-command';
 import { Fixture } from '../../fixtures/fixture';
 

@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
 import { docker } from '../../fixtures/docker-command';
 import { Watch } from '../../fixtures/findings-watch';
 import { Fixture } from '../../fixtures/fixture';

@@ -1,8 +1,8 @@
 // @module-tag docker
 // @module-tag linux
 import { expect, onTestFinished, test } from 'vitest';
-import type { plainFinding } from '../../../src/app/plain-topology';
-import { existing } from '../../../src/domain/model/failure';
+import type { plainFinding } from '../../../src/api/core/plain-topology';
+import { existing } from '../../../src/core/model/failure';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { cli, succeed } from '../../fixtures/command-line';
 

@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
-import { failOver } from '../../../src/app/failover/failover';
-import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import { errorMessage } from '../../../src/domain/model/failure';
-import { render } from '../../../src/domain/model/text';
+import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import { errorMessage } from '../../../src/core/model/failure';
+import { render } from '../../../src/core/model/text';
 import { applicationOn, createMonitor } from '../../../src/features';
+import { failOver } from '../../../src/topologies/failover/failover';
 import { testLog } from '../../lab/test-log';
 
 /** A window that fails over a topology and stops at a given step until the test lets it continue. */

@@ -1,15 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { tearDownTopology } from '../../../src/app/create/create';
-import { failOver } from '../../../src/app/failover/failover';
-import { actOnNodes, type NodeActionName } from '../../../src/app/lifecycle/node-actions';
-import { runOperation } from '../../../src/app/run-operation';
-import { listLeaseVolumes } from '../../../src/docker/volumes/volumes';
-import { Failure } from '../../../src/domain/model/failure';
-import { render, text } from '../../../src/domain/model/text';
-import { observedRole } from '../../../src/domain/model/topology';
+import { listLeaseVolumes } from '../../../src/core/docker/volumes/volumes';
+import { Failure } from '../../../src/core/model/failure';
+import { render, text } from '../../../src/core/model/text';
+import { observedRole } from '../../../src/core/model/topology';
 import { applicationOn } from '../../../src/features';
+import { tearDownTopology } from '../../../src/topologies/create/create';
+import { failOver } from '../../../src/topologies/failover/failover';
+import { runOperation } from '../../../src/topologies/run-operation';
+import { actOnNodes, type NodeActionName } from '../../../src/topologies/start-stop/node-actions';
 import { Fixture, node, work } from '../../fixtures/fixture';
 
 /** Two windows, each with its own engine connection. */

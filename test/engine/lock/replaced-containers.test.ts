@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { TopologyLocks } from '../../../src/app/locks/topology-locks';
-import { setAsideName } from '../../../src/docker/containers/container-row';
-import type { OperationContext } from '../../../src/domain/model/operation-context';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { text } from '../../../src/domain/model/text';
-import { replaceNode } from '../../../src/operations/restart/replace-node';
+import { setAsideName } from '../../../src/core/docker/containers/container-row';
+import { TopologyLocks } from '../../../src/core/locks/topology-locks';
+import type { OperationContext } from '../../../src/core/model/operation-context';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { text } from '../../../src/core/model/text';
+import { replaceNode } from '../../../src/topologies/apply/rolling-restart/replace-node';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 

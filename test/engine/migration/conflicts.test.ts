@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
-import { Failure } from '../../../src/domain/model/failure';
-import { render } from '../../../src/domain/model/text';
-import { moveSlots } from '../../../src/operations/migration/move-slots';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import { Failure } from '../../../src/core/model/failure';
+import { render } from '../../../src/core/model/text';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { moveSlots } from '../../../src/topologies/slots/move-slots';
 import { Fixture, work } from '../../fixtures/fixture';
 import { fill, tags } from '../../fixtures/slot-data';
 import { firstSlots, harm, master, moveOf, plant, UNHARMED } from '../../fixtures/slot-moves';

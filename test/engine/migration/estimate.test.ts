@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { estimateMigration } from '../../../src/operations/migration/estimate';
+import { estimateMigration } from '../../../src/topologies/slots/estimate';
 import { Fixture } from '../../fixtures/fixture';
 import { firstSlots, master, moveOf } from '../../fixtures/slot-moves';
 

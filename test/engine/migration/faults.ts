@@ -1,7 +1,7 @@
 import { onTestFinished, vi } from 'vitest';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { MigrationNodes } from '../../../src/operations/migration/migration-node';
-import { NodeConnection } from '../../../src/redis/connection';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { NodeConnection } from '../../../src/core/redis/connection';
+import { MigrationNodes } from '../../../src/topologies/slots/migration-node';
 import type { Fixture } from '../../fixtures/fixture';
 
 /** Sends DEBUG commands in one batch, from inside a node's container. */

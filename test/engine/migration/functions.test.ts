@@ -1,10 +1,10 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { ownSlots } from '../../../src/domain/model/topology';
-import { moveSlots } from '../../../src/operations/migration/move-slots';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { ownSlots } from '../../../src/core/model/topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { moveSlots } from '../../../src/topologies/slots/move-slots';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { master, masters, plant } from '../../fixtures/slot-moves';

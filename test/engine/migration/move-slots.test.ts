@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
-import { slotOwners } from '../../../src/domain/model/slots/slot-owners';
-import { estimateMigration } from '../../../src/operations/migration/estimate';
-import { moveSlots } from '../../../src/operations/migration/move-slots';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import { slotOwners } from '../../../src/core/model/slots/slot-owners';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { estimateMigration } from '../../../src/topologies/slots/estimate';
+import { moveSlots } from '../../../src/topologies/slots/move-slots';
 import { SteadyClient } from '../../bench/reshard/steady-client';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { Fixture, work } from '../../fixtures/fixture';

@@ -1,5 +1,5 @@
 import { afterAll, expect } from 'vitest';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
 import { killMovers } from '../../bench/reshard/random-kill';
 import { SteadyClient } from '../../bench/reshard/steady-client';
 import { Fixture, work } from '../../fixtures/fixture';

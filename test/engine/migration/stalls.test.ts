@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { OWN_CLIENT_NAME } from '../../../src/domain/model/parse/client-list';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import type { MoveMethod } from '../../../src/domain/topologies/migration/migration-progress';
-import { moveSlots } from '../../../src/operations/migration/move-slots';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { NodeConnection } from '../../../src/redis/connection';
-import { ConnectionLost, NoReply } from '../../../src/redis/reply';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import { OWN_CLIENT_NAME } from '../../../src/core/model/parse/client-list';
+import type { MoveMethod } from '../../../src/core/model/slots/migration-progress';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { NodeConnection } from '../../../src/core/redis/connection';
+import { ConnectionLost, NoReply } from '../../../src/core/redis/reply';
+import { moveSlots } from '../../../src/topologies/slots/move-slots';
 import { SteadyClient } from '../../bench/reshard/steady-client';
 import { work } from '../../fixtures/fixture';
 import { fill } from '../../fixtures/slot-data';

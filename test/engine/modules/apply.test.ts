@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { Unavailable } from '../../lab/unavailable';
 import { IMAGE } from './image';

@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { containerOf } from '../../../src/domain/model/topology';
+import { containerOf } from '../../../src/core/model/topology';
 import { succeed } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';
 import { ModuleData, ownerOf } from './module-data';

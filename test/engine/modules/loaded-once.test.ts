@@ -1,15 +1,19 @@
 import { chmod } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { blueprintNow } from '../../../src/app/export/export';
-import { inspectContainer, removeContainer, stopContainer } from '../../../src/docker/containers/containers';
-import { sameOptions } from '../../../src/docker/containers/replace-container';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { composeFiles } from '../../../src/domain/topologies/export/compose';
-import { shellScript } from '../../../src/domain/topologies/export/shell-script';
-import { killNodes, restartNodes, startNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import {
+  inspectContainer,
+  removeContainer,
+  stopContainer,
+} from '../../../src/core/docker/containers/containers';
+import { sameOptions } from '../../../src/core/docker/containers/replace-container';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { composeFiles } from '../../../src/topologies/export/compose';
+import { blueprintNow } from '../../../src/topologies/export/export';
+import { shellScript } from '../../../src/topologies/export/shell-script';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { killNodes, restartNodes, startNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { ByHand } from '../../fixtures/by-hand';
 import { runProgram } from '../../fixtures/client-programs';
 import { docker } from '../../fixtures/docker-command';

@@ -1,10 +1,10 @@
 import { afterAll, expect } from 'vitest';
-import { listBackups } from '../../../src/docker/volumes/volumes';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import type { Shape, Spec } from '../../../src/domain/model/spec';
-import { masterOf, observedRole, ownSlots } from '../../../src/domain/model/topology';
-import { deleteBackup } from '../../../src/operations/backup/create-backup';
+import { listBackups } from '../../../src/core/docker/volumes/volumes';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../../src/core/model/spec';
+import { masterOf, observedRole, ownSlots } from '../../../src/core/model/topology';
+import { deleteBackup } from '../../../src/topologies/backup/create-backup';
 import { Fixture, node } from '../../fixtures/fixture';
 import { masters } from '../../fixtures/slot-moves';
 import { Unavailable } from '../../lab/unavailable';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { moveSlots } from '../../../src/operations/migration/move-slots';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { moveSlots } from '../../../src/topologies/slots/move-slots';
 import { cli, succeed } from '../../fixtures/command-line';
 import { node, work } from '../../fixtures/fixture';
 import { moveOf } from '../../fixtures/slot-moves';

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { containerOf } from '../../../src/domain/model/topology';
+import { containerOf } from '../../../src/core/model/topology';
 import { succeed } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';
 import { quickFailover } from '../../fixtures/fixture';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { containerOf } from '../../../src/domain/model/topology';
+import { containerOf } from '../../../src/core/model/topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';
 import { node } from '../../fixtures/fixture';

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { readStopRecords } from '../../../src/docker/records/stop-records';
+import { readStopRecords } from '../../../src/core/docker/records/stop-records';
 import { ByHand } from '../../fixtures/by-hand';
 import { cli, succeed } from '../../fixtures/command-line';
 import { forRelease, testRows } from '../../fixtures/variants';

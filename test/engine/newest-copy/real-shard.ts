@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { expect } from 'vitest';
-import { parseInfo } from '../../../src/domain/model/parse/info';
+import { parseInfo } from '../../../src/core/model/parse/info';
 import type { Move } from '../../fixtures/shard-model/moves';
 import type { Setup, World } from '../../fixtures/shard-model/world';
 import { projectDir } from '../../lab/paths';

@@ -1,7 +1,7 @@
 // @module-tag docker
 import { expect, test, vi } from 'vitest';
-import { LossRefused } from '../../../src/domain/model/loss';
-import { totalKeys } from '../../../src/domain/topologies/backup/backup';
+import { LossRefused } from '../../../src/core/model/loss';
+import { totalKeys } from '../../../src/topologies/backup/backup-layout';
 import { SERVER, UserProject } from '../../fixtures/user-project';
 
 vi.setConfig({ testTimeout: 180_000 });

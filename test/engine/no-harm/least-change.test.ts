@@ -2,10 +2,10 @@
 
 import { createHash } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
-import { planRepairs } from '../../../src/app/repair/plan-repairs';
-import { repairTopology } from '../../../src/app/repair/repair';
-import { type Failure, failureSentence } from '../../../src/domain/model/failure';
-import { render } from '../../../src/domain/model/text';
+import { type Failure, failureSentence } from '../../../src/core/model/failure';
+import { render } from '../../../src/core/model/text';
+import { planRepairs } from '../../../src/diagnosis/repair/preview-repairs';
+import { repairTopology } from '../../../src/diagnosis/repair/repair';
 import { work } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';
 import { SERVER, UserProject } from '../../fixtures/user-project';

@@ -1,6 +1,6 @@
 // Programs fail a drill, run the lines that its report advises, and pass the next one. Their own logs are the judge.
 import { expect, test } from 'vitest';
-import type { Spec } from '../../../src/domain/model/spec';
+import type { Spec } from '../../../src/core/model/spec';
 import { quickFailover } from '../../fixtures/fixture';
 import { isIndirect } from '../../fixtures/offline/indirect-advice';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';

@@ -5,13 +5,13 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { startTopology } from '../../../src/cli/library/start-topology';
 import type { DrillResult } from '../../../src/cli/library-types';
-import { CLIENTS } from '../../../src/domain/clients/connection-code/clients';
 import {
   CLIENT_NAME,
   type ConnectionInfo,
   connectionInfo,
   throughEndpoint,
-} from '../../../src/domain/model/connection-info';
+} from '../../../src/core/model/connection-info';
+import { CLIENTS } from '../../../src/topologies/connection-code/clients';
 import { cli, succeed } from '../../fixtures/command-line';
 import { quickFailover } from '../../fixtures/fixture';
 import { buildGoProgram } from '../../fixtures/go-programs';

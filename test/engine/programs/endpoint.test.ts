@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startTopology } from '../../../src/cli/library/start-topology';
-import { CLIENT_LIBRARIES } from '../../../src/domain/clients/programs/advice/catalog';
+import { CLIENT_LIBRARIES } from '../../../src/drills/programs/advice/catalog';
 import { cli } from '../../fixtures/command-line';
 import { quickFailover } from '../../fixtures/fixture';
 import { currentRedisPy } from './current-redis-py';

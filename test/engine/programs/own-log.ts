@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
-import { IOREDIS_REOPEN } from '../../../src/domain/clients/programs/advice/client-libraries';
+import { IOREDIS_REOPEN } from '../../../src/topologies/connection-code/libraries/client-libraries';
 import { ensureStockClients, PYTHON } from '../../fixtures/client-programs';
 
 export interface Recipe {

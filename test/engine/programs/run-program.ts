@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterEach, expect } from 'vitest';
-import { connectionInfo } from '../../../src/domain/model/connection-info';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
+import { connectionInfo } from '../../../src/core/model/connection-info';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { PYTHON } from '../../fixtures/client-programs';
 import { requireContainerAddresses } from '../../lab/container-addresses';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { removeContainer } from '../../../src/docker/containers/containers';
-import { editFile } from '../../../src/docker/containers/start-server';
-import { readFile } from '../../../src/docker/files/files';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { rebuildTopology } from '../../../src/operations/rebuild/rebuild-topology';
+import { removeContainer } from '../../../src/core/docker/containers/containers';
+import { editFile } from '../../../src/core/docker/containers/start-server';
+import { readFile } from '../../../src/core/docker/files/files';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { rebuildTopology } from '../../../src/topologies/rebuild/rebuild-topology';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { node, work } from '../../fixtures/fixture';
 

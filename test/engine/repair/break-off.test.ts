@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import type { RepairPlan } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { Cancelled } from '../../../src/domain/model/failure';
-import { runRepair } from '../../../src/operations/repair/run-repair';
+import { Cancelled } from '../../../src/core/model/failure';
+import type { RepairPlan } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { runRepair } from '../../../src/diagnosis/repair/run-repair';
 import { work } from '../../fixtures/fixture';
 import { agreed } from '../../fixtures/repairer';
 import { BrokenCluster } from './broken-cluster';

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
-import type { Finding } from '../../../src/domain/model/rules/rule';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf, selfPeer, topologyStructure } from '../../../src/domain/model/topology';
+import type { Finding } from '../../../src/core/model/rules/rule';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { containerOf, selfPeer, topologyStructure } from '../../../src/core/model/topology';
 import { Watch } from '../../fixtures/findings-watch';
 import { Fixture } from '../../fixtures/fixture';
 import { agreed, lines, Repairer } from '../../fixtures/repairer';

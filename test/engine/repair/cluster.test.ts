@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { putFiles, readFile } from '../../../src/docker/files/files';
-import type { Conflict } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { type Failure, failureSentence } from '../../../src/domain/model/failure';
-import type { Repair } from '../../../src/domain/model/rules/remedy';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf, masterOf, selfPeer, topologyStructure } from '../../../src/domain/model/topology';
-import { SERVER_GID, SERVER_UID } from '../../../src/operations/images/inspect-image';
-import { killNodes, startNodes, stopNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { runRepair } from '../../../src/operations/repair/run-repair';
+import { putFiles, readFile } from '../../../src/core/docker/files/files';
+import { type Failure, failureSentence } from '../../../src/core/model/failure';
+import type { Repair } from '../../../src/core/model/rules/remedy';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf, masterOf, selfPeer, topologyStructure } from '../../../src/core/model/topology';
+import type { Conflict } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { runRepair } from '../../../src/diagnosis/repair/run-repair';
+import { SERVER_GID, SERVER_UID } from '../../../src/topologies/servers/inspect-image';
+import { killNodes, startNodes, stopNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { Fixture, work } from '../../fixtures/fixture';
 import { agreed, Repairer } from '../../fixtures/repairer';
 

@@ -1,10 +1,10 @@
 // @module-tag docker
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { ClosableApplication } from '../../../src/app/application';
-import { nameMembers } from '../../../src/app/discovery/name-members';
-import { planRepairs } from '../../../src/app/repair/plan-repairs';
-import { type RepairResult, repairTopology } from '../../../src/app/repair/repair';
-import { render } from '../../../src/domain/model/text';
+import type { ClosableApplication } from '../../../src/core/application';
+import { render } from '../../../src/core/model/text';
+import { nameMembers } from '../../../src/diagnosis/discovery/name-members';
+import { planRepairs } from '../../../src/diagnosis/repair/preview-repairs';
+import { type RepairResult, repairTopology } from '../../../src/diagnosis/repair/repair';
 import { applicationOn } from '../../../src/features';
 import { ByHand } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';

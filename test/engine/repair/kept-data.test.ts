@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { planPossibleDrill } from '../../../src/operations/drill/run-drill';
-import { deletedByStopping, restartNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { planPossibleDrill } from '../../../src/drills/drill/run-drill';
+import { deletedByStopping, restartNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { ByHand } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';

@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
 import { cut, restoreWire } from '../findings/wires';
 import { BrokenCluster } from './broken-cluster';
 

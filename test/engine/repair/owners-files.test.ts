@@ -1,7 +1,7 @@
 // @module-tag docker
 import { expect, test } from 'vitest';
-import { repairTopology } from '../../../src/app/repair/repair';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
+import { repairTopology } from '../../../src/diagnosis/repair/repair';
 import { work } from '../../fixtures/fixture';
 import { UserProject } from '../../fixtures/user-project';
 

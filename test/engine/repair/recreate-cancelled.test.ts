@@ -1,9 +1,9 @@
 // @module-tag docker
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { EngineEvent } from '../../../src/docker/events';
-import type { RepairPlan } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { Cancelled } from '../../../src/domain/model/failure';
-import { runRepair } from '../../../src/operations/repair/run-repair';
+import type { EngineEvent } from '../../../src/core/docker/events';
+import { Cancelled } from '../../../src/core/model/failure';
+import type { RepairPlan } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { runRepair } from '../../../src/diagnosis/repair/run-repair';
 import { ByHand } from '../../fixtures/by-hand';
 import { work } from '../../fixtures/fixture';
 import { agreed, Repairer } from '../../fixtures/repairer';

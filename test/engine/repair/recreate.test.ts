@@ -1,6 +1,6 @@
 // @module-tag docker
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { observedRole } from '../../../src/domain/model/topology';
+import { observedRole } from '../../../src/core/model/topology';
 import { ByHand, ports } from '../../fixtures/by-hand';
 import { Repairer } from '../../fixtures/repairer';
 

@@ -3,11 +3,11 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { diagnoseTopology } from '../../../src/app/findings/diagnose';
-import { repairTopology } from '../../../src/app/repair/repair';
-import { findingLines } from '../../../src/cli/lines/finding-lines';
-import { render } from '../../../src/domain/model/text';
-import { newAuthority } from '../../../src/operations/tls/authority';
+import { findingLines } from '../../../src/cli/diagnosis/finding-lines';
+import { render } from '../../../src/core/model/text';
+import { diagnoseTopology } from '../../../src/diagnosis/findings/diagnose';
+import { repairTopology } from '../../../src/diagnosis/repair/repair';
+import { newAuthority } from '../../../src/topologies/tls/authority';
 import { work } from '../../fixtures/fixture';
 import { UserProject } from '../../fixtures/user-project';
 import { runPrinted } from './run-printed';

@@ -1,6 +1,6 @@
 // @module-tag release
 import { afterAll, expect, test } from 'vitest';
-import { observedRole } from '../../../src/domain/model/topology';
+import { observedRole } from '../../../src/core/model/topology';
 import { succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 

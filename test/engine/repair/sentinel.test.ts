@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Cancelled } from '../../../src/domain/model/failure';
-import type { Repair } from '../../../src/domain/model/rules/remedy';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { observedRole } from '../../../src/domain/model/topology';
-import { runRepair } from '../../../src/operations/repair/run-repair';
+import { Cancelled } from '../../../src/core/model/failure';
+import type { Repair } from '../../../src/core/model/rules/remedy';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { observedRole } from '../../../src/core/model/topology';
+import { runRepair } from '../../../src/diagnosis/repair/run-repair';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { agreed, Repairer } from '../../fixtures/repairer';
 

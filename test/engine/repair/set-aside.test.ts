@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import * as containers from '../../../src/docker/containers/containers';
-import * as files from '../../../src/docker/files/files';
-import { LockLost } from '../../../src/domain/model/operation-context';
-import { render, text } from '../../../src/domain/model/text';
+import * as containers from '../../../src/core/docker/containers/containers';
+import * as files from '../../../src/core/docker/files/files';
+import { LockLost } from '../../../src/core/model/operation-context';
+import { render, text } from '../../../src/core/model/text';
 import { ByHand } from '../../fixtures/by-hand';
 import { Repairer } from '../../fixtures/repairer';
 

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
-import { observedRole } from '../../../src/domain/model/topology';
-import { runRepair } from '../../../src/operations/repair/run-repair';
+import { observedRole } from '../../../src/core/model/topology';
+import { runRepair } from '../../../src/diagnosis/repair/run-repair';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { agreed, Repairer } from '../../fixtures/repairer';
 import { headOf } from '../../fixtures/shards';

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { masterOf, observedRole, selfPeer } from '../../../src/domain/model/topology';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
-import { askStrandedKeys } from '../../../src/redis/query-stranded-keys';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { masterOf, observedRole, selfPeer } from '../../../src/core/model/topology';
+import { askStrandedKeys } from '../../../src/core/redis/queries/query-stranded-keys';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { fillSlot } from '../../fixtures/fill-slot';
 import { Fixture, node, work } from '../../fixtures/fixture';

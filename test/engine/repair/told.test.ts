@@ -1,11 +1,11 @@
 import { afterAll, expect, test } from 'vitest';
-import { planRepairs } from '../../../src/app/repair/plan-repairs';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { existing } from '../../../src/domain/model/failure';
-import { repairText } from '../../../src/domain/model/rules/repair-text';
-import { render } from '../../../src/domain/model/text';
+import { existing } from '../../../src/core/model/failure';
+import { repairText } from '../../../src/core/model/rules/repair-text';
+import { render } from '../../../src/core/model/text';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { planRepairs } from '../../../src/diagnosis/repair/preview-repairs';
 import { applicationOn } from '../../../src/features';
-import { stopNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { stopNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { Fixture, work } from '../../fixtures/fixture';
 import { applyRepair } from '../../fixtures/repairer';
 

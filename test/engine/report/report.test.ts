@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { stopContainer } from '../../../src/docker/containers/containers';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
+import { stopContainer } from '../../../src/core/docker/containers/containers';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, node } from '../../fixtures/fixture';
 

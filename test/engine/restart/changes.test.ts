@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
-import { Cancelled } from '../../../src/domain/model/failure';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import type { NodeChange } from '../../../src/domain/topologies/restart/restart-plan';
-import { checkRestart } from '../../../src/operations/restart/check-restart';
-import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
+import { Cancelled } from '../../../src/core/model/failure';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { checkRestart } from '../../../src/topologies/apply/rolling-restart/check-restart';
+import type { NodeChange } from '../../../src/topologies/apply/rolling-restart/restart-plan';
+import { rollingRestart } from '../../../src/topologies/apply/rolling-restart/rolling-restart';
 import { backupsOf, containersOf, isMaster, keepingData, withTopology } from '../../fixtures/checked-data';
 import { Fixture, node, pollTopology, work } from '../../fixtures/fixture';
 import { dataPorts } from '../../fixtures/generated-data/round-trip';

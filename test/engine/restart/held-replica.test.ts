@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { containerOf } from '../../../src/domain/model/topology';
+import { containerOf } from '../../../src/core/model/topology';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { work } from '../../fixtures/fixture';
 

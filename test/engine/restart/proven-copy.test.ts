@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { Spec } from '../../../src/domain/model/spec';
+import type { Spec } from '../../../src/core/model/spec';
 import { ApplyFixture, only } from '../../fixtures/apply-fixture';
 import { work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

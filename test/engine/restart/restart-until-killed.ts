@@ -1,5 +1,5 @@
-import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
-import { NodeConnection } from '../../../src/redis/connection';
+import { NodeConnection } from '../../../src/core/redis/connection';
+import { rollingRestart } from '../../../src/topologies/apply/rolling-restart/rolling-restart';
 import { Fixture, work } from '../../fixtures/fixture';
 
 /**

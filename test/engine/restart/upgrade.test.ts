@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import type { Shape, Spec } from '../../../src/domain/model/spec';
-import { restartNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { checkRestart } from '../../../src/operations/restart/check-restart';
-import { rollingRestart } from '../../../src/operations/restart/rolling-restart';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import type { Shape, Spec } from '../../../src/core/model/spec';
+import { checkRestart } from '../../../src/topologies/apply/rolling-restart/check-restart';
+import { rollingRestart } from '../../../src/topologies/apply/rolling-restart/rolling-restart';
+import { restartNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { containersOf, isMaster, keepingData, versions, withTopology } from '../../fixtures/checked-data';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

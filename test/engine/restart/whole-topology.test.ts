@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { restartNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { restartNodes } from '../../../src/topologies/start-stop/lifecycle';
 import { ApplyFixture } from '../../fixtures/apply-fixture';
 import { work } from '../../fixtures/fixture';
 

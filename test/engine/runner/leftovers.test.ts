@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { hasVolume } from '../../../src/docker/volumes/volumes';
+import { hasVolume } from '../../../src/core/docker/volumes/volumes';
 import { Fixture } from '../../fixtures/fixture';
 import { Run } from '../../lab/leftovers';
 

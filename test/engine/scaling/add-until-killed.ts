@@ -1,8 +1,8 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../src/docker/connection/endpoint';
-import { render } from '../../../src/domain/model/text';
+import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
+import { render } from '../../../src/core/model/text';
 import { createMonitor } from '../../../src/features';
-import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
+import { addNodes, prepareAddition } from '../../../src/topologies/scaling/add-nodes';
 import { testLog } from '../../lab/test-log';
 
 /**

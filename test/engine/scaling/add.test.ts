@@ -1,18 +1,18 @@
 import { afterAll, expect, test } from 'vitest';
-import { describeShape } from '../../../src/domain/model/health/describe';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import { render } from '../../../src/domain/model/text';
+import { describeShape } from '../../../src/core/model/health/describe';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import { render } from '../../../src/core/model/text';
 import {
   masterOf,
   observedRole,
   ownSlots,
   selfPeer,
   topologyStructure,
-} from '../../../src/domain/model/topology';
-import { type AdditionRequest, additionObstacle } from '../../../src/domain/topologies/scaling/plan-addition';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
-import { addNodes, prepareAddition } from '../../../src/operations/scaling/add-nodes';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+} from '../../../src/core/model/topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { addNodes, prepareAddition } from '../../../src/topologies/scaling/add-nodes';
+import { type AdditionRequest, additionObstacle } from '../../../src/topologies/scaling/plan-addition';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { onServers } from '../../fixtures/variants';
 

@@ -1,28 +1,28 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
+import { Migrations } from '../../../src/core/activity/running-migrations';
 import {
   listTopologyContainers,
   removeContainer,
   startContainer,
-} from '../../../src/docker/containers/containers';
-import { Cancelled, Failure } from '../../../src/domain/model/failure';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import { render } from '../../../src/domain/model/text';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { planRemoval } from '../../../src/domain/topologies/scaling/plan-removal';
+} from '../../../src/core/docker/containers/containers';
+import { Cancelled, Failure } from '../../../src/core/model/failure';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import { render } from '../../../src/core/model/text';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../../src/features';
-import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
 import {
   addNodes,
   finishAddition,
   prepareAddition,
   removeAddition,
-} from '../../../src/operations/scaling/add-nodes';
-import { removeNode } from '../../../src/operations/scaling/remove-node';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+} from '../../../src/topologies/scaling/add-nodes';
+import { planRemoval } from '../../../src/topologies/scaling/plan-removal';
+import { removeNode } from '../../../src/topologies/scaling/remove-node';
+import { killNodes } from '../../../src/topologies/start-stop/lifecycle';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { testLog } from '../../lab/test-log';
 import { addAndDie } from './add-and-die';

@@ -1,6 +1,6 @@
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { observedRole, ownSlots } from '../../../src/domain/model/topology';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { observedRole, ownSlots } from '../../../src/core/model/topology';
 import { clientFor } from '../../bench/failover/clients';
 import { Writer } from '../../bench/failover/writer';
 import type { Fixture } from '../../fixtures/fixture';

@@ -1,18 +1,18 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { blueprintNow } from '../../../src/app/export/export';
-import { markdownText } from '../../../src/app/reports/document';
-import { nodeDocument, readNode } from '../../../src/app/reports/node-report';
-import { verifyDocument } from '../../../src/app/reports/verify-report';
-import { LABEL } from '../../../src/docker/labels';
-import { CLIENTS } from '../../../src/domain/clients/connection-code/clients';
-import { connectionInfo, environmentOf } from '../../../src/domain/model/connection-info';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { composeFiles } from '../../../src/domain/topologies/export/compose';
-import { specToRepeat } from '../../../src/domain/topologies/export/current-spec';
-import { shellScript } from '../../../src/domain/topologies/export/shell-script';
-import { topologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
-import { verifyTopology } from '../../../src/operations/verify/verify-topology';
+import { LABEL } from '../../../src/core/docker/labels';
+import { markdownText } from '../../../src/core/document';
+import { connectionInfo, environmentOf } from '../../../src/core/model/connection-info';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { nodeDocument, readNode } from '../../../src/diagnosis/reports/node-report';
+import { verifyDocument } from '../../../src/diagnosis/reports/verify-report';
+import { CLIENTS } from '../../../src/topologies/connection-code/clients';
+import { composeFiles } from '../../../src/topologies/export/compose';
+import { specToRepeat } from '../../../src/topologies/export/current-spec';
+import { blueprintNow } from '../../../src/topologies/export/export';
+import { shellScript } from '../../../src/topologies/export/shell-script';
+import { topologyFile } from '../../../src/topologies/topology-file/topology-file';
+import { verifyTopology } from '../../../src/topologies/verify/verify-topology';
 import { type Fixture, work } from '../../fixtures/fixture';
 
 /**

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { readFile } from '../../../src/docker/files/files';
-import { DATA_DIR, TLS_FOLDER } from '../../../src/domain/model/config/node-paths';
-import type { Secrets } from '../../../src/domain/model/secrets';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { CA_KEY } from '../../../src/domain/topologies/create/tls';
+import { readFile } from '../../../src/core/docker/files/files';
+import { DATA_DIR, TLS_FOLDER } from '../../../src/core/model/config/node-paths';
+import type { Secrets } from '../../../src/core/model/secrets';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { CA_KEY } from '../../../src/topologies/create/tls';
 import type { Fixture } from '../../fixtures/fixture';
 
 /**

@@ -2,8 +2,8 @@
 // With one password, anybody may ask a sentinel, but only those who have the password may change it.
 import { Redis } from 'ioredis';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
 import { succeed } from '../../fixtures/command-line';
 import { Fixture, node, pollTopology, quickFailover } from '../../fixtures/fixture';
 import { forRelease, testRows } from '../../fixtures/variants';

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect, onTestFinished, test } from 'vitest';
-import { readImageFile } from '../../../src/docker/files/files';
+import { readImageFile } from '../../../src/core/docker/files/files';
 import { ByHand } from '../../fixtures/by-hand';
 
 test('what a container has written is not taken for its image’s file, even behind a link', async () => {

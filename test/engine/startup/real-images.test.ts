@@ -5,13 +5,13 @@
 import { chmod } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { directivesIn, usualName } from '../../../src/domain/model/config/directives';
-import { assignmentIn } from '../../../src/domain/model/startup/container';
-import { fileContent } from '../../../src/domain/model/startup/content';
-import { imageNamed, imageOf, inStockImage } from '../../../src/domain/model/startup/images';
-import { readStart } from '../../../src/domain/model/startup/read-start';
-import { optionLines } from '../../../src/domain/model/startup/server-command';
-import { isKnown, plainWord } from '../../../src/domain/model/startup/traced';
+import { directivesIn, usualName } from '../../../src/core/model/config/directives';
+import { assignmentIn } from '../../../src/core/startup/container';
+import { fileContent } from '../../../src/core/startup/content';
+import { imageNamed, imageOf, inStockImage } from '../../../src/core/startup/images';
+import { readStart } from '../../../src/core/startup/read-start';
+import { optionLines } from '../../../src/core/startup/server-command';
+import { isKnown, plainWord } from '../../../src/core/startup/traced';
 import { ByHand } from '../../fixtures/by-hand';
 import { Unavailable } from '../../lab/unavailable';
 

@@ -1,8 +1,8 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { existing } from '../../../src/domain/model/failure';
-import type { Shape } from '../../../src/domain/model/spec';
+import { existing } from '../../../src/core/model/failure';
+import type { Shape } from '../../../src/core/model/spec';
 import { resultsDir } from '../../lab/paths';
 import { COMMANDS, type Command, type Use } from './commands';
 import { mustRun, type Result, runInProcess } from './in-process';

@@ -1,8 +1,8 @@
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { existing } from '../../../src/domain/model/failure';
-import { nodeCount } from '../../../src/domain/model/spec';
-import { containerOf, observedRole } from '../../../src/domain/model/topology';
-import { readTopologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
+import { existing } from '../../../src/core/model/failure';
+import { nodeCount } from '../../../src/core/model/spec';
+import { containerOf, observedRole } from '../../../src/core/model/topology';
+import { readTopologyFile } from '../../../src/topologies/topology-file/topology-file';
 import { forRelease, testRows } from '../../fixtures/variants';
 import { mustRun, runInProcess } from './in-process';
 import { Stage } from './stage';

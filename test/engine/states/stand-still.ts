@@ -1,13 +1,13 @@
 import { writeSync } from 'node:fs';
-import { restoreTopology } from '../../../src/app/backup/backup';
-import { setUpTopology } from '../../../src/app/create/create';
-import { selectBackup } from '../../../src/app/proposals/restore';
-import { readTopology } from '../../../src/app/topologies';
-import { createApplication } from '../../../src/cli/application';
-import { listBackups } from '../../../src/docker/volumes/volumes';
-import { silentLog } from '../../../src/domain/model/log';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { render, type Text } from '../../../src/domain/model/text';
+import { createApplication } from '../../../src/cli/core/application';
+import { listBackups } from '../../../src/core/docker/volumes/volumes';
+import { silentLog } from '../../../src/core/model/log';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { render, type Text } from '../../../src/core/model/text';
+import { restoreTopology } from '../../../src/topologies/backup/backup';
+import { selectBackup } from '../../../src/topologies/backup/propose-restore';
+import { setUpTopology } from '../../../src/topologies/create/create';
+import { readTopology } from '../../../src/topologies/find-topologies';
 
 /**
  * Another process, which gets no further than a given step.

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { expect } from 'vitest';
-import { exerciseSpec, startExercise } from '../../../src/app/exercise/exercise';
-import { existing } from '../../../src/domain/model/failure';
-import { defaultSpec, type Shape, type Spec } from '../../../src/domain/model/spec';
-import { containerOf, findNodeByName } from '../../../src/domain/model/topology';
+import { existing } from '../../../src/core/model/failure';
+import { defaultSpec, type Shape, type Spec } from '../../../src/core/model/spec';
+import { containerOf, findNodeByName } from '../../../src/core/model/topology';
 import { applicationOn } from '../../../src/features';
+import { exerciseSpec, startExercise } from '../../../src/learn/exercises/exercise';
 import { start } from '../../fixtures/command-line';
 import { work } from '../../fixtures/fixture';
 import { mustRun } from './in-process';

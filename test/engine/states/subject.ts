@@ -2,11 +2,11 @@ import { type ChildProcess, execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
 import { expect, vi } from 'vitest';
-import { LOCKOUT_PREFIX } from '../../../src/domain/model/config/acl-rules';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import type { Spec } from '../../../src/domain/model/spec';
-import { dataNodes, observedRole, topologyStructure } from '../../../src/domain/model/topology';
-import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
+import { LOCKOUT_PREFIX } from '../../../src/core/model/config/acl-rules';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import type { Spec } from '../../../src/core/model/spec';
+import { dataNodes, observedRole, topologyStructure } from '../../../src/core/model/topology';
+import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
 
 /** It loads no modules, so its servers start fastest. */
 export const IMAGE = 'redis:7.0';

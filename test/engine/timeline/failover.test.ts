@@ -1,14 +1,19 @@
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
-import type { EngineEvent } from '../../../src/docker/events';
-import type { TimelineEntry } from '../../../src/domain/diagnosis/timeline/entry';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { observedRole } from '../../../src/domain/model/topology';
-import { ReplicationHistory } from '../../../src/monitor/replication-history';
-import { Timelines } from '../../../src/monitor/timelines';
-import { killNodes, pauseNodes, startNodes, unpauseNodes } from '../../../src/operations/lifecycle/lifecycle';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import type { TimelineEntry } from '../../../src/core/activity/entry';
+import { Timelines } from '../../../src/core/activity/timelines';
+import type { EngineEvent } from '../../../src/core/docker/events';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { observedRole } from '../../../src/core/model/topology';
+import { ReplicationHistory } from '../../../src/core/monitor/history/history-recorder';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import {
+  killNodes,
+  pauseNodes,
+  startNodes,
+  unpauseNodes,
+} from '../../../src/topologies/start-stop/lifecycle';
 import { Fixture, node, work } from '../../fixtures/fixture';
 import { onServers } from '../../fixtures/variants';
 

@@ -1,10 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
-import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { observedRole } from '../../../src/domain/model/topology';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { observedRole } from '../../../src/core/model/topology';
 import { applicationOn } from '../../../src/features';
-import { killNodes } from '../../../src/operations/lifecycle/lifecycle';
+import { killNodes } from '../../../src/topologies/start-stop/lifecycle';
+import { actOnNodes } from '../../../src/topologies/start-stop/node-actions';
 import { Fixture, node, work } from '../../fixtures/fixture';
 
 const fixture = new Fixture();

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { failOver } from '../../../src/app/failover/failover';
-import { actOnNodes } from '../../../src/app/lifecycle/node-actions';
-import type { TimelineEntry } from '../../../src/domain/diagnosis/timeline/entry';
-import type { Shape } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { observedRole } from '../../../src/domain/model/topology';
+import type { TimelineEntry } from '../../../src/core/activity/entry';
+import type { Shape } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { observedRole } from '../../../src/core/model/topology';
+import { failOver } from '../../../src/topologies/failover/failover';
+import { actOnNodes } from '../../../src/topologies/start-stop/node-actions';
 import { AppFixture } from '../../fixtures/app-fixture';
 import { succeed } from '../../fixtures/command-line';
 import { node, work } from '../../fixtures/fixture';

@@ -1,5 +1,5 @@
-import type { TimelineEntry } from '../../../src/domain/diagnosis/timeline/entry';
-import { render } from '../../../src/domain/model/text';
+import type { TimelineEntry } from '../../../src/core/activity/entry';
+import { render } from '../../../src/core/model/text';
 
 /** A line of a server's log, or an event of the engine such as `kill`. */
 export interface Fact {

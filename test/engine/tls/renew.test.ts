@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { connect } from 'node:tls';
 import { afterAll, expect, test } from 'vitest';
-import { putFiles, readFile } from '../../../src/docker/files/files';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { tlsFiles } from '../../../src/domain/topologies/create/tls';
-import { authority } from '../../../src/operations/tls/authority';
+import { putFiles, readFile } from '../../../src/core/docker/files/files';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { tlsFiles } from '../../../src/topologies/create/tls';
+import { authority } from '../../../src/topologies/tls/authority';
 import { Fixture } from '../../fixtures/fixture';
 import { Repairer } from '../../fixtures/repairer';
 

@@ -1,25 +1,21 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { proposeFailover } from '../../../src/app/failover/failover';
-import { proposeReshard } from '../../../src/app/migration/migration';
-import { endAllTraffic } from '../../../src/app/traffic/running-traffic';
-import { proposeTraffic, type RunningTraffic, removeTraffic } from '../../../src/app/traffic/traffic';
-import { HOT_KEY } from '../../../src/domain/clients/traffic/sample-data';
-import {
-  DEFAULT_TRAFFIC,
-  SAMPLE_PREFIX,
-  SENDER_KEY,
-} from '../../../src/domain/clients/traffic/sample-traffic';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import { slotOwners } from '../../../src/domain/model/slots/slot-owners';
-import type { NodeSnapshot, ServerFacts } from '../../../src/domain/model/snapshot';
-import type { Shape, Spec } from '../../../src/domain/model/spec';
-import { containerOf, masterOf, observedRole, selfPeer } from '../../../src/domain/model/topology';
+import { DEFAULT_TRAFFIC, SAMPLE_PREFIX, SENDER_KEY } from '../../../src/core/model/sample-traffic';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import { slotOwners } from '../../../src/core/model/slots/slot-owners';
+import type { NodeSnapshot, ServerFacts } from '../../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../../src/core/model/spec';
+import { containerOf, masterOf, observedRole, selfPeer } from '../../../src/core/model/topology';
 import { applicationOn } from '../../../src/features';
-import { createBackup, discardBackup } from '../../../src/operations/backup/create-backup';
-import { restoreBackup } from '../../../src/operations/backup/restore-backup';
-import { ownConnection } from '../../../src/operations/nodes/node-handle';
-import { readMemory } from '../../../src/operations/nodes/read-memory';
-import { removeTopology } from '../../../src/operations/removal/remove-topology';
+import { createBackup, discardBackup } from '../../../src/topologies/backup/create-backup';
+import { restoreBackup } from '../../../src/topologies/backup/restore/restore-backup';
+import { proposeFailover } from '../../../src/topologies/failover/failover';
+import { ownConnection } from '../../../src/topologies/nodes/node-handle';
+import { readMemory } from '../../../src/topologies/nodes/read-memory';
+import { removeTopology } from '../../../src/topologies/removal/remove-topology';
+import { proposeReshard } from '../../../src/topologies/slots/migration';
+import { endAllTraffic } from '../../../src/topologies/traffic/running-traffic';
+import { HOT_KEY } from '../../../src/topologies/traffic/sample-data';
+import { proposeTraffic, type RunningTraffic, removeTraffic } from '../../../src/topologies/traffic/traffic';
 import { ByHand } from '../../fixtures/by-hand';
 import { cli, type Started, start, succeed } from '../../fixtures/command-line';
 import { Fixture, node, work } from '../../fixtures/fixture';

@@ -4,7 +4,7 @@
 import { chmod, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, vi } from 'vitest';
-import type { ApiPod } from '../../../src/domain/diagnosis/kubernetes/api-types';
+import type { ApiPod } from '../../../src/diagnosis/kubernetes/api-types';
 import { ByHand } from '../../fixtures/by-hand';
 import { cli } from '../../fixtures/command-line';
 import { forRelease, testRows } from '../../fixtures/variants';

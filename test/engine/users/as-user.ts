@@ -1,8 +1,8 @@
-import type { Login } from '../../../src/domain/model/secrets';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import { NodeConnection } from '../../../src/redis/connection';
-import type { Reply } from '../../../src/redis/reply';
+import type { Login } from '../../../src/core/model/secrets';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
+import { NodeConnection } from '../../../src/core/redis/connection';
+import type { Reply } from '../../../src/core/redis/reply';
 
 /** A node's reply to a command of this user; errors are returned as text. @param login undefined: not logged in */
 export async function saysTo(

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LOG_FILE_VARIABLE } from '../../../src/app/log-file';
+import { LOG_FILE_VARIABLE } from '../../../src/core/log-file';
 import { addLanguage, type Locale } from './language';
 
 export type Settings = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import type { ClusterPeer, ClusterView, NodeSnapshot, OpenSlot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import type { ClusterPeer, ClusterView, NodeSnapshot, OpenSlot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
 import type { PageSnapshot } from '../../../src/protocol';
 import { hexOf, ipOf, masterAnswer, node, replicaAnswer, server } from './nodes';
 import { snapshotOf } from './replication';

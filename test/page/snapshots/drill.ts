@@ -1,9 +1,9 @@
-import type { RunningDrill } from '../../../src/domain/clients/drill/running-drill';
-import type { ConnectedProgram } from '../../../src/domain/clients/programs/program-identity';
-import type { TimelineEntry } from '../../../src/domain/diagnosis/timeline/entry';
-import type { ClientImpact, DrillReport, Occurrence } from '../../../src/domain/model/observed/drill-report';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import { text } from '../../../src/domain/model/text';
+import type { TimelineEntry } from '../../../src/core/activity/entry';
+import type { ClientImpact, DrillReport, Occurrence } from '../../../src/core/model/observed/drill-report';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import { text } from '../../../src/core/model/text';
+import type { RunningDrill } from '../../../src/drills/drill/running-drill';
+import type { ConnectedProgram } from '../../../src/drills/programs/program-identity';
 import { NOW } from './nodes';
 
 /** The counts of a client that cannot write for a while, up to 19 s after the fault. */

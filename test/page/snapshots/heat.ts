@@ -1,4 +1,4 @@
-import type { SlotStats } from '../../../src/domain/model/slots/slot-stats';
+import type { SlotStats } from '../../../src/core/model/slots/slot-stats';
 import type { Opened } from '../open-page';
 import { NOW } from './nodes';
 

@@ -1,8 +1,5 @@
-import { text } from '../../../src/domain/model/text';
-import type {
-  MigrationEstimate,
-  MigrationProgress,
-} from '../../../src/domain/topologies/migration/migration-progress';
+import type { MigrationEstimate, MigrationProgress } from '../../../src/core/model/slots/migration-progress';
+import { text } from '../../../src/core/model/text';
 import type { PageSnapshot } from '../../../src/protocol';
 import { cluster } from './cluster';
 import { NOW } from './nodes';

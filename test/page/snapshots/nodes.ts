@@ -5,7 +5,7 @@ import type {
   NodeSnapshot,
   ReplicaSeen,
   ServerFacts,
-} from '../../../src/domain/model/snapshot';
+} from '../../../src/core/model/snapshot';
 
 /** The time of all recorded answers: 2026-11-22 12:04:31 UTC. */
 export const NOW = Date.UTC(2026, 10, 22, 12, 4, 31);

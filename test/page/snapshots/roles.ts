@@ -1,4 +1,4 @@
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
 import type { PageSnapshot } from '../../../src/protocol';
 import { cluster } from './cluster';
 import { hexOf, ipOf, masterAnswer, replicaAnswer } from './nodes';

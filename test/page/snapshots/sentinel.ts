@@ -1,5 +1,5 @@
-import type { NodeSnapshot, SentinelView } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
+import type { NodeSnapshot, SentinelView } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
 import type { PageSnapshot } from '../../../src/protocol';
 import { hexOf, ipOf, masterAnswer, NOW, node, replicaAnswer, type SentinelAnswer, server } from './nodes';
 import { replication, snapshotOf, withNode } from './replication';

@@ -1,6 +1,6 @@
-import { unaskedAnswer } from '../../../src/domain/model/answers/node-answers';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
+import { unaskedAnswer } from '../../../src/core/model/answers/node-answers';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
 import type { PageSnapshot } from '../../../src/protocol';
 import { NOW } from './nodes';
 

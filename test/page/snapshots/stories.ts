@@ -1,4 +1,4 @@
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
 import type { PageSnapshot } from '../../../src/protocol';
 import type { Opened } from '../open-page';
 import { calls } from '../parts';

@@ -1,5 +1,5 @@
-import type { TimelineEntry, TimelineStep } from '../../../src/domain/diagnosis/timeline/entry';
-import { text } from '../../../src/domain/model/text';
+import type { TimelineEntry, TimelineStep } from '../../../src/core/activity/entry';
+import { text } from '../../../src/core/model/text';
 import { NOW } from './nodes';
 
 const step = (

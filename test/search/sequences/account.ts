@@ -1,4 +1,4 @@
-import type { Persistence } from '../../../src/domain/model/spec';
+import type { Persistence } from '../../../src/core/model/spec';
 import type { Backup } from './backups';
 import { areEqual, type Data, describeLoss, differences } from './data';
 import { isWhole, judgeEnd } from './end';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
-import { parseInfo } from '../../../src/domain/model/parse/info';
+import { parseInfo } from '../../../src/core/model/parse/info';
 import { messageOf } from '../../lab/say';
 import { connectTo } from '../states/servers';
 

@@ -1,4 +1,4 @@
-import type { Persistence } from '../../../src/domain/model/spec';
+import type { Persistence } from '../../../src/core/model/spec';
 import { Dice, type Weighted } from './dice';
 import type { Sequence, Setup, Step, Work } from './sequence';
 import type { WriteKind } from './writes';

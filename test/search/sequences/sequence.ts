@@ -1,4 +1,4 @@
-import type { Persistence, Shape } from '../../../src/domain/model/spec';
+import type { Persistence, Shape } from '../../../src/core/model/spec';
 import type { Workload } from './busy/workloads';
 import type { Write } from './writes';
 

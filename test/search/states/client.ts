@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, Redis } from 'ioredis';
-import type { Login } from '../../../src/domain/model/secrets';
-import { masterNameOf, type Spec } from '../../../src/domain/model/spec';
+import type { Login } from '../../../src/core/model/secrets';
+import { masterNameOf, type Spec } from '../../../src/core/model/spec';
 import { messageOf } from '../../lab/say';
 import { connectTo, HOST, type Servers } from './servers';
 

@@ -1,7 +1,7 @@
 // No damage destroys the only copy of an acknowledged write, so none excuses a loss.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import type { Spec } from '../../../src/domain/model/spec';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import type { Spec } from '../../../src/core/model/spec';
 import { run } from '../../lab/run';
 import { messageOf } from '../../lab/say';
 import { TAGS } from './client';

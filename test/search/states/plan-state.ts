@@ -1,4 +1,4 @@
-import type { Persistence, Shape, Spec } from '../../../src/domain/model/spec';
+import type { Persistence, Shape, Spec } from '../../../src/core/model/spec';
 import { pickOne, randomNumbers } from '../../lab/random';
 
 /** One server for each way to move slots: key by key, and the atomic migrations of Redis and of Valkey. */

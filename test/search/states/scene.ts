@@ -1,4 +1,4 @@
-import type { Spec } from '../../../src/domain/model/spec';
+import type { Spec } from '../../../src/core/model/spec';
 import { pickOne } from '../../lab/random';
 import type { StateClient } from './client';
 import type { CommandLine } from './command-line';

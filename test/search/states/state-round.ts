@@ -1,9 +1,9 @@
 // Damages a topology while a client writes, does what users do, and recovers it with the product's own commands. No loss
 // is accepted and no crash takes the only copy of a write, so the client must then find everything that was acknowledged.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { deleteBackups } from '../../../src/app/backup/backup';
-import { listBackups } from '../../../src/docker/volumes/volumes';
-import type { Spec } from '../../../src/domain/model/spec';
+import { listBackups } from '../../../src/core/docker/volumes/volumes';
+import type { Spec } from '../../../src/core/model/spec';
+import { deleteBackups } from '../../../src/topologies/backup/backup';
 import { Fixture, work } from '../../fixtures/fixture';
 import { randomNumbers } from '../../lab/random';
 import { tryRun } from '../../lab/run';

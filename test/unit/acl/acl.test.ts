@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { PASSWORD } from '../../../src/domain/diagnosis/repair/repair-plan';
-import type { ServerVersion } from '../../../src/domain/model/images/server-version';
-import { loginAs, ownLogin, randomPassword } from '../../../src/domain/model/secrets';
-import { defaultSpec, nodeCount, type Shape, type Spec } from '../../../src/domain/model/spec';
-import { readUsersFile, sentinelPasswordLines, usersFile } from '../../../src/domain/topologies/create/acl';
-import { planTopology } from '../../../src/domain/topologies/create/plan-topology';
-import { dataAuthLines, sentinelAuthLines } from '../../../src/domain/topologies/create/server-config';
-import { exposureWarnings } from '../../../src/domain/topologies/create/spec-summary';
-import { specProblems } from '../../../src/domain/topologies/create/validate-spec';
-import { newUsers } from '../../../src/operations/create/create-topology';
-import { migrateAuth } from '../../../src/operations/migration/migrate-keys';
-import { withLogin } from '../../../src/operations/repair/send-commands';
+import { readUsersFile, sentinelPasswordLines, usersFile } from '../../../src/core/model/config/acl';
+import type { ServerVersion } from '../../../src/core/model/images/server-version';
+import { loginAs, ownLogin, randomPassword } from '../../../src/core/model/secrets';
+import { defaultSpec, nodeCount, type Shape, type Spec } from '../../../src/core/model/spec';
+import { specProblems } from '../../../src/core/model/validate-spec';
+import { PASSWORD } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { withLogin } from '../../../src/diagnosis/repair/send-commands';
+import { newUsers } from '../../../src/topologies/create/create-topology';
+import { planTopology } from '../../../src/topologies/create/plan-topology';
+import { dataAuthLines, sentinelAuthLines } from '../../../src/topologies/create/server-config';
+import { exposureWarnings } from '../../../src/topologies/create/spec-summary';
+import { migrateAuth } from '../../../src/topologies/slots/migrate-keys';
 
 const users = { admin: 'AdminWord', app: 'AppWord', replication: 'ReplWord', sentinel: 'SentWord' };
 const version = (product: ServerVersion['product'], major: number, minor: number): ServerVersion => ({

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { parseServerAccess } from '../../../src/core/model/config/acl';
 import {
   entranceWords,
   type LoginFault,
   loginFault,
   type ServerAccess,
-} from '../../../src/domain/model/observed/evidence';
-import { parseServerAccess } from '../../../src/domain/topologies/create/acl';
+} from '../../../src/core/model/observed/evidence';
 
 const HASH = `#${'5e88489'.padEnd(64, '0')}`;
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Spec } from '../../../src/domain/model/spec';
-import { updatedFile } from '../../../src/domain/topologies/apply/edit-file';
-import { readTopologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
+import type { Spec } from '../../../src/core/model/spec';
+import { updatedFile } from '../../../src/topologies/apply/edit-file';
+import { readTopologyFile } from '../../../src/topologies/topology-file/topology-file';
 
 const PATH = '/shop.redis-topology.json';
 

@@ -1,21 +1,17 @@
 import { expect, test } from 'vitest';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { defaultSpec, type Shape, type Spec } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
-import { recordedSpec } from '../../../src/domain/topologies/apply/applied-record';
-import {
-  type ApplyPlan,
-  allSteps,
-  CannotChangeInPlace,
-} from '../../../src/domain/topologies/apply/apply-plan';
-import { planLines } from '../../../src/domain/topologies/apply/describe-plan';
-import { differencesFrom, goalOf } from '../../../src/domain/topologies/apply/differences';
-import { planApply, reachableGoal } from '../../../src/domain/topologies/apply/plan-apply';
-import { wantedSpec } from '../../../src/domain/topologies/apply/wanted-spec';
-import type { TopologyFields } from '../../../src/domain/topologies/topology-file/topology-fields';
-import { readAppliedRecord } from '../../../src/stored/applied-record';
+import { recordedSpec } from '../../../src/core/model/observed/applied-record';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { defaultSpec, type Shape, type Spec } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { readAppliedRecord } from '../../../src/core/stored/applied-record';
+import { type ApplyPlan, allSteps, CannotChangeInPlace } from '../../../src/topologies/apply/apply-plan';
+import { planLines } from '../../../src/topologies/apply/describe-plan';
+import { differencesFrom, goalOf } from '../../../src/topologies/apply/differences';
+import { planApply, reachableGoal } from '../../../src/topologies/apply/plan-apply';
+import { wantedSpec } from '../../../src/topologies/apply/wanted-spec';
+import type { TopologyFields } from '../../../src/topologies/topology-file/topology-fields';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const MB = 2 ** 20;

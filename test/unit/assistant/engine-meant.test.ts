@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { contextForEngine } from '../../../src/ui/assistant-tools';
-import type { CommandContext } from '../../../src/ui/command-context';
+import { contextForEngine } from '../../../src/ui/core/assistant-tools';
+import type { CommandContext } from '../../../src/ui/core/command-context';
 import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 
 test('a tool works on the engine that its input names, and refuses one that is not shown', async () => {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Application } from '../../../src/app/application';
-import { inputSchemaOf, parseInput, TOOL_INPUTS, type ToolName } from '../../../src/app/tools/inputs';
-import { changingTool } from '../../../src/app/tools/tool';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { render, text } from '../../../src/domain/model/text';
+import { changingTool } from '../../../src/api/core/tool';
+import { inputSchemaOf, parseInput, TOOL_INPUTS, type ToolName } from '../../../src/api/core/tool-inputs';
+import type { Application } from '../../../src/core/application';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { render, text } from '../../../src/core/model/text';
 import { readText } from '../../fixtures/offline/project-files';
 
 test('the tools’ schemas in package.json are generated from what is validated; option -u updates them', async () => {

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { offerMcpServer } from '../../../src/ui/mcp-server';
+import { offerMcpServer } from '../../../src/ui/core/mcp-server';
 import { configured, cursor } from '../../fixtures/offline/fake-vscode';
 
 test('an editor that wants an MCP server gets one for the engine in use; others get none', () => {

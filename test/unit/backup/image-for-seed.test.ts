@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { seedOf, withImageForSeed } from '../../../src/app/backup/seed';
-import { specFromFields } from '../../../src/domain/topologies/topology-file/topology-fields';
+import { seedOf, withImageForSeed } from '../../../src/topologies/backup/seed';
+import { specFromFields } from '../../../src/topologies/topology-file/topology-fields';
 
 const folder = mkdtempSync(join(tmpdir(), 'seed-'));
 afterAll(() => rmSync(folder, { recursive: true }));

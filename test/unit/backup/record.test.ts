@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { LABEL } from '../../../src/docker/labels';
-import type { Backup } from '../../../src/domain/model/backup';
-import { keySlot, keySlotOfBytes } from '../../../src/domain/model/slots/key-slot';
-import { defaultSpec } from '../../../src/domain/model/spec';
+import { LABEL } from '../../../src/core/docker/labels';
+import type { Backup } from '../../../src/core/model/backup';
+import { keySlot, keySlotOfBytes } from '../../../src/core/model/slots/key-slot';
+import { defaultSpec } from '../../../src/core/model/spec';
+import { filesLabels, readBackupLabel, recordLabels } from '../../../src/core/stored/backup-record';
 import {
   backupNameProblem,
   backupVolume,
@@ -10,8 +11,7 @@ import {
   suggestedBackupName,
   totalBytes,
   totalKeys,
-} from '../../../src/domain/topologies/backup/backup';
-import { filesLabels, readBackupLabel, recordLabels } from '../../../src/stored/backup-record';
+} from '../../../src/topologies/backup/backup-layout';
 
 const saved: Backup = {
   id: '01234567-89ab-cdef-0123-456789abcdef',

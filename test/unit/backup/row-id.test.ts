@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { backupIdsOf, savedRowId } from '../../../src/ui/tree/top-rows';
+import { backupIdsOf, savedRowId } from '../../../src/ui/core/tree/top-rows';
 
 const [a, b] = ['a', 'b'].map((id) => savedRowId('engine:tcp://far:2376', id));
 

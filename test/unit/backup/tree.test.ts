@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Backup } from '../../../src/domain/model/backup';
-import { exportFolderName } from '../../../src/domain/topologies/backup/backup';
-import { topRows } from '../../../src/ui/tree/top-rows';
+import type { Backup } from '../../../src/core/model/backup';
+import { exportFolderName } from '../../../src/topologies/backup/backup-layout';
+import { topRows } from '../../../src/ui/core/tree/top-rows';
 import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 
 const backup: Backup = {

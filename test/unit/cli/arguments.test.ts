@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ACTION_NAMES } from '../../../src/cli/advice';
-import { explainPasswordValue, readLogin } from '../../../src/cli/arguments/password';
+import { ACTION_NAMES } from '../../../src/cli/core/advice';
 import { createProgram } from '../../../src/cli/program';
-import { withProgramSeparator } from '../../../src/cli/run/run-arguments';
+import { explainPasswordValue, readLogin } from '../../../src/cli/topologies/arguments/password';
+import { withProgramSeparator } from '../../../src/cli/topologies/run/run-arguments';
 
 const program = await createProgram();
 

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { COMMAND_NAMES } from '../../../src/cli/help';
+import { COMMAND_NAMES } from '../../../src/cli/core/help';
 import { createProgram } from '../../../src/cli/program';
 
 /** An argument or option in a help text: its term, and its description on one or more lines. */

@@ -12,7 +12,7 @@ function program({ hasOwnCache = false } = {}) {
   const temporary = join(root, 'tmp');
   mkdirSync(temporary);
   const outfile = join(root, 'cache.js');
-  buildSync({ entryPoints: ['src/cli/compile-cache.ts'], outfile, platform: 'node', format: 'cjs' });
+  buildSync({ entryPoints: ['src/cli/core/compile-cache.ts'], outfile, platform: 'node', format: 'cjs' });
   writeFileSync(
     join(root, 'main.js'),
     `if (!${hasOwnCache}) delete require('node:module').enableCompileCache;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { candidatesFor } from '../../../src/cli/completion/candidates';
+import { candidatesFor } from '../../../src/cli/core/completion/candidates';
 import { createProgram } from '../../../src/cli/program';
 
 const topology = (name: string, ...nodes: string[]) => ({ name, nodes: nodes.map((one) => ({ name: one })) });

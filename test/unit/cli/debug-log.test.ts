@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { debugLog } from '../../../src/cli/debug-log';
+import { debugLog } from '../../../src/cli/core/debug-log';
 
 function standardError(): () => string {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);

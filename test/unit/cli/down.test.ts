@@ -4,8 +4,8 @@ import { dirname, join, relative } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { Uri } from 'vscode';
 import { URI } from 'vscode-uri';
-import { fileMark } from '../../../src/app/topology-file/file-mark';
-import { loadTopologyFile } from '../../../src/app/topology-file/load-topology-file';
+import { fileMark } from '../../../src/topologies/topology-file/file-mark';
+import { loadTopologyFile } from '../../../src/topologies/topology-file/load-topology-file';
 
 const folder = mkdtempSync(join(tmpdir(), 'down-'));
 afterAll(() => rmSync(folder, { recursive: true }));

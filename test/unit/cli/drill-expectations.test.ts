@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { expectationsOf, junitReport } from '../../../src/cli/drill/drill-expectations';
-import { faultMsOf } from '../../../src/cli/drill/drill-verdict';
-import { duration } from '../../../src/cli/options';
-import { checkedFaultMs } from '../../../src/domain/clients/faults/fault-duration';
-import type { ClientImpact, DrillReport } from '../../../src/domain/model/observed/drill-report';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import { text } from '../../../src/domain/model/text';
+import { duration } from '../../../src/cli/core/options';
+import { expectationsOf, junitReport } from '../../../src/cli/drills/drill-expectations';
+import { faultMsOf } from '../../../src/cli/drills/drill-verdict';
+import type { ClientImpact, DrillReport } from '../../../src/core/model/observed/drill-report';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import { text } from '../../../src/core/model/text';
+import { checkedFaultMs } from '../../../src/drills/faults/fault-duration';
 
 const impact = (forMs: number, lost: number | undefined): ClientImpact => ({
   master: 'shop-1',

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { endOnWindows } from '../../../src/app/programs/child-program';
-import { say } from '../../../src/cli/output';
+import { say } from '../../../src/cli/core/output';
+import { endOnWindows } from '../../../src/drills/programs/child-program';
 
 /** Ends a program with a shell script in place of taskkill. @returns the warnings, once the program has exited */
 async function endWith(taskkill: string, program = 'setInterval(() => {}, 1000)'): Promise<string[]> {

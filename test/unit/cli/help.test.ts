@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { COMMAND_NAMES } from '../../../src/cli/help';
+import { COMMAND_NAMES } from '../../../src/cli/core/help';
 import { createProgram } from '../../../src/cli/program';
 
 /** What the parser prints in a terminal of 80 columns. */

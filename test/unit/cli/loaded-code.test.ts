@@ -12,7 +12,7 @@ const { inputs } = buildSync({
 
 /** The files and libraries that are loaded before a command begins. */
 function loadedBy(command: string): string[] {
-  const loaded = new Set(['src/cli/start.ts', `src/cli/commands/${command}.ts`]);
+  const loaded = new Set(['src/cli/start.ts', `src/cli/topologies/${command}.ts`]);
   for (const file of loaded)
     for (const { path, kind } of inputs[file]?.imports ?? []) if (kind !== 'dynamic-import') loaded.add(path);
   return [...loaded];
@@ -27,6 +27,6 @@ test.each([
   ['run', /^yaml|compose\/checks|operations\/(drill|lifecycle|take-down|backup)|redis\/forwarder/],
 ])('%s starts without the code of other features', (command, unwanted) => {
   const loaded = loadedBy(command);
-  expect(loaded).toContain('src/monitor/engine-monitor.ts');
+  expect(loaded).toContain('src/core/monitor/engine-monitor.ts');
   expect(loaded.filter((file) => unwanted.test(file))).toEqual([]);
 });

@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { withLogFile } from '../../../src/app/log-file';
-import { silentLog } from '../../../src/domain/model/log';
+import { withLogFile } from '../../../src/core/log-file';
+import { silentLog } from '../../../src/core/model/log';
 import { projectDir } from '../../lab/paths';
 import { tryRun } from '../../lab/run';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { swarmWarnings } from '../../../src/app/proposals/topology';
-import { say } from '../../../src/cli/output';
-import type { Engine } from '../../../src/docker/engine';
-import { defaultSpec } from '../../../src/domain/model/spec';
+import { say } from '../../../src/cli/core/output';
+import type { Engine } from '../../../src/core/docker/engine';
+import { defaultSpec } from '../../../src/core/model/spec';
+import { swarmWarnings } from '../../../src/topologies/create/propose-creation';
 import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 
 test('machines with a public address cause a warning that names the option, unless they get no nodes', async () => {

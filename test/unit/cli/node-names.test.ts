@@ -1,15 +1,15 @@
 // The command line on an engine that is only a list of topologies. Commands report the nodes that they would act on.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import * as addresses from '../../../src/app/addresses/watch-address';
-import * as nextStart from '../../../src/app/compose/next-start';
-import * as diagnose from '../../../src/app/findings/diagnose';
-import * as logs from '../../../src/app/logs/node-logs';
-import * as leftover from '../../../src/app/redis-cli/on-leftover';
-import * as application from '../../../src/cli/application';
+import * as application from '../../../src/cli/core/application';
 import { createProgram } from '../../../src/cli/program';
-import { readContainerRow } from '../../../src/docker/containers/container-row';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { text } from '../../../src/domain/model/text';
+import * as nextStart from '../../../src/compose/projects/next-start';
+import { readContainerRow } from '../../../src/core/docker/containers/container-row';
+import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { text } from '../../../src/core/model/text';
+import * as addresses from '../../../src/diagnosis/addresses/watch-address';
+import * as diagnose from '../../../src/diagnosis/findings/diagnose';
+import * as leftover from '../../../src/learn/redis-cli/on-leftover';
+import * as logs from '../../../src/topologies/nodes/node-logs';
 import { cluster } from '../../fixtures/offline/broken';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 

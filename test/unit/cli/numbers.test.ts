@@ -1,18 +1,18 @@
 // @module-tag long
 import { InvalidArgumentError } from 'commander';
 import { describe, expect, test } from 'vitest';
-import { linesToRead } from '../../../src/app/logs/node-logs';
-import { parseInput } from '../../../src/app/tools/inputs';
-import { failureMessage } from '../../../src/cli/advice';
+import { parseInput } from '../../../src/api/core/tool-inputs';
+import { failureMessage } from '../../../src/cli/core/advice';
 import { createProgram } from '../../../src/cli/program';
-import { Failure } from '../../../src/domain/model/failure';
-import { defaultSpec, type Shape } from '../../../src/domain/model/spec';
-import { nearestWhole } from '../../../src/domain/model/util/whole-number';
-import { wantedSpec } from '../../../src/domain/topologies/apply/wanted-spec';
-import { specProblems } from '../../../src/domain/topologies/create/validate-spec';
-import { specFromFields } from '../../../src/domain/topologies/topology-file/topology-fields';
-import { readTopologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
-import { SHAPE_SCHEMAS, SHAPES } from '../../../src/domain/topologies/topology-file/topology-schema';
+import { Failure } from '../../../src/core/model/failure';
+import { defaultSpec, type Shape } from '../../../src/core/model/spec';
+import { nearestWhole } from '../../../src/core/model/util/whole-number';
+import { specProblems } from '../../../src/core/model/validate-spec';
+import { wantedSpec } from '../../../src/topologies/apply/wanted-spec';
+import { linesToRead } from '../../../src/topologies/nodes/node-logs';
+import { specFromFields } from '../../../src/topologies/topology-file/topology-fields';
+import { readTopologyFile } from '../../../src/topologies/topology-file/topology-file';
+import { SHAPE_SCHEMAS, SHAPES } from '../../../src/topologies/topology-file/topology-schema';
 
 /** The message of a refusal; undefined if there was none. Any other error fails the test. */
 function refusalOf(act: () => unknown): string | undefined {

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { failureLines } from '../../../src/cli/advice';
-import { Output, say } from '../../../src/cli/output';
-import { StrategyNeeded } from '../../../src/domain/diagnosis/repair/strategy';
-import { Failure } from '../../../src/domain/model/failure';
-import { render, text } from '../../../src/domain/model/text';
-import { userAction } from '../../../src/domain/model/user-actions';
+import { failureLines } from '../../../src/cli/core/advice';
+import { Output, say } from '../../../src/cli/core/output';
+import { Failure } from '../../../src/core/model/failure';
+import { render, text } from '../../../src/core/model/text';
+import { userAction } from '../../../src/core/model/user-actions';
+import { StrategyNeeded } from '../../../src/diagnosis/repair/plans/strategy';
 import { readText, sourceFiles } from '../../fixtures/offline/project-files';
 import { templateCalls } from '../manifest/templates';
 
@@ -66,7 +66,7 @@ test('texts below the entry points name no command, menu or view of the editor',
       editorOnly.test(template) ? [`${file}: ${template}`] : [],
     ),
   );
-  const isTitle = (line: string): boolean => line.startsWith('src/domain/model/user-actions.ts');
+  const isTitle = (line: string): boolean => line.startsWith('src/core/model/user-actions.ts');
   expect(found.some(isTitle)).toBe(true);
   expect(found.filter((line) => !isTitle(line))).toEqual([]);
 });

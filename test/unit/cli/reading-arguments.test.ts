@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { argumentsMayWrite } from '../../../src/app/redis-cli/container';
-import { parseCommandList } from '../../../src/domain/console/command-list';
+import { parseCommandList } from '../../../src/learn/console/command-list';
+import { argumentsMayWrite } from '../../../src/learn/redis-cli/container';
 
 const list = parseCommandList(
   [

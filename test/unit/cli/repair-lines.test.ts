@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import type { RepairPreview } from '../../../src/app/repair/plan-repairs';
-import type { RepairResult } from '../../../src/app/repair/repair';
-import { previewLines, resultLines } from '../../../src/cli/lines/repair-lines';
-import type { NextStart, NextStep, Patch } from '../../../src/domain/compose/next-start';
-import { unsavedPassword } from '../../../src/domain/model/config/saving';
-import { advise } from '../../../src/domain/model/rules/remedy';
-import type { Finding } from '../../../src/domain/model/rules/rule';
-import { text } from '../../../src/domain/model/text';
+import { previewLines, resultLines } from '../../../src/cli/diagnosis/repair-lines';
+import { unsavedPassword } from '../../../src/core/model/config/saving';
+import type { NextStart, NextStep, Patch } from '../../../src/core/model/observed/next-start';
+import { advise } from '../../../src/core/model/rules/remedy';
+import type { Finding } from '../../../src/core/model/rules/rule';
+import { text } from '../../../src/core/model/text';
+import type { RepairPreview } from '../../../src/diagnosis/repair/preview-repairs';
+import type { RepairResult } from '../../../src/diagnosis/repair/repair';
 import { changed, replication, stopped } from '../../fixtures/offline/broken';
 
 const said = (words: string) => text('{0}', words);

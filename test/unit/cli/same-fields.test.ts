@@ -3,17 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { afterAll, expect, test } from 'vitest';
-import { requestOf, withSpecOptions } from '../../../src/cli/arguments/spec-options';
-import { specOf } from '../../../src/cli/arguments/topology-fields';
-import { unsetLines } from '../../../src/cli/formats/env-formats';
-import { staleVariables } from '../../../src/cli/formats/stale-variables';
-import type { Invocation } from '../../../src/cli/invocation';
-import { wantedSpec } from '../../../src/domain/topologies/apply/wanted-spec';
-import {
-  SHAPE_SCHEMAS,
-  SHAPES,
-  topologySchema,
-} from '../../../src/domain/topologies/topology-file/topology-schema';
+import type { Invocation } from '../../../src/cli/core/invocation';
+import { requestOf, withSpecOptions } from '../../../src/cli/topologies/arguments/spec-options';
+import { specOf } from '../../../src/cli/topologies/arguments/topology-fields';
+import { unsetLines } from '../../../src/cli/topologies/run/env-formats';
+import { staleVariables } from '../../../src/cli/topologies/run/stale-variables';
+import { wantedSpec } from '../../../src/topologies/apply/wanted-spec';
+import { SHAPE_SCHEMAS, SHAPES, topologySchema } from '../../../src/topologies/topology-file/topology-schema';
 import { pickOne, randomNumbers } from '../../lab/random';
 
 const folder = mkdtempSync(join(tmpdir(), 'same-fields-'));

@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { readLogin } from '../../../src/cli/arguments/password';
-import { specOf } from '../../../src/cli/arguments/topology-fields';
-import { Output } from '../../../src/cli/output';
+import { Output } from '../../../src/cli/core/output';
 import { createProgram } from '../../../src/cli/program';
-import { Failure } from '../../../src/domain/model/failure';
-import { text } from '../../../src/domain/model/text';
+import { readLogin } from '../../../src/cli/topologies/arguments/password';
+import { specOf } from '../../../src/cli/topologies/arguments/topology-fields';
+import { Failure } from '../../../src/core/model/failure';
+import { text } from '../../../src/core/model/text';
 
 const folder = mkdtempSync(join(tmpdir(), 'errors-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,15 +1,15 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { topologyWords } from '../../../src/cli/advice';
-import { UsageError } from '../../../src/cli/arguments/usage-error';
-import { findingLines } from '../../../src/cli/lines/finding-lines';
-import { statusLines } from '../../../src/cli/lines/status-lines';
-import { repeatedOptions } from '../../../src/cli/options';
-import type { NextStart } from '../../../src/domain/compose/next-start';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { failoverConditions } from '../../../src/domain/diagnosis/findings/outlook/failover-conditions';
-import { diagnosedHealth } from '../../../src/domain/model/health/topology-health';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render, text } from '../../../src/domain/model/text';
+import { topologyWords } from '../../../src/cli/core/advice';
+import { UsageError } from '../../../src/cli/core/arguments/usage-error';
+import { repeatedOptions } from '../../../src/cli/core/options';
+import { findingLines } from '../../../src/cli/diagnosis/finding-lines';
+import { statusLines } from '../../../src/cli/diagnosis/status-lines';
+import { diagnosedHealth } from '../../../src/core/model/health/topology-health';
+import type { NextStart } from '../../../src/core/model/observed/next-start';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render, text } from '../../../src/core/model/text';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { failoverConditions } from '../../../src/diagnosis/findings/outlook/failover-conditions';
 import {
   answering,
   changed,

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { loadTopologyFile } from '../../../src/app/topology-file/load-topology-file';
-import { specOf } from '../../../src/cli/arguments/topology-fields';
+import { specOf } from '../../../src/cli/topologies/arguments/topology-fields';
+import { loadTopologyFile } from '../../../src/topologies/topology-file/load-topology-file';
 
 test('the clients of a cluster run here, but in containers if its nodes are on several machines', () => {
   expect(specOf({ shape: 'cluster' }, 'shop')).toMatchObject({ clients: 'host' });

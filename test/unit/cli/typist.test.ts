@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { TerminalRedirections } from '../../../src/app/redis-cli/terminal-redirections';
+import { TerminalRedirections } from '../../../src/learn/redis-cli/terminal-redirections';
 
 /** Output arrives one character at a time, the worst that a network can do to it. */
 function session() {

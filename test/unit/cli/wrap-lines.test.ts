@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { sentenceLines, withSentences } from '../../../src/cli/lines/wrap-lines';
-import { Output, table } from '../../../src/cli/output';
-import { Failure } from '../../../src/domain/model/failure';
-import { text } from '../../../src/domain/model/text';
+import { Output, table } from '../../../src/cli/core/output';
+import { sentenceLines, withSentences } from '../../../src/cli/core/wrap-lines';
+import { Failure } from '../../../src/core/model/failure';
+import { text } from '../../../src/core/model/text';
 import { inTerminal } from './terminal';
 
 const PROSE =

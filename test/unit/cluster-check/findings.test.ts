@@ -1,16 +1,16 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { clusterCheckReport } from '../../../src/app/reports/cluster-check-report';
-import { markdownText } from '../../../src/app/reports/document';
-import { failureMessage } from '../../../src/cli/advice';
-import { parseAccepted } from '../../../src/cli/arguments/accepted-findings';
-import { fixesOf, taggedKeys } from '../../../src/domain/clients/cluster-check/advice';
-import { findingId } from '../../../src/domain/clients/cluster-check/finding';
-import { FindingTally } from '../../../src/domain/clients/cluster-check/finding-tally';
-import type { Failure } from '../../../src/domain/model/failure';
-import { keyName } from '../../../src/domain/model/slots/key-names';
-import { keySlot } from '../../../src/domain/model/slots/key-slot';
-import { render } from '../../../src/domain/model/text';
+import { failureMessage } from '../../../src/cli/core/advice';
+import { parseAccepted } from '../../../src/cli/diagnosis/accepted-findings';
+import { markdownText } from '../../../src/core/document';
+import type { Failure } from '../../../src/core/model/failure';
+import { keyName } from '../../../src/core/model/slots/key-names';
+import { keySlot } from '../../../src/core/model/slots/key-slot';
+import { render } from '../../../src/core/model/text';
+import { fixesOf, taggedKeys } from '../../../src/drills/cluster-check/advice';
+import { clusterCheckReport } from '../../../src/drills/cluster-check/cluster-check-report';
+import { findingId } from '../../../src/drills/cluster-check/finding';
+import { FindingTally } from '../../../src/drills/cluster-check/finding-tally';
 
 function findingsOf(uses: readonly (readonly string[])[], accepted: readonly string[] = []) {
   const tally = new FindingTally(accepted);

@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
-import { checkSummary, clusterCheckReport } from '../../../src/app/reports/cluster-check-report';
-import { markdownText } from '../../../src/app/reports/document';
-import { fixesOf } from '../../../src/domain/clients/cluster-check/advice';
+import { markdownText } from '../../../src/core/document';
+import { render } from '../../../src/core/model/text';
+import { fixesOf } from '../../../src/drills/cluster-check/advice';
+import { checkSummary, clusterCheckReport } from '../../../src/drills/cluster-check/cluster-check-report';
 import {
   type ClusterCheck,
   type ClusterFinding,
   findingId,
   findingLabel,
-} from '../../../src/domain/clients/cluster-check/finding';
-import { FindingTally } from '../../../src/domain/clients/cluster-check/finding-tally';
-import { ForwardedTraffic } from '../../../src/domain/clients/cluster-check/forwarded-traffic';
-import { keyPositions, keysOf } from '../../../src/domain/clients/cluster-check/key-positions';
-import { ServerTraffic } from '../../../src/domain/clients/cluster-check/server-traffic';
-import { render } from '../../../src/domain/model/text';
-import { Conversation } from '../../../src/redis/forwarder/conversation';
+} from '../../../src/drills/cluster-check/finding';
+import { FindingTally } from '../../../src/drills/cluster-check/finding-tally';
+import { ForwardedTraffic } from '../../../src/drills/cluster-check/forwarded-traffic';
+import { keyPositions, keysOf } from '../../../src/drills/cluster-check/key-positions';
+import { ServerTraffic } from '../../../src/drills/cluster-check/server-traffic';
+import { Conversation } from '../../../src/drills/forwarder/conversation';
 
 /** As COMMAND lists them. The modules declare only their first key. */
 const POSITIONS = keyPositions([

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
-import { belongsTo } from '../../../src/ui/commands/connections/belongs-to';
-import { settings } from '../../../src/ui/settings';
+import { settings } from '../../../src/ui/core/settings';
+import { belongsTo } from '../../../src/ui/diagnosis/belongs-to';
 import { choices } from '../../fixtures/offline/fake-vscode';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 import { row } from '../discovery/servers';

@@ -1,8 +1,8 @@
-import { existing } from '../../../src/domain/model/failure';
-import { silentLog } from '../../../src/domain/model/log';
-import { defaultSpec, type Spec } from '../../../src/domain/model/spec';
-import { Store } from '../../../src/monitor/store';
-import type { CommandContext } from '../../../src/ui/command-context';
+import { existing } from '../../../src/core/model/failure';
+import { silentLog } from '../../../src/core/model/log';
+import { defaultSpec, type Spec } from '../../../src/core/model/spec';
+import { Store } from '../../../src/core/monitor/store';
+import type { CommandContext } from '../../../src/ui/core/command-context';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 /** The context of a command with a single topology `t`, whose users have these passwords. */

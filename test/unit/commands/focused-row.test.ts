@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Cancelled } from '../../../src/domain/model/failure';
-import { silentLog } from '../../../src/domain/model/log';
-import type { EngineSessions } from '../../../src/monitor/engine-sessions';
-import { type CommandContext, contextOn } from '../../../src/ui/command-context';
+import { Cancelled } from '../../../src/core/model/failure';
+import { silentLog } from '../../../src/core/model/log';
+import type { EngineSessions } from '../../../src/core/monitor/engine-sessions';
+import { type CommandContext, contextOn } from '../../../src/ui/core/command-context';
 import {
   createTopologyCommand,
   createTopologyHere,
   refresh,
   refreshEngine,
-} from '../../../src/ui/commands/topology/topologies';
+} from '../../../src/ui/topologies/topologies';
 import { offered } from '../../fixtures/offline/fake-vscode';
 import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runWith } from '../../../src/ui/commands/clients/access';
+import { runWith } from '../../../src/ui/topologies/access';
 import { offered } from '../../fixtures/offline/fake-vscode';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 import { contextWith } from './context';

@@ -1,10 +1,10 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { Cancelled, Failure } from '../../../src/domain/model/failure';
-import { silentLog } from '../../../src/domain/model/log';
-import { text } from '../../../src/domain/model/text';
-import type { Command, CommandContext } from '../../../src/ui/command-context';
-import { tellResult } from '../../../src/ui/commands/dialogs/notices';
-import { runCommand } from '../../../src/ui/commands/run-command';
+import { Cancelled, Failure } from '../../../src/core/model/failure';
+import { silentLog } from '../../../src/core/model/log';
+import { text } from '../../../src/core/model/text';
+import type { Command, CommandContext } from '../../../src/ui/core/command-context';
+import { tellResult } from '../../../src/ui/core/dialogs/notices';
+import { runCommand } from '../../../src/ui/core/run-command';
 import { notices } from '../../fixtures/offline/fake-vscode';
 
 beforeEach(() => {

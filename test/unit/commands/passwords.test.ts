@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { copyConnectionCode, copyPassword } from '../../../src/ui/commands/clients/access';
+import { copyConnectionCode, copyPassword } from '../../../src/ui/topologies/access';
 import { choices, env, executed, notices } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 

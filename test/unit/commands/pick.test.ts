@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { text } from '../../../src/domain/model/text';
-import { type EngineSession, EngineSessions } from '../../../src/monitor/engine-sessions';
-import { Store } from '../../../src/monitor/store';
-import { contextOn } from '../../../src/ui/command-context';
-import { pickNodes, pickTopology } from '../../../src/ui/commands/dialogs/pick';
-import { selectRow } from '../../../src/ui/tree/selection';
+import { text } from '../../../src/core/model/text';
+import { type EngineSession, EngineSessions } from '../../../src/core/monitor/engine-sessions';
+import { Store } from '../../../src/core/monitor/store';
+import { contextOn } from '../../../src/ui/core/command-context';
+import { pickNodes, pickTopology } from '../../../src/ui/core/dialogs/pick';
+import { selectRow } from '../../../src/ui/core/tree/selection';
 import { choices, offered } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 

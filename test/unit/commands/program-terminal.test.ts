@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { window } from 'vscode';
-import { ProgramTerminal } from '../../../src/ui/commands/drill/program-terminal';
+import { ProgramTerminal } from '../../../src/ui/drills/program-terminal';
 
-vi.mock('../../../src/ui/commands/drill/python-environment', () => ({
+vi.mock('../../../src/ui/drills/python-environment', () => ({
   withPythonEnvironment: async (env: object) => env,
 }));
 

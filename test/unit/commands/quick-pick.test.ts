@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { window } from 'vscode';
-import { Cancelled } from '../../../src/domain/model/failure';
-import { growingQuickPick } from '../../../src/ui/commands/dialogs/quick-pick';
+import { Cancelled } from '../../../src/core/model/failure';
+import { growingQuickPick } from '../../../src/ui/core/dialogs/quick-pick';
 import { FakeInput } from '../../fixtures/offline/fake-vscode';
 
 const [local, swarm, remote] = [{ label: 'local' }, { label: 'swarm' }, { label: 'remote' }];

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { type ExtensionContext, window, workspace } from 'vscode';
-import type { EngineSessions } from '../../../src/monitor/engine-sessions';
-import { explainRemoteWindow } from '../../../src/ui/remote-window';
+import type { EngineSessions } from '../../../src/core/monitor/engine-sessions';
+import { explainRemoteWindow } from '../../../src/ui/core/remote-window';
 
 const { showInformationMessage } = window;
 const { workspaceFolders, textDocuments, onDidOpenTextDocument } = workspace;

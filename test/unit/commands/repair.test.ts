@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fixCommand } from '../../../src/ui/commands/problems/repair';
+import { fixCommand } from '../../../src/ui/diagnosis/repair';
 import { notices } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 

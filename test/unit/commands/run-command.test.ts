@@ -1,9 +1,9 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { Failure } from '../../../src/domain/model/failure';
-import { silentLog } from '../../../src/domain/model/log';
-import { text } from '../../../src/domain/model/text';
-import type { CommandContext } from '../../../src/ui/command-context';
-import { FailedAfterAnswers, runCommand } from '../../../src/ui/commands/run-command';
+import { Failure } from '../../../src/core/model/failure';
+import { silentLog } from '../../../src/core/model/log';
+import { text } from '../../../src/core/model/text';
+import type { CommandContext } from '../../../src/ui/core/command-context';
+import { FailedAfterAnswers, runCommand } from '../../../src/ui/core/run-command';
 import { executed, notices } from '../../fixtures/offline/fake-vscode';
 
 beforeEach(() => {

@@ -2,10 +2,10 @@ import { homedir } from 'node:os';
 import { posix } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { Uri, window } from 'vscode';
-import { Cancelled } from '../../../src/domain/model/failure';
-import { render } from '../../../src/domain/model/text';
-import { readTopologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
-import { saveAsFile } from '../../../src/ui/commands/files/topology-files';
+import { Cancelled } from '../../../src/core/model/failure';
+import { render } from '../../../src/core/model/text';
+import { readTopologyFile } from '../../../src/topologies/topology-file/topology-file';
+import { saveAsFile } from '../../../src/ui/topologies/topology-file-commands';
 import { filesElsewhere, proposed } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { unknownTopology } from '../../../src/app/topologies';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
+import { unknownTopology } from '../../../src/topologies/find-topologies';
 
 test('the name that several topologies share is answered with their whole names and ids', () => {
   const topologies = ['shop (cache)', 'shop (queue)', 'shopping'].map((name, i) => ({

@@ -2,11 +2,11 @@
 import { posix } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { UnreadableFile } from '../../../src/domain/compose/read/limits';
-import { Loader } from '../../../src/domain/compose/read/load';
-import { type Machine, readProject } from '../../../src/domain/compose/read/project';
-import { readYaml } from '../../../src/domain/compose/read/yaml-tree';
-import { Failure } from '../../../src/domain/model/failure';
+import { UnreadableFile } from '../../../src/compose/read/limits';
+import { Loader } from '../../../src/compose/read/load';
+import { type Machine, readProject } from '../../../src/compose/read/project';
+import { readYaml } from '../../../src/compose/read/yaml-tree';
+import { Failure } from '../../../src/core/model/failure';
 
 type Files = Record<string, string>;
 

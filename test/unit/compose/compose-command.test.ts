@@ -3,9 +3,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { commandLine } from '../../../src/app/compose/compose-command';
-import { Compose, complaintIn } from '../../../src/app/compose/compose-config';
-import { type ProjectLabels, readProject } from '../../../src/domain/compose/read/project';
+import { commandLine } from '../../../src/compose/projects/compose-command';
+import { Compose, complaintIn } from '../../../src/compose/projects/compose-config';
+import { type ProjectLabels, readProject } from '../../../src/compose/read/project';
 
 type Files = Record<string, string>;
 

@@ -3,7 +3,7 @@
 import { applyPatch } from 'diff';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { render, text } from '../../../src/domain/model/text';
+import { render, text } from '../../../src/core/model/text';
 import { compose, type Files, nextStart, patched, service } from './project';
 
 const PAIR = { master: 'master', replica: 'replica' } as const;

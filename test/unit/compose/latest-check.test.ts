@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
+import { silentLog } from '../../../src/core/model/log';
 import { NextStarts } from '../../../src/ui/compose/next-starts';
 
 test('a check of files that were saved later is kept, even if an earlier check ends after it', async () => {

@@ -1,8 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of Compose
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { NextStart } from '../../../src/domain/compose/next-start';
-import { render, type Text, text } from '../../../src/domain/model/text';
+import type { NextStart } from '../../../src/core/model/observed/next-start';
+import { render, type Text, text } from '../../../src/core/model/text';
 import { config, container } from '../../fixtures/offline/broken';
 import {
   compose,

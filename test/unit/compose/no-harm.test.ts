@@ -2,8 +2,8 @@
 // What a patch must leave alone: whatever the running servers contradict, the owner chose, or clients and strangers would notice.
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { NextStart } from '../../../src/domain/compose/next-start';
-import { render, type Text } from '../../../src/domain/model/text';
+import type { NextStart } from '../../../src/core/model/observed/next-start';
+import { render, type Text } from '../../../src/core/model/text';
 import { config } from '../../fixtures/offline/broken';
 import { compose, nextStart, patched, problemsOf, type Running, service } from './project';
 

@@ -1,7 +1,7 @@
 import { realpathSync, symlinkSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
-import { withScratchProject } from '../../../src/app/compose/scratch-project';
-import { silentLog } from '../../../src/domain/model/log';
+import { withScratchProject } from '../../../src/compose/projects/scratch-project';
+import { silentLog } from '../../../src/core/model/log';
 import { Folder } from '../lint/folder';
 
 test('a resolved path leads back from a temporary folder behind a link', { tags: ['posix'] }, async () => {

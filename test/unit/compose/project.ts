@@ -1,15 +1,15 @@
 // A Compose project in /p whose servers run as a test says, without any engine.
 import { posix } from 'node:path';
-import type { NextStart } from '../../../src/domain/compose/next-start';
-import { planNextStart } from '../../../src/domain/compose/plan-patch';
-import { readProject } from '../../../src/domain/compose/read/project';
-import { settingOf } from '../../../src/domain/compose/read/service-start';
-import { readSetup } from '../../../src/domain/compose/setup';
-import type { NodeEvidence } from '../../../src/domain/model/observed/evidence';
-import type { Finding } from '../../../src/domain/model/rules/rule';
-import type { Answer, ClusterView, NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { textOf } from '../../../src/domain/model/startup/traced';
-import { render } from '../../../src/domain/model/text';
+import { planNextStart } from '../../../src/compose/plan-patch';
+import { readProject } from '../../../src/compose/read/project';
+import { settingOf } from '../../../src/compose/read/service-start';
+import { readSetup } from '../../../src/compose/setup';
+import type { NodeEvidence } from '../../../src/core/model/observed/evidence';
+import type { NextStart } from '../../../src/core/model/observed/next-start';
+import type { Finding } from '../../../src/core/model/rules/rule';
+import type { Answer, ClusterView, NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { textOf } from '../../../src/core/startup/traced';
 import { config, container } from '../../fixtures/offline/broken';
 import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 

@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { splitCommand } from '../../../src/domain/compose/read/command-words';
-import { readProject, type Service } from '../../../src/domain/compose/read/project';
-import { textOf, untraced } from '../../../src/domain/model/startup/traced';
+import { splitCommand } from '../../../src/compose/read/command-words';
+import { readProject, type Service } from '../../../src/compose/read/project';
+import { textOf, untraced } from '../../../src/core/startup/traced';
 
 function projectOf(files: Record<string, string>, existing = ['a']) {
   const names = ['compose.yaml', 'compose.override.yaml'].filter((name) => name in files);

@@ -2,8 +2,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { writePatch } from '../../../src/app/compose/write-patch';
-import type { Patch } from '../../../src/domain/compose/next-start';
+import { writePatch } from '../../../src/compose/projects/write-patch';
+import type { Patch } from '../../../src/core/model/observed/next-start';
 
 test('a patch is not written once another file that Compose has checked it with has changed', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'write-patch-'));

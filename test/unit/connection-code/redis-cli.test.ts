@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { redisCliPowerShellCode, urls } from '../../../src/domain/clients/connection-code/redis-cli';
-import type { ConnectionInfo } from '../../../src/domain/model/connection-info';
+import type { ConnectionInfo } from '../../../src/core/model/connection-info';
+import { redisCliPowerShellCode, urls } from '../../../src/topologies/connection-code/redis-cli';
 
 const local = (port: number) => ({ host: '127.0.0.1', port });
 

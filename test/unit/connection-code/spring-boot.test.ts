@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { springBootCode } from '../../../src/domain/clients/connection-code/spring-boot';
-import { type ConnectionInfo, connectionInfo } from '../../../src/domain/model/connection-info';
+import { type ConnectionInfo, connectionInfo } from '../../../src/core/model/connection-info';
+import { springBootCode } from '../../../src/topologies/connection-code/spring-boot';
 import { topology } from '../../fixtures/offline/observed';
 import { HOSTILE } from '../quoting/hostile-values';
 

@@ -1,12 +1,8 @@
 import { expect, test } from 'vitest';
-import { CLIENTS } from '../../../src/domain/clients/connection-code/clients';
-import {
-  type ConnectionInfo,
-  connectionInfo,
-  environmentOf,
-} from '../../../src/domain/model/connection-info';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { defaultSpec, type Spec } from '../../../src/domain/model/spec';
+import { type ConnectionInfo, connectionInfo, environmentOf } from '../../../src/core/model/connection-info';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { defaultSpec, type Spec } from '../../../src/core/model/spec';
+import { CLIENTS } from '../../../src/topologies/connection-code/clients';
 import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const HERE = 'unix:///var/run/docker.sock';

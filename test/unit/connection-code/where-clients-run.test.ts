@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { topologyCapabilities } from '../../../src/domain/model/capabilities';
-import { parseServerVersion } from '../../../src/domain/model/images/server-version';
-import { type ClusterSpec, defaultSpec, type Spec } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { redisConf } from '../../../src/domain/topologies/create/server-config';
-import { summary } from '../../../src/domain/topologies/create/spec-summary';
-import { announceCommands } from '../../../src/operations/nodes/announce-endpoints';
-import { readSpec } from '../../../src/stored/spec';
-import { optionRows } from '../../../src/ui/wizard/options';
+import { topologyCapabilities } from '../../../src/core/model/capabilities';
+import { parseServerVersion } from '../../../src/core/model/images/server-version';
+import { type ClusterSpec, defaultSpec, type Spec } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { readSpec } from '../../../src/core/stored/spec';
+import { redisConf } from '../../../src/topologies/create/server-config';
+import { summary } from '../../../src/topologies/create/spec-summary';
+import { announceCommands } from '../../../src/topologies/nodes/announce-endpoints';
+import { optionRows } from '../../../src/ui/topologies/wizard/options';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const server = parseServerVersion('Redis server v=8.0.2');

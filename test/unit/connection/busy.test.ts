@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { expect, test } from 'vitest';
-import { NoReply, within } from '../../../src/redis/reply';
+import { NoReply, within } from '../../../src/core/redis/reply';
 
 /** A server in a thread of its own, which responds while this one is busy. */
 const SERVER = `

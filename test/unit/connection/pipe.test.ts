@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import { expect, test } from 'vitest';
-import { pipeCommands } from '../../../src/redis/pipe';
-import { ConnectionLost } from '../../../src/redis/reply';
+import { pipeCommands } from '../../../src/core/redis/pipe';
+import { ConnectionLost } from '../../../src/core/redis/reply';
 
 const socket = (): Duplex => new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
 

@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { within as withinForEngine } from '../../../src/docker/engine';
-import { NodeConnection } from '../../../src/redis/connection';
-import { within } from '../../../src/redis/reply';
-import { leadsTo } from '../../../src/redis/route-proofs';
-import { SCALE_VARIABLE, setScale, setScaleFromEnvironment, timeLimits } from '../../../src/time-limits';
+import { within as withinForEngine } from '../../../src/core/docker/engine';
+import { NodeConnection } from '../../../src/core/redis/connection';
+import { within } from '../../../src/core/redis/reply';
+import { leadsTo } from '../../../src/core/redis/route-proofs';
+import { SCALE_VARIABLE, setScale, setScaleFromEnvironment, timeLimits } from '../../../src/core/time-limits';
 
 afterEach(() => {
   vi.unstubAllEnvs();

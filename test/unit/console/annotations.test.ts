@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { wrongAddress } from '../../../src/domain/console/addresses';
-import { annotate, namesOfNodes } from '../../../src/domain/console/annotate';
-import { nodeCompletions } from '../../../src/domain/console/complete-node';
-import { maskMonitored, StreamTail } from '../../../src/domain/console/stream';
-import { existing } from '../../../src/domain/model/failure';
-import { render } from '../../../src/domain/model/text';
+import { existing } from '../../../src/core/model/failure';
+import { render } from '../../../src/core/model/text';
+import { wrongAddress } from '../../../src/learn/console/addresses';
+import { annotate, namesOfNodes } from '../../../src/learn/console/annotate';
+import { nodeCompletions } from '../../../src/learn/console/complete-node';
+import { maskMonitored, StreamTail } from '../../../src/learn/console/stream-command';
 import { idOf, unmet } from './surroundings';
 
 const cluster = unmet();

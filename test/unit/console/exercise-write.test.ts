@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { planStep } from '../../../src/domain/console/exercise-step';
-import { advance, isReached } from '../../../src/domain/model/exercise/progress';
-import type { Answer, ExerciseProgress, TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { Answer, ExerciseProgress, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { planStep } from '../../../src/learn/console/exercise-step';
+import { advance, isReached } from '../../../src/learn/exercises/goals/progress';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 /** @param former the history that it had before its promotion */

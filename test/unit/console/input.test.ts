@@ -1,6 +1,6 @@
 import { setImmediate as settled } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { existing } from '../../../src/domain/model/failure';
+import { existing } from '../../../src/core/model/failure';
 import type { CallResult, ConsoleCall } from '../../../src/protocol';
 import { ConsoleModel } from '../../../webview-ui/console/model';
 import { LIST, withSentinels } from './surroundings';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { joinWords, splitLine } from '../../../src/domain/console/command-line';
-import { maskLine } from '../../../src/domain/console/hide-passwords';
-import { printReply } from '../../../src/domain/console/print-reply';
-import { decode } from '../../../src/domain/model/parse/typed-command';
-import { type ReadReply, ReplyReader } from '../../../src/redis/reply-reader';
+import { decode } from '../../../src/core/model/parse/typed-command';
+import { type ReadReply, ReplyReader } from '../../../src/core/redis/reply-reader';
+import { joinWords, splitLine } from '../../../src/learn/console/command-line';
+import { maskLine } from '../../../src/learn/console/hide-passwords';
+import { printReply } from '../../../src/learn/console/print-reply';
 
 function read(bytes: string, size: number): ReadReply {
   const [reader, all] = [new ReplyReader(), Buffer.from(bytes)];

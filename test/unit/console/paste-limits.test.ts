@@ -1,9 +1,9 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { hasPromptOrProgram } from '../../../src/domain/console/paste/line-patterns';
-import { PASTE_LIMITS } from '../../../src/domain/console/paste/lines';
-import { readPaste } from '../../../src/domain/console/paste/read-paste';
+import { hasPromptOrProgram } from '../../../src/learn/paste/line-patterns';
+import { PASTE_LIMITS } from '../../../src/learn/paste/lines';
+import { readPaste } from '../../../src/learn/paste/read-paste';
 import { plan, reasons } from './pasted';
 import { LIST, withSentinels } from './surroundings';
 

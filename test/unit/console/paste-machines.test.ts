@@ -1,6 +1,6 @@
 // Tutorials whose servers all have the same prompt, several files for sentinels, or more servers than there are nodes.
 import { describe, expect, test } from 'vitest';
-import { stepsOf } from '../../../src/domain/console/paste/paste-steps';
+import { stepsOf } from '../../../src/learn/paste/paste-steps';
 import { plan, rows } from './pasted';
 import { idOf, unmet, withSentinels } from './surroundings';
 

@@ -1,8 +1,8 @@
 // A run stops where the text needs the user, and goes on with the roles that the nodes have then.
 import { expect, test } from 'vitest';
-import { readPaste } from '../../../src/domain/console/paste/read-paste';
-import { existing } from '../../../src/domain/model/failure';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
+import { existing } from '../../../src/core/model/failure';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { readPaste } from '../../../src/learn/paste/read-paste';
 import { Pasting } from '../../../webview-ui/console/pasting';
 import { master, observed, replica, sentinel } from '../../fixtures/offline/observed';
 import { HANDOUT } from '../../lab/handout';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readPaste } from '../../../src/domain/console/paste/read-paste';
+import { readPaste } from '../../../src/learn/paste/read-paste';
 import { rows } from './pasted';
 import { LIST } from './surroundings';
 

@@ -1,8 +1,8 @@
 // Replicas that a text relies on, but does not connect.
 import { expect, test } from 'vitest';
-import { missingReplicas } from '../../../src/domain/console/paste/missing-replicas';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { missingReplicas } from '../../../src/learn/paste/missing-replicas';
 import { observed, replica } from '../../fixtures/offline/observed';
 import { plan, rows } from './pasted';
 import { withSentinels } from './surroundings';

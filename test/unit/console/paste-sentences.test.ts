@@ -1,6 +1,6 @@
 // Lines for a shell that stand as code inside a sentence.
 import { expect, test } from 'vitest';
-import { readPaste } from '../../../src/domain/console/paste/read-paste';
+import { readPaste } from '../../../src/learn/paste/read-paste';
 import { rows } from './pasted';
 import { LIST } from './surroundings';
 

@@ -1,7 +1,7 @@
 // No pasted command may reach a node or a database that its text did not mean.
 import { describe, expect, test } from 'vitest';
-import { namesToRemember } from '../../../src/domain/console/paste/match-servers';
-import { stepsOf } from '../../../src/domain/console/paste/paste-steps';
+import { namesToRemember } from '../../../src/learn/paste/match-servers';
+import { stepsOf } from '../../../src/learn/paste/paste-steps';
 import { plan, rows } from './pasted';
 import { LIST, unmet, withSentinels } from './surroundings';
 

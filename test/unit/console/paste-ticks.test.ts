@@ -1,7 +1,7 @@
 // A wrong tick costs trust, and a missing one a click.
 import { describe, expect, test } from 'vitest';
-import { aliasLabel } from '../../../src/domain/console/paste/aliases';
-import { existing } from '../../../src/domain/model/failure';
+import { existing } from '../../../src/core/model/failure';
+import { aliasLabel } from '../../../src/learn/paste/aliases';
 import { PastedText, questionsOf } from '../../../webview-ui/console/pasted-text';
 import { plan, rows } from './pasted';
 import { LIST, withSentinels } from './surroundings';

@@ -1,8 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of shells
 // The lines with which tutorials connect their servers.
 import { describe, expect, test } from 'vitest';
-import { readPaste } from '../../../src/domain/console/paste/read-paste';
-import { existing } from '../../../src/domain/model/failure';
+import { existing } from '../../../src/core/model/failure';
+import { readPaste } from '../../../src/learn/paste/read-paste';
 import { rows } from './pasted';
 import { idOf, LIST, unmet, withSentinels } from './surroundings';
 

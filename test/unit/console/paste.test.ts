@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { hasPromptOrProgram } from '../../../src/domain/console/paste/line-patterns';
-import { namesToRemember } from '../../../src/domain/console/paste/match-servers';
-import { stepsOf } from '../../../src/domain/console/paste/paste-steps';
+import { hasPromptOrProgram } from '../../../src/learn/paste/line-patterns';
+import { namesToRemember } from '../../../src/learn/paste/match-servers';
+import { stepsOf } from '../../../src/learn/paste/paste-steps';
 import { observed } from '../../fixtures/offline/observed';
 import { HANDOUT } from '../../lab/handout';
 import { plan, reasons, rows } from './pasted';

@@ -1,9 +1,9 @@
-import type { PasteSetting } from '../../../src/domain/console/paste/paste-setting';
-import { planPaste } from '../../../src/domain/console/paste/plan-paste';
-import { readPaste } from '../../../src/domain/console/paste/read-paste';
-import { existing } from '../../../src/domain/model/failure';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import { existing } from '../../../src/core/model/failure';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import type { PasteSetting } from '../../../src/learn/paste/paste-setting';
+import { planPaste } from '../../../src/learn/paste/plan-paste';
+import { readPaste } from '../../../src/learn/paste/read-paste';
 import { LIST, withSentinels } from './surroundings';
 
 /** The console is on n2. */

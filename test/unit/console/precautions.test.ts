@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { splitLine } from '../../../src/domain/console/command-line';
-import { needsLock } from '../../../src/domain/console/precautions';
-import { decode } from '../../../src/domain/model/parse/typed-command';
+import { decode } from '../../../src/core/model/parse/typed-command';
+import { splitLine } from '../../../src/learn/console/command-line';
+import { needsLock } from '../../../src/learn/console/precautions';
 
 const locks = (line: string): boolean => needsLock((splitLine(line) ?? []).map(decode));
 

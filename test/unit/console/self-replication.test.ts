@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { followUpOf } from '../../../src/domain/console/follow-up';
-import { shortcomings } from '../../../src/domain/model/exercise/progress';
-import { existing } from '../../../src/domain/model/failure';
-import { drawnStructure } from '../../../src/domain/model/health/replica-chains';
-import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { membersOf } from '../../../src/domain/model/topology';
+import { existing } from '../../../src/core/model/failure';
+import { drawnStructure } from '../../../src/core/model/health/replica-chains';
+import type { Answer, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { membersOf } from '../../../src/core/model/topology';
+import { followUpOf } from '../../../src/learn/console/follow-up';
+import { shortcomings } from '../../../src/learn/exercises/goals/progress';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 const exercise = (...answers: Answer[]): TopologySnapshot => ({

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { explainError } from '../../../src/domain/console/explain-error';
-import { followUpOf } from '../../../src/domain/console/follow-up';
-import { existing } from '../../../src/domain/model/failure';
-import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
+import { existing } from '../../../src/core/model/failure';
+import type { Answer, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { explainError } from '../../../src/learn/console/explain-error';
+import { followUpOf } from '../../../src/learn/console/follow-up';
 import { master, replica, sentinel } from '../../fixtures/offline/observed';
 import { idOf, LIST, unmet, withSentinels } from './surroundings';
 

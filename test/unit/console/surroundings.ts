@@ -1,5 +1,5 @@
-import type { ListedCommand } from '../../../src/domain/console/command-list';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import type { ListedCommand } from '../../../src/learn/console/command-list';
 import { master, observed, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const ARITIES = {

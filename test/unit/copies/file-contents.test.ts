@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { isEmptySnapshot } from '../../../src/domain/model/rdb/snapshot-fields';
-import { hasLastCommands, snapshotPosition } from '../../../src/domain/topologies/copies/file-contents';
+import { hasLastCommands, snapshotPosition } from '../../../src/core/model/copies/file-contents';
+import { isEmptySnapshot } from '../../../src/core/model/rdb/snapshot-fields';
 
 const HISTORY = 'a'.repeat(40);
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { endOf } from '../../../src/domain/topologies/copies/copy';
-import { historyIn } from '../../../src/domain/topologies/copies/read-log';
+import { endOf } from '../../../src/core/model/copies/copy';
+import { historyIn } from '../../../src/core/model/copies/read-log';
 
 const second = (i: number) => Date.UTC(2026, 0, 1, 12, 0, 10 + i);
 const at = (replicationId: string, offset: number) => ({ replicationId, offset });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { endOf, UNKNOWN_COPY } from '../../../src/domain/topologies/copies/copy';
-import { NO_HISTORY } from '../../../src/domain/topologies/copies/data-history';
-import { stoppedCopy } from '../../../src/domain/topologies/copies/examined-copy';
-import { descendsFrom } from '../../../src/domain/topologies/copies/proofs';
+import { endOf, UNKNOWN_COPY } from '../../../src/core/model/copies/copy';
+import { NO_HISTORY } from '../../../src/core/model/copies/data-history';
+import { stoppedCopy } from '../../../src/core/model/copies/examined-copy';
+import { descendsFrom } from '../../../src/core/model/copies/proofs';
 
 const at = (replicationId: string, offset: number) => ({ replicationId, offset });
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { parseInfo } from '../../../src/domain/model/parse/info';
-import { hasReached } from '../../../src/domain/topologies/copies/proofs';
-import { copyInMemory } from '../../../src/domain/topologies/copies/running-copy';
+import { hasReached } from '../../../src/core/model/copies/proofs';
+import { copyInMemory } from '../../../src/core/model/copies/running-copy';
+import { parseInfo } from '../../../src/core/model/parse/info';
 
 const copyOf = (fields: Record<string, string>) =>
   copyInMemory(new Map(Object.entries({ role: 'master', master_replid: 'y', ...fields })));

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { endOf } from '../../../src/domain/topologies/copies/copy';
+import { endOf } from '../../../src/core/model/copies/copy';
 import {
   boundsByRecord,
   isSameStop,
   markOf,
   recordOfStop,
   type Stopped,
-} from '../../../src/domain/topologies/copies/stop-record';
+} from '../../../src/core/model/copies/stop-record';
 
 const INFO = {
   role: 'master',

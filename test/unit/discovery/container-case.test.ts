@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { DiscoveredContainer } from '../../../src/monitor/discovery/discovered-container';
-import type { Startup } from '../../../src/monitor/discovery/startup';
+import type { Startup } from '../../../src/core/startup/read-startup';
+import { DiscoveredContainer } from '../../../src/diagnosis/discovery/discovered-container';
 import { row } from './servers';
 
 /** Of a command that says nothing. */

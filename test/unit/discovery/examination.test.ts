@@ -1,18 +1,18 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { ContainerRow } from '../../../src/docker/containers/container-row';
-import type { Engine } from '../../../src/docker/engine';
-import { silentLog } from '../../../src/domain/model/log';
-import { DiscoveredContainer } from '../../../src/monitor/discovery/discovered-container';
+import type { ContainerRow } from '../../../src/core/docker/containers/container-row';
+import type { Engine } from '../../../src/core/docker/engine';
+import { silentLog } from '../../../src/core/model/log';
+import { NodeConnection } from '../../../src/core/redis/connection';
+import { Connections } from '../../../src/core/redis/connection-pool';
+import type { Startup } from '../../../src/core/startup/read-startup';
+import { DiscoveredContainer } from '../../../src/diagnosis/discovery/discovered-container';
 import {
   DiscoveryProbes,
   type ProbeTools,
   probeContainer,
-} from '../../../src/monitor/discovery/discovery-probes';
-import type { Startup } from '../../../src/monitor/discovery/startup';
-import { NodeConnection } from '../../../src/redis/connection';
-import { Connections } from '../../../src/redis/connection-pool';
+} from '../../../src/diagnosis/discovery/discovery-probes';
 import { replyLikeRedis } from './servers';
 
 const row = { facts: { name: 'c' } } as ContainerRow;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Group, groupServers } from '../../../src/domain/diagnosis/grouping/group-servers';
-import type { ServerRecord } from '../../../src/domain/diagnosis/grouping/sighting';
+import { type Group, groupServers } from '../../../src/diagnosis/discovery/grouping/group-servers';
+import type { ServerRecord } from '../../../src/diagnosis/discovery/grouping/sighting';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 /** Names of each group's members, and the addresses of its missing. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { type Group, groupServers } from '../../../src/domain/diagnosis/grouping/group-servers';
-import type { ServerRecord } from '../../../src/domain/diagnosis/grouping/sighting';
-import { identify } from '../../../src/monitor/discovery/identity';
+import { type Group, groupServers } from '../../../src/diagnosis/discovery/grouping/group-servers';
+import type { ServerRecord } from '../../../src/diagnosis/discovery/grouping/sighting';
+import { identify } from '../../../src/diagnosis/discovery/identity';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 const identities = (servers: readonly ServerRecord[]) =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { ContainerRow } from '../../../src/docker/containers/container-row';
-import { groupServers } from '../../../src/domain/diagnosis/grouping/group-servers';
-import type { LiveAnswer, ServerRecord } from '../../../src/domain/diagnosis/grouping/sighting';
+import type { ContainerRow } from '../../../src/core/docker/containers/container-row';
+import { groupServers } from '../../../src/diagnosis/discovery/grouping/group-servers';
+import type { LiveAnswer, ServerRecord } from '../../../src/diagnosis/discovery/grouping/sighting';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 const grouped = (...servers: ServerRecord[]): string[] =>

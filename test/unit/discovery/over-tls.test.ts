@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { foundCliCommand } from '../../../src/app/redis-cli/redis-cli';
-import { topologyCapabilities } from '../../../src/domain/model/capabilities';
-import { connectionInfo } from '../../../src/domain/model/connection-info';
-import { nodeHealth } from '../../../src/domain/model/health/node-health';
-import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render, text } from '../../../src/domain/model/text';
-import { requiresClientCertificates, usesTls } from '../../../src/domain/model/topology';
-import { specToRepeat } from '../../../src/domain/topologies/export/current-spec';
+import { topologyCapabilities } from '../../../src/core/model/capabilities';
+import { connectionInfo } from '../../../src/core/model/connection-info';
+import { nodeHealth } from '../../../src/core/model/health/node-health';
+import type { Answer, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render, text } from '../../../src/core/model/text';
+import { requiresClientCertificates, usesTls } from '../../../src/core/model/topology';
+import { foundCliCommand } from '../../../src/learn/redis-cli/redis-cli';
+import { specToRepeat } from '../../../src/topologies/export/current-spec';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 /** Made by somebody else: no spec says that it speaks TLS. */

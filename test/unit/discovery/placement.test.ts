@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { groupServers } from '../../../src/domain/diagnosis/grouping/group-servers';
+import { groupServers } from '../../../src/diagnosis/discovery/grouping/group-servers';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 const service = (n: number) =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { portsIn } from '../../../src/docker/networks/ports';
-import { readConfiguration } from '../../../src/monitor/discovery/configuration';
-import { isIgnored, mayBeServer } from '../../../src/monitor/discovery/discovery';
+import { portsIn } from '../../../src/core/docker/networks/ports';
+import { readConfiguration } from '../../../src/core/startup/configuration';
+import { isIgnored, mayBeServer } from '../../../src/diagnosis/discovery/discovery';
 import { row } from './servers';
 
 describe('a configuration', () => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
-import { Discovery } from '../../../src/monitor/discovery/discovery';
-import { SavedLogins } from '../../../src/monitor/discovery/saved-logins';
-import { Connections } from '../../../src/redis/connection-pool';
+import { silentLog } from '../../../src/core/model/log';
+import { Connections } from '../../../src/core/redis/connection-pool';
+import { Discovery } from '../../../src/diagnosis/discovery/discovery';
+import { SavedLogins } from '../../../src/diagnosis/discovery/saved-logins';
 import { row } from './servers';
 
 const DAY_MS = 86_400_000;

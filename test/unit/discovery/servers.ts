@@ -1,12 +1,12 @@
 import type { Socket } from 'node:net';
-import type { ContainerRow } from '../../../src/docker/containers/container-row';
+import type { ContainerRow } from '../../../src/core/docker/containers/container-row';
+import type { ClusterPeer, SentinelView } from '../../../src/core/model/snapshot';
 import {
   idsIn,
   kindOfAnswer,
   type LiveAnswer,
   type ServerRecord,
-} from '../../../src/domain/diagnosis/grouping/sighting';
-import type { ClusterPeer, SentinelView } from '../../../src/domain/model/snapshot';
+} from '../../../src/diagnosis/discovery/grouping/sighting';
 
 const SERVER = {
   version: '8.0.2',

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { discoveredTopology } from '../../../src/domain/diagnosis/grouping/discovered-topology';
-import { groupServers } from '../../../src/domain/diagnosis/grouping/group-servers';
-import type { ServerRecord } from '../../../src/domain/diagnosis/grouping/sighting';
-import { monitoredName } from '../../../src/domain/model/health/node-health';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { masterOf } from '../../../src/domain/model/topology';
-import { identify } from '../../../src/monitor/discovery/identity';
-import { topologyRow } from '../../../src/ui/tree/topology-rows';
+import { monitoredName } from '../../../src/core/model/health/node-health';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { masterOf } from '../../../src/core/model/topology';
+import { discoveredTopology } from '../../../src/diagnosis/discovery/grouping/discovered-topology';
+import { groupServers } from '../../../src/diagnosis/discovery/grouping/group-servers';
+import type { ServerRecord } from '../../../src/diagnosis/discovery/grouping/sighting';
+import { identify } from '../../../src/diagnosis/discovery/identity';
+import { topologyRow } from '../../../src/ui/core/tree/topology-rows';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 function topologies(servers: readonly ServerRecord[], previous?: TopologySnapshot): TopologySnapshot[] {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { directivesIn, tlsIn } from '../../../src/monitor/discovery/configuration';
+import { directivesIn, tlsIn } from '../../../src/core/startup/configuration';
 
 const FILES = 'tls-cert-file s.crt\ntls-key-file s.key\ntls-ca-cert-file ca.crt\n';
 const read = (content: string) => tlsIn(directivesIn(content));

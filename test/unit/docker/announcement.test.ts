@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { readAnnouncement } from '../../../src/docker/leases/announcement';
-import { text } from '../../../src/domain/model/text';
+import { readAnnouncement } from '../../../src/core/locks/announcement';
+import { text } from '../../../src/core/model/text';
 
 const doing = text('Restarting {0}', 'n0');
 const announcement = { topology: 't', origin: 'o', doing, effects: { stops: ['t/n0'], slots: [[0, 9]] } };

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { connectEngine, pingEngine } from '../../../src/docker/connection/connect-engine';
-import { removeAtOnce } from '../../../src/docker/connection/podman';
+import { connectEngine, pingEngine } from '../../../src/core/docker/connection/connect-engine';
+import { removeAtOnce } from '../../../src/core/docker/connection/podman';
 
 /** A connected engine that offers this version of the API, and the paths that it is asked for. */
 async function offering(version: string | undefined) {

@@ -1,9 +1,9 @@
 import type Dockerode from 'dockerode';
 import { describe, expect, it } from 'vitest';
-import { replaceContainer, sameOptions } from '../../../src/docker/containers/replace-container';
-import type { Engine } from '../../../src/docker/engine';
-import { cleaningEntryPoint } from '../../../src/domain/model/config/bundled-modules';
-import { NEVER } from '../../../src/domain/model/operation-context';
+import { replaceContainer, sameOptions } from '../../../src/core/docker/containers/replace-container';
+import type { Engine } from '../../../src/core/docker/engine';
+import { cleaningEntryPoint } from '../../../src/core/model/config/bundled-modules';
+import { NEVER } from '../../../src/core/model/operation-context';
 
 /** A sentinel in the host's network whose file is mounted by itself, as `docker inspect` shows it. */
 const old = {

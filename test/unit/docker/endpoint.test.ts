@@ -5,9 +5,13 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { builtInFolder, builtInSocket } from '../../../src/docker/connection/built-in-engine';
-import { listContexts } from '../../../src/docker/connection/contexts';
-import { type EndpointInput, isSameEndpoint, resolveEndpoint } from '../../../src/docker/connection/endpoint';
+import { builtInFolder, builtInSocket } from '../../../src/core/docker/connection/built-in-engine';
+import { listContexts } from '../../../src/core/docker/connection/contexts';
+import {
+  type EndpointInput,
+  isSameEndpoint,
+  resolveEndpoint,
+} from '../../../src/core/docker/connection/endpoint';
 
 let home: string;
 const servers: Server[] = [];

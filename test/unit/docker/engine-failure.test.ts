@@ -4,20 +4,20 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { connectEngine, pingEngine } from '../../../src/docker/connection/connect-engine';
+import { connectEngine, pingEngine } from '../../../src/core/docker/connection/connect-engine';
 import {
   listTopologyContainers,
   removeContainer,
   startContainer,
-} from '../../../src/docker/containers/containers';
-import type { Engine } from '../../../src/docker/engine';
-import { engineFailure, engineTrouble, isConflict, isNotFound } from '../../../src/docker/engine-errors';
-import { watchEvents } from '../../../src/docker/events';
-import { pullImage } from '../../../src/docker/images/pull-image';
-import { portHolders } from '../../../src/docker/networks/port-holders';
-import { removeVolume } from '../../../src/docker/volumes/volumes';
-import { Cancelled, Failure } from '../../../src/domain/model/failure';
-import { render, text } from '../../../src/domain/model/text';
+} from '../../../src/core/docker/containers/containers';
+import type { Engine } from '../../../src/core/docker/engine';
+import { engineFailure, engineTrouble, isConflict, isNotFound } from '../../../src/core/docker/engine-errors';
+import { watchEvents } from '../../../src/core/docker/events';
+import { pullImage } from '../../../src/core/docker/images/pull-image';
+import { portHolders } from '../../../src/core/docker/networks/port-holders';
+import { removeVolume } from '../../../src/core/docker/volumes/volumes';
+import { Cancelled, Failure } from '../../../src/core/model/failure';
+import { render, text } from '../../../src/core/model/text';
 
 const what = text('It failed');
 

@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { LABEL } from '../../../src/docker/labels';
-import { hasMakerEnded, processLabels } from '../../../src/docker/leases/holder-process';
-import { LeaseWatch } from '../../../src/docker/leases/lease-watch';
+import { LABEL } from '../../../src/core/docker/labels';
+import { hasMakerEnded, processLabels } from '../../../src/core/locks/holder-process';
+import { LeaseWatch } from '../../../src/core/locks/lease-watch';
 
 const [scope, pid, started] = processLabels()[LABEL.leaseProcess]?.split(' ') ?? [];
 

@@ -4,11 +4,11 @@ import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine } from '../../../src/docker/connection/connect-engine';
-import { listAllContainers, listTopologyContainers } from '../../../src/docker/containers/containers';
-import type { Engine } from '../../../src/docker/engine';
-import { LABEL, type NodeLabels, ownLabels, writeNodeLabels } from '../../../src/docker/labels';
-import { readPins } from '../../../src/docker/leases/run-lease';
+import { connectEngine } from '../../../src/core/docker/connection/connect-engine';
+import { listAllContainers, listTopologyContainers } from '../../../src/core/docker/containers/containers';
+import type { Engine } from '../../../src/core/docker/engine';
+import { LABEL, type NodeLabels, ownLabels, writeNodeLabels } from '../../../src/core/docker/labels';
+import { readPins } from '../../../src/core/locks/run-lease';
 
 const node: NodeLabels = {
   topology: 'd3b07384-d9a0-4c9b-8f3e-000000000001',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { LABEL } from '../../../src/docker/labels';
-import { LeaseWatch } from '../../../src/docker/leases/lease-watch';
+import { LABEL } from '../../../src/core/docker/labels';
+import { LeaseWatch } from '../../../src/core/locks/lease-watch';
 
 const NOW = 1_000_000_000;
 

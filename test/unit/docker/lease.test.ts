@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { Engine } from '../../../src/docker/engine';
-import { engineFailure } from '../../../src/docker/engine-errors';
-import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../../../src/docker/leases/lease';
-import { Failure } from '../../../src/domain/model/failure';
-import type { Text } from '../../../src/domain/model/text';
-import { setScale, setScaleFromEnvironment } from '../../../src/time-limits';
+import type { Engine } from '../../../src/core/docker/engine';
+import { engineFailure } from '../../../src/core/docker/engine-errors';
+import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../../../src/core/locks/lease';
+import { Failure } from '../../../src/core/model/failure';
+import type { Text } from '../../../src/core/model/text';
+import { setScale, setScaleFromEnvironment } from '../../../src/core/time-limits';
 
 /** Time is simulated: hours of takeovers pass in a second. */
 beforeEach(() => void vi.useFakeTimers());

@@ -16,10 +16,10 @@ import {
   type ProxyAgentParams,
 } from '@vscode/proxy-agent';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine, pingEngine } from '../../../src/docker/connection/connect-engine';
-import type { TlsFiles } from '../../../src/docker/connection/contexts';
-import type { Engine } from '../../../src/docker/engine';
-import { exec } from '../../../src/docker/exec/exec';
+import { connectEngine, pingEngine } from '../../../src/core/docker/connection/connect-engine';
+import type { TlsFiles } from '../../../src/core/docker/connection/contexts';
+import type { Engine } from '../../../src/core/docker/engine';
+import { exec } from '../../../src/core/docker/exec/exec';
 import { type Certificates, makeCertificates } from '../../lab/engines/certificates';
 
 /** Leads to this machine too, and VS Code's proxy support does not know that: it leaves requests to itself alone. */

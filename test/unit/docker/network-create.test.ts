@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { connectEngine } from '../../../src/docker/connection/connect-engine';
-import type { Engine } from '../../../src/docker/engine';
-import { createTopologyNetwork } from '../../../src/docker/networks/networks';
+import { connectEngine } from '../../../src/core/docker/connection/connect-engine';
+import type { Engine } from '../../../src/core/docker/engine';
+import { createTopologyNetwork } from '../../../src/core/docker/networks/networks';
 
 /**
  * An engine that knows networks only. Like Docker, it chooses the lowest free subnet. It can be told how often another

@@ -3,9 +3,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { connectEngine } from '../../../src/docker/connection/connect-engine';
-import { allowsFixedAddress } from '../../../src/docker/containers/helper-container';
-import { connectNetwork, createTopologyNetwork } from '../../../src/docker/networks/networks';
+import { connectEngine } from '../../../src/core/docker/connection/connect-engine';
+import { allowsFixedAddress } from '../../../src/core/docker/containers/helper-container';
+import { connectNetwork, createTopologyNetwork } from '../../../src/core/docker/networks/networks';
 
 /** Stands in for Docker 29 and Podman 5: refuses requests in their words, and otherwise agrees. */
 async function engineThatRefuses(refusal: (request: string) => string | false, Networks = {}) {

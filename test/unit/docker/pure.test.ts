@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { sshArguments } from '../../../src/docker/connection/ssh-stream';
-import { readContainerRow } from '../../../src/docker/containers/container-row';
-import { TimedOut, within } from '../../../src/docker/engine';
-import { readEngineEvent } from '../../../src/docker/events';
-import { tunnelScript } from '../../../src/docker/exec/exec';
-import { LABEL } from '../../../src/docker/labels';
-import { hostAddresses } from '../../../src/domain/model/addresses/subnets';
+import { sshArguments } from '../../../src/core/docker/connection/ssh-stream';
+import { readContainerRow } from '../../../src/core/docker/containers/container-row';
+import { TimedOut, within } from '../../../src/core/docker/engine';
+import { readEngineEvent } from '../../../src/core/docker/events';
+import { tunnelScript } from '../../../src/core/docker/exec/exec';
+import { LABEL } from '../../../src/core/docker/labels';
+import { hostAddresses } from '../../../src/core/model/addresses/subnets';
 
 test('addresses leave out the network, the gateway and the broadcast', () => {
   const at = hostAddresses('172.18.0.0/16', '172.18.0.1');

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { findLogin, registryOf } from '../../../src/docker/images/registry-login';
+import { findLogin, registryOf } from '../../../src/core/docker/images/registry-login';
 
 const HUB = 'https://index.docker.io/v1/';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nameOnHub, parseRegistryPrefix } from '../../../src/docker/images/registry-prefix';
+import { nameOnHub, parseRegistryPrefix } from '../../../src/core/docker/images/registry-prefix';
 
 test.each([
   ['mirror.example.com', 'mirror.example.com'],

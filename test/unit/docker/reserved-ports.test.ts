@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, Server } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { assertOnlyListener, isHostPortFree } from '../../../src/docker/networks/ports';
+import { assertOnlyListener, isHostPortFree } from '../../../src/core/docker/networks/ports';
 
 test('a port that Windows reserves is taken, but a privileged one is left to the engine', async () => {
   const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Endpoint } from '../../../src/docker/connection/endpoint';
-import { isSameEndpoint } from '../../../src/docker/connection/endpoint';
+import type { Endpoint } from '../../../src/core/docker/connection/endpoint';
+import { isSameEndpoint } from '../../../src/core/docker/connection/endpoint';
 
 const at: Endpoint = { id: 'tcp://a:2376', name: 'a', host: 'tcp://a:2376', source: 'currentContext' };
 const withKey = (key: string): Endpoint => ({ ...at, tls: { key: Buffer.from(key) } });

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate as tick } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { within } from '../../../src/docker/engine';
+import { within } from '../../../src/core/docker/engine';
 
 test('many requests share the signal of their operation without a warning', async () => {
   const { signal } = new AbortController();

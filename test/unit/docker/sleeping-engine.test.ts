@@ -5,10 +5,10 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { createApplication } from '../../../src/cli/application';
-import { silentLog } from '../../../src/domain/model/log';
-import { render } from '../../../src/domain/model/text';
-import { timeLimits } from '../../../src/time-limits';
+import { createApplication } from '../../../src/cli/core/application';
+import { silentLog } from '../../../src/core/model/log';
+import { render } from '../../../src/core/model/text';
+import { timeLimits } from '../../../src/core/time-limits';
 
 test('a local engine that is slow to wake up is waited for, and the user is told', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'engine-'));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { stopServer } from '../../../src/docker/containers/stop-server';
-import type { Engine } from '../../../src/docker/engine';
+import { stopServer } from '../../../src/core/docker/containers/stop-server';
+import type { Engine } from '../../../src/core/docker/engine';
 
 const YEAR = 365 * 24 * 3600;
 

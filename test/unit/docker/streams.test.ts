@@ -1,9 +1,9 @@
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Demultiplexer } from '../../../src/docker/exec/demux';
-import { beginningOfFile, packFiles, unpackFiles } from '../../../src/docker/files/tar';
-import { readNdjson } from '../../../src/docker/ndjson';
+import { Demultiplexer } from '../../../src/core/docker/exec/demux';
+import { beginningOfFile, packFiles, unpackFiles } from '../../../src/core/docker/files/tar';
+import { readNdjson } from '../../../src/core/docker/ndjson';
 
 async function read(...chunks: (string | Buffer)[]): Promise<unknown[]> {
   const values = [];

@@ -1,10 +1,10 @@
 // @module-tag posix
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { listAllContainers } from '../../../src/docker/containers/containers';
-import type { Engine } from '../../../src/docker/engine';
-import { GET, Machine } from '../../../src/docker/swarm/swarm-machines';
-import { removeByLabel } from '../../../src/operations/removal/remove-topology';
-import { reachedAt } from '../../../src/operations/tls/authority';
+import { listAllContainers } from '../../../src/core/docker/containers/containers';
+import type { Engine } from '../../../src/core/docker/engine';
+import { GET, Machine } from '../../../src/core/docker/swarm/swarm-machines';
+import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
+import { reachedAt } from '../../../src/topologies/tls/authority';
 import { FakeSwarm } from './fake-swarm';
 
 let swarm: FakeSwarm;

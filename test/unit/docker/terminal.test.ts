@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import type { Engine } from '../../../src/docker/engine';
-import { openTerminal } from '../../../src/docker/exec/terminal';
+import type { Engine } from '../../../src/core/docker/engine';
+import { openTerminal } from '../../../src/core/docker/exec/terminal';
 
 /** Ends the output of a program of which the engine says this many times that it is still running. */
 async function endAfter(lateAnswers: number) {

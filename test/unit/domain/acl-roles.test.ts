@@ -1,8 +1,8 @@
 // ACL LIST as Valkey 9.2 gives it (tests/unit/acl-role.tcl). No package has that version yet.
 import { expect, test } from 'vitest';
-import { aclCommands, parseUsers } from '../../../src/domain/model/config/server-settings';
-import { render } from '../../../src/domain/model/text';
-import { accessLosses, type Participant } from '../../../src/domain/topologies/failover/readiness';
+import { aclCommands, parseUsers } from '../../../src/core/model/config/server-settings';
+import { render } from '../../../src/core/model/text';
+import { accessLosses, type Participant } from '../../../src/topologies/failover/readiness';
 
 const DEFAULT = 'user default on nopass ~* &* +@all';
 const READER = 'user reader on #ab role=reader -@all';

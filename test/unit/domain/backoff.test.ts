@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Backoff } from '../../../src/domain/model/util/backoff';
+import { Backoff } from '../../../src/core/model/util/backoff';
 
 test('pauses grow up to a limit, and are short again only after a connection that lasted', () => {
   const backoff = new Backoff();

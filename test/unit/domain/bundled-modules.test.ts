@@ -12,7 +12,7 @@ import {
   moduleConf,
   scriptedStart,
   withoutBundled,
-} from '../../../src/domain/model/config/bundled-modules';
+} from '../../../src/core/model/config/bundled-modules';
 
 const FROM = ['/usr/local/lib/redis/modules'];
 

@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { withTestedImage } from '../../../src/cli/advice';
-import { Failure } from '../../../src/domain/model/failure';
-import { type ServerVersion, versionOf } from '../../../src/domain/model/images/server-version';
+import { withTestedImage } from '../../../src/cli/core/advice';
+import { Failure } from '../../../src/core/model/failure';
+import { type ServerVersion, versionOf } from '../../../src/core/model/images/server-version';
 import {
   NEWEST_TESTED,
   onUntestedVersion,
   UntestedVersion,
-} from '../../../src/domain/model/images/untested-version';
-import { text } from '../../../src/domain/model/text';
-import { withBusSetting } from '../../../src/domain/topologies/create/cluster-bus';
+} from '../../../src/core/model/images/untested-version';
+import { text } from '../../../src/core/model/text';
+import { withBusSetting } from '../../../src/topologies/create/cluster-bus';
 
 const LINE = 'cluster-bus-port-protected-mode no\n';
 const CLUSTER = 'cluster-enabled yes\n';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { changedSince } from '../../../src/app/reports/config-section';
-import { numberIn, passwordIn } from '../../../src/domain/model/config/directives';
-import { withChange } from '../../../src/domain/model/config/edit';
-import { defaultSpec } from '../../../src/domain/model/spec';
-import { changedDirectives } from '../../../src/domain/topologies/apply/settings';
+import { numberIn, passwordIn } from '../../../src/core/model/config/directives';
+import { withChange } from '../../../src/core/model/config/edit';
+import { defaultSpec } from '../../../src/core/model/spec';
+import { changedSince } from '../../../src/diagnosis/reports/config-section';
+import { changedDirectives } from '../../../src/topologies/apply/settings';
 
 test('another spelling of a directive is no change, and another value is one change', () => {
   const spec = (line: string) => ({ ...defaultSpec('replication', 't', 'redis:8'), extraConfig: [line] });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { drillPhases } from '../../../src/domain/clients/drill/drill-phases';
-import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
-import { render } from '../../../src/domain/model/text';
+import type { DrillReport } from '../../../src/core/model/observed/drill-report';
+import { render } from '../../../src/core/model/text';
+import { drillPhases } from '../../../src/drills/drill/drill-phases';
 import { sentinelDrill } from '../../page/snapshots/drill';
 
 const phases = (changes: Partial<DrillReport>): string[] =>

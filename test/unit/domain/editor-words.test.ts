@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { render, type Text, text } from '../../../src/domain/model/text';
-import { describeDifference } from '../../../src/domain/topologies/apply/apply-plan';
-import { localize } from '../../../src/ui/localize';
+import { render, type Text, text } from '../../../src/core/model/text';
+import { describeDifference } from '../../../src/topologies/apply/apply-plan';
+import { localize } from '../../../src/ui/core/localize';
 
 const difference = (field: string, from: string, to: string): Text =>
   describeDifference({ field, from, to, inPlace: true });

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { inspectFile } from '../../../src/operations/backup/data-file';
-import { hasNoKeys } from '../../../src/operations/backup/empty-data';
+import { inspectFile } from '../../../src/topologies/backup/data-file';
+import { hasNoKeys } from '../../../src/topologies/backup/restore/empty-data';
 
 const folder = mkdtempSync(join(tmpdir(), 'empty-data-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { failoverCourses } from '../../../src/domain/model/health/failover-progress';
-import type { Answer, NodeSnapshot, SentinelView } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import { failoverCourses } from '../../../src/core/model/health/failover-progress';
+import type { Answer, NodeSnapshot, SentinelView } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
 import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const told = (nodes: readonly NodeSnapshot[], shape: 'sentinel' | 'cluster') =>

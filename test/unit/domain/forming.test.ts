@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { answeredIn, parseClusterNodes } from '../../../src/domain/model/parse/cluster-nodes';
-import { type ClusterSpec, defaultSpec } from '../../../src/domain/model/spec';
+import { answeredIn, parseClusterNodes } from '../../../src/core/model/parse/cluster-nodes';
+import { type ClusterSpec, defaultSpec } from '../../../src/core/model/spec';
 import {
   formedCommands,
   formingLines,
   mastersTakeOver,
   nodesConf,
   type PlannedClusterNode,
-} from '../../../src/domain/topologies/create/cluster-config';
+} from '../../../src/topologies/create/cluster-config';
 
 const spec = (change: Partial<ClusterSpec> = {}): ClusterSpec => ({
   ...(defaultSpec('cluster', 'c', 'redis:8.0') as ClusterSpec),

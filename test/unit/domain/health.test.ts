@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { describeNode } from '../../../src/domain/model/health/describe';
-import { nodeHealth } from '../../../src/domain/model/health/node-health';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { lagBytes, topologyStructure } from '../../../src/domain/model/topology';
+import { describeNode } from '../../../src/core/model/health/describe';
+import { nodeHealth } from '../../../src/core/model/health/node-health';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { lagBytes, topologyStructure } from '../../../src/core/model/topology';
 import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const says = (t: TopologySnapshot) => `${topologyHealth(t).level}: ${render(topologyHealth(t).sentence)}`;

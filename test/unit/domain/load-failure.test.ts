@@ -4,8 +4,8 @@ import {
   lastComplaint,
   loadFailure,
   rejectsWhatItRead,
-} from '../../../src/domain/model/rdb/load-failure';
-import { render } from '../../../src/domain/model/text';
+} from '../../../src/core/model/rdb/load-failure';
+import { render } from '../../../src/core/model/text';
 
 const logged = (...entries: string[]): string =>
   entries.map((entry) => `1:M 28 Dec 2026 07:00:00.000 ${entry}\n`).join('');

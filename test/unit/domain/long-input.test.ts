@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { errorMessage, Failure, failureSentence } from '../../../src/domain/model/failure';
-import { text } from '../../../src/domain/model/text';
+import { errorMessage, Failure, failureSentence } from '../../../src/core/model/failure';
+import { text } from '../../../src/core/model/text';
 
 const LONG = 'x'.repeat(100_000);
 

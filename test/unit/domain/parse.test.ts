@@ -1,11 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import {
-  clusterView,
-  configSignature,
-  parseClusterNodes,
-} from '../../../src/domain/model/parse/cluster-nodes';
-import { parseInfo, replicationFacts, serverFacts } from '../../../src/domain/model/parse/info';
-import { fieldsOf, sentinelView } from '../../../src/domain/model/parse/sentinel';
+import { clusterView, configSignature, parseClusterNodes } from '../../../src/core/model/parse/cluster-nodes';
+import { parseInfo, replicationFacts, serverFacts } from '../../../src/core/model/parse/info';
+import { fieldsOf, sentinelView } from '../../../src/core/model/parse/sentinel';
 
 const id = (c: string) => c.repeat(40);
 

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseClusterNodes } from '../../../src/domain/model/parse/cluster-nodes';
-import { parseInfo, replicationFacts, serverFacts } from '../../../src/domain/model/parse/info';
-import { configWord } from '../../../src/domain/model/quoting';
-import { readConfiguration } from '../../../src/monitor/discovery/configuration';
+import { parseClusterNodes } from '../../../src/core/model/parse/cluster-nodes';
+import { parseInfo, replicationFacts, serverFacts } from '../../../src/core/model/parse/info';
+import { configWord } from '../../../src/core/model/quoting';
+import { readConfiguration } from '../../../src/core/startup/configuration';
 
 const forAll = <T>(values: fc.Arbitrary<T>, check: (value: T) => void) =>
   fc.assert(

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Cancelled, type Failure, failureSentence } from '../../../src/domain/model/failure';
-import { LossRefused } from '../../../src/domain/model/loss';
-import { afterChanges, NOTHING_CHANGED, nothingChanged } from '../../../src/domain/model/partly-done';
-import { type Text, text } from '../../../src/domain/model/text';
+import { Cancelled, type Failure, failureSentence } from '../../../src/core/model/failure';
+import { LossRefused } from '../../../src/core/model/loss';
+import { afterChanges, NOTHING_CHANGED, nothingChanged } from '../../../src/core/model/partly-done';
+import { type Text, text } from '../../../src/core/model/text';
 import { readText, sourceFiles } from '../../fixtures/offline/project-files';
 import { templateCalls } from '../manifest/templates';
 

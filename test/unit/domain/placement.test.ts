@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { defaultSpec, type Spec } from '../../../src/domain/model/spec';
+import { defaultSpec, type Spec } from '../../../src/core/model/spec';
 import {
   firstOnEachMachine,
   isEncrypted,
   machineWarnings,
   placeNodes,
-} from '../../../src/domain/topologies/create/placement';
-import { nodeSpecs } from '../../../src/domain/topologies/create/plan-topology';
+} from '../../../src/topologies/create/placement';
+import { nodeSpecs } from '../../../src/topologies/create/plan-topology';
 
 const MACHINES = ['a', 'b', 'c'];
 

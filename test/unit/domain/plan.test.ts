@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { passwordIn } from '../../../src/domain/model/config/directives';
-import { parseServerVersion } from '../../../src/domain/model/images/server-version';
-import { parseClusterNodes } from '../../../src/domain/model/parse/cluster-nodes';
-import { defaultSpec, type Shape } from '../../../src/domain/model/spec';
-import { nodesConf } from '../../../src/domain/topologies/create/cluster-config';
-import { nodeSpecs, planTopology } from '../../../src/domain/topologies/create/plan-topology';
-import { redisConf } from '../../../src/domain/topologies/create/server-config';
+import { passwordIn } from '../../../src/core/model/config/directives';
+import { parseServerVersion } from '../../../src/core/model/images/server-version';
+import { parseClusterNodes } from '../../../src/core/model/parse/cluster-nodes';
+import { defaultSpec, type Shape } from '../../../src/core/model/spec';
+import { nodesConf } from '../../../src/topologies/create/cluster-config';
+import { nodeSpecs, planTopology } from '../../../src/topologies/create/plan-topology';
+import { redisConf } from '../../../src/topologies/create/server-config';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
 const addresses = Array.from({ length: 20 }, (_, i) => `172.20.0.${i + 2}`);

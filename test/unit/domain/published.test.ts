@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { publishedAt } from '../../../src/domain/model/addresses/addresses';
+import { publishedAt } from '../../../src/core/model/addresses/addresses';
 
 const at = (engine: string, publishedOn: string | undefined) =>
   publishedAt(engine, { publishedPort: 7000, publishedOn });

@@ -6,7 +6,7 @@ import {
   importOverhead,
   memoryOf,
   roomProblem,
-} from '../../../src/domain/model/memory-limits';
+} from '../../../src/core/model/memory-limits';
 
 const MB = 2 ** 20;
 const memory = (fields: Record<string, string | number> = {}) =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { deepEqual } from '../../../src/domain/model/util/deep-equal';
+import { deepEqual } from '../../../src/core/model/util/deep-equal';
 
 test.each([
   [{ a: [1, { b: 'x' }] }, { a: [1, { b: 'x' }] }],

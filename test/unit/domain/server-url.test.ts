@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseServerUrl } from '../../../src/domain/model/addresses/server-url';
+import { parseServerUrl } from '../../../src/core/model/addresses/server-url';
 
 test.each([
   [' cache ', { seeds: [{ host: 'cache', port: 6379 }], tls: false }, undefined],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withMastersShardIds } from '../../../src/domain/model/config/shard-ids';
+import { withMastersShardIds } from '../../../src/core/model/config/shard-ids';
 
 /** A nodes.conf from words of three characters: a node, its master or `-`, and its shard. */
 function file(nodes: string): string {

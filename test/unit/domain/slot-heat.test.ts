@@ -6,8 +6,8 @@ import {
   perSecond,
   readSlotStats,
   UNTOLD,
-} from '../../../src/domain/model/slots/slot-stats';
-import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
+} from '../../../src/core/model/slots/slot-stats';
+import type { Answer, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { parsePageCall } from '../../../src/protocol-calls';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 

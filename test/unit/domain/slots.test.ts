@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { rangesWhere } from '../../../src/domain/model/slot-ranges';
-import { keyInSlots, keySlot } from '../../../src/domain/model/slots/key-slot';
-import { allotSlots } from '../../../src/domain/topologies/create/cluster-config';
+import { rangesWhere } from '../../../src/core/model/slot-ranges';
+import { keyInSlots, keySlot } from '../../../src/core/model/slots/key-slot';
+import { allotSlots } from '../../../src/topologies/create/cluster-config';
 
 describe('allotSlots', () => {
   test('three masters get what redis-cli gives them', () => {

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { defaultSpec, type Spec } from '../../../src/domain/model/spec';
+import { defaultSpec, type Spec } from '../../../src/core/model/spec';
 import {
   extraConfigProblem,
   freeName,
   nameProblem,
   specProblems,
-} from '../../../src/domain/topologies/create/validate-spec';
+} from '../../../src/core/model/validate-spec';
 
 const problems = (spec: Spec, taken: string[] = []) =>
   specProblems(spec, taken).map((p) => `${p.severity} ${p.field}`);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { baselineFor, compareDrills } from '../../../src/domain/clients/drill/compare-drills';
-import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
-import { render } from '../../../src/domain/model/text';
-import { isDrillReport } from '../../../src/stored/drill-reports';
+import type { DrillReport } from '../../../src/core/model/observed/drill-report';
+import { render } from '../../../src/core/model/text';
+import { isDrillReport } from '../../../src/core/stored/drill-reports';
+import { baselineFor, compareDrills } from '../../../src/drills/drill/compare-drills';
 import { sentinelDrill } from '../../page/snapshots/drill';
 
 const drill = (changes: Partial<DrillReport>): DrillReport => ({ ...sentinelDrill, ...changes });

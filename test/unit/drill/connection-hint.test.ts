@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { composeHint } from '../../../src/cli/drill/compose-hint';
-import { withSpring } from '../../../src/cli/formats/spring-variables';
-import { connectionHint } from '../../../src/domain/clients/drill/connection-hint';
-import { silentLog } from '../../../src/domain/model/log';
-import { render } from '../../../src/domain/model/text';
+import { composeHint } from '../../../src/cli/drills/compose-hint';
+import { withSpring } from '../../../src/cli/topologies/run/spring-variables';
+import { silentLog } from '../../../src/core/model/log';
+import { render } from '../../../src/core/model/text';
+import { connectionHint } from '../../../src/drills/drill/with-programs/connection-hint';
 
 const ONE = {
   REDIS_URL: 'redis://default:secret@127.0.0.1:7000',

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { latestFaultEnd } from '../../../src/domain/clients/drill/deadline';
-import { programVerdict } from '../../../src/domain/clients/programs/program-impact';
-import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import { render } from '../../../src/domain/model/text';
-import { isProgramImpact } from '../../../src/stored/program-reports';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import { render } from '../../../src/core/model/text';
+import { isProgramImpact } from '../../../src/core/stored/program-reports';
+import { latestFaultEnd } from '../../../src/drills/drill/deadline';
+import { programVerdict } from '../../../src/drills/programs/program-impact';
+import { programsOutcome } from '../../../src/drills/programs/programs-outcome';
 
 test.each([
   ['never without a deadline', undefined, 'freeze', Number.POSITIVE_INFINITY],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { type ClientConnections, Writer } from '../../../src/operations/drill/drill-client';
-import { NoReply } from '../../../src/redis/reply';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { NoReply } from '../../../src/core/redis/reply';
+import { type ClientConnections, Writer } from '../../../src/drills/drill/drill-client';
 
 const forever = () => new Promise<never>(() => {});
 

@@ -1,12 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Memento } from 'vscode';
-import type { CommandContext } from '../../../src/ui/command-context';
-import {
-  forgetProgram,
-  rememberedPrograms,
-  rememberProgram,
-} from '../../../src/ui/commands/drill/choose-program';
-import { drillUserProgram } from '../../../src/ui/commands/drill/drill-program';
+import type { CommandContext } from '../../../src/ui/core/command-context';
+import { forgetProgram, rememberedPrograms, rememberProgram } from '../../../src/ui/drills/choose-program';
+import { drillUserProgram } from '../../../src/ui/drills/drill-program';
 import { workspace } from '../../fixtures/offline/fake-vscode';
 import { topology } from '../../fixtures/offline/observed';
 

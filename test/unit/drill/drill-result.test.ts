@@ -1,16 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { markdownText } from '../../../src/app/reports/document';
-import { drillDocument } from '../../../src/app/reports/operation-reports';
-import {
-  countMoments,
-  drillOutcome,
-  drillVerdict,
-  lessons,
-} from '../../../src/domain/clients/drill/drill-result';
-import { eventsSince } from '../../../src/domain/diagnosis/timeline/timeline';
-import type { ClientImpact, DrillReport, Fault } from '../../../src/domain/model/observed/drill-report';
-import { render, text } from '../../../src/domain/model/text';
-import { isDrillReport } from '../../../src/stored/drill-reports';
+import { eventsSince } from '../../../src/core/activity/timeline';
+import { markdownText } from '../../../src/core/document';
+import type { ClientImpact, DrillReport, Fault } from '../../../src/core/model/observed/drill-report';
+import { render, text } from '../../../src/core/model/text';
+import { isDrillReport } from '../../../src/core/stored/drill-reports';
+import { drillDocument } from '../../../src/drills/drill/drill-reports';
+import { countMoments, drillOutcome, drillVerdict, lessons } from '../../../src/drills/drill/drill-result';
 
 const felt = (master: string, changes: Partial<ClientImpact> = {}): ClientImpact => ({
   master,

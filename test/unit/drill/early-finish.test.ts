@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { RequestLoad } from '../../../src/app/drill/request-load';
-import { NEVER } from '../../../src/domain/model/operation-context';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { RequestLoad } from '../../../src/drills/drill/with-programs/request-load';
 
 test('a web server that is slow to recover gets the time that an early demotion has saved', {
   tags: ['long'],

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { TopologyBusy } from '../../../src/app/locks/topology-locks';
-import { text } from '../../../src/domain/model/text';
-import type { CommandContext } from '../../../src/ui/command-context';
-import { undoInterruptedDrills } from '../../../src/ui/commands/drill/drill';
+import { TopologyBusy } from '../../../src/core/locks/topology-locks';
+import { text } from '../../../src/core/model/text';
+import type { CommandContext } from '../../../src/ui/core/command-context';
+import { undoInterruptedDrills } from '../../../src/ui/drills/drill';
 import { notices } from '../../fixtures/offline/fake-vscode';
 import { contextWith } from '../commands/context';
 

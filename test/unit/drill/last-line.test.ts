@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { expectationsOf, type Limits } from '../../../src/cli/drill/drill-expectations';
-import { drillLines } from '../../../src/cli/drill/drill-lines';
-import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
-import { text } from '../../../src/domain/model/text';
+import { expectationsOf, type Limits } from '../../../src/cli/drills/drill-expectations';
+import { drillLines } from '../../../src/cli/drills/drill-lines';
+import type { DrillReport } from '../../../src/core/model/observed/drill-report';
+import { text } from '../../../src/core/model/text';
 import { curedProgram, hungProgram, sentinelDrill } from '../../page/snapshots/drill';
 
 const LIMIT = { maxProgramOutage: 1000 };

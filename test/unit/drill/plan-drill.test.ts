@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import type { Fault } from '../../../src/core/model/observed/drill-report';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import type { Persistence } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
 import {
   type DrillPlan,
   planDrill as plan,
   possibleFaults,
   rescueOf,
-} from '../../../src/domain/clients/drill/plan-drill';
-import type { Fault } from '../../../src/domain/model/observed/drill-report';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import type { Persistence } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
+} from '../../../src/drills/drill/plan-drill';
 import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const planDrill = (t: TopologySnapshot, node: NodeSnapshot, fault: Fault, persistence: Persistence = 'aof') =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { printedUrlReader } from '../../../src/app/drill/printed-url';
+import { printedUrlReader } from '../../../src/drills/drill/with-programs/printed-url';
 
 function urlsIn(...pieces: string[]): string[] {
   const found: string[] = [];

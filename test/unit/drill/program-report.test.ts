@@ -1,27 +1,27 @@
 import { describe, expect, test } from 'vitest';
-import { programLines } from '../../../src/cli/drill/client-report';
-import { expectationsOf, junitReport, runExpectations } from '../../../src/cli/drill/drill-expectations';
-import { drillLines } from '../../../src/cli/drill/drill-lines';
-import { withFailedChecks } from '../../../src/cli/drill/drill-verdict';
-import { plainDrill } from '../../../src/cli/formats/plain-drill';
-import { baselineFor, compareDrills } from '../../../src/domain/clients/drill/compare-drills';
-import { programPhases } from '../../../src/domain/clients/drill/drill-phases';
-import { drillOutcome } from '../../../src/domain/clients/drill/drill-result';
+import { programLines } from '../../../src/cli/drills/client-report';
+import { expectationsOf, junitReport, runExpectations } from '../../../src/cli/drills/drill-expectations';
+import { drillLines } from '../../../src/cli/drills/drill-lines';
+import { withFailedChecks } from '../../../src/cli/drills/drill-verdict';
+import { plainDrill } from '../../../src/cli/drills/plain-drill';
+import type { DrillReport } from '../../../src/core/model/observed/drill-report';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import { isText, render, text } from '../../../src/core/model/text';
+import { isDrillReport } from '../../../src/core/stored/drill-reports';
+import { baselineFor, compareDrills } from '../../../src/drills/drill/compare-drills';
+import { programPhases } from '../../../src/drills/drill/drill-phases';
+import { drillOutcome } from '../../../src/drills/drill/drill-result';
 import {
   interruptionFigure,
   lossFigure,
   programsGrade,
   programsHeadline,
-} from '../../../src/domain/clients/drill/program-figures';
-import { IOREDIS_REOPEN } from '../../../src/domain/clients/programs/advice/client-libraries';
+} from '../../../src/drills/drill/with-programs/program-figures';
+import { IOREDIS_REOPEN } from '../../../src/topologies/connection-code/libraries/client-libraries';
 import {
   CLUSTER_WATCHDOG,
   pingWatchdog,
-} from '../../../src/domain/clients/programs/advice/node-redis-watchdogs';
-import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import { isText, render, text } from '../../../src/domain/model/text';
-import { isDrillReport } from '../../../src/stored/drill-reports';
+} from '../../../src/topologies/connection-code/libraries/node-redis-watchdogs';
 import { curedProgram, hungProgram, programs, sentinelDrill } from '../../page/snapshots/drill';
 
 const drillOf = (all: readonly ProgramImpact[], changes: Partial<DrillReport> = {}): DrillReport => ({

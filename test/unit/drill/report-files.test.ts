@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { Cancelled } from '../../../src/domain/model/failure';
-import type { CommandContext } from '../../../src/ui/command-context';
-import { copyReport, saveReport } from '../../../src/ui/commands/drill/drill';
+import { Cancelled } from '../../../src/core/model/failure';
+import type { CommandContext } from '../../../src/ui/core/command-context';
+import { copyReport, saveReport } from '../../../src/ui/drills/drill';
 import { env, Uri, window } from '../../fixtures/offline/fake-vscode';
 import { drilled, sentinelDrill, watched } from '../../page/snapshots/drill';
 

@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest';
-import { runningDrills, trackedBy } from '../../../src/app/drill/running-drills';
-import { sampledPositions } from '../../../src/domain/clients/programs/forwarded/program-positions';
-import type { ProgramRecord } from '../../../src/domain/clients/programs/sampled/program-log';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { text } from '../../../src/domain/model/text';
-import { Store } from '../../../src/monitor/store';
-import { ShownDrill } from '../../../src/ui/panel/shown-drill';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { text } from '../../../src/core/model/text';
+import { Store } from '../../../src/core/monitor/store';
+import { runningDrills, trackedBy } from '../../../src/drills/drill/running-drills';
+import { sampledPositions } from '../../../src/drills/programs/forwarded/program-positions';
+import type { ProgramRecord } from '../../../src/drills/programs/sampled/program-log';
+import { ShownDrill } from '../../../src/ui/drills/shown-drill';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 test('the start of a program and its drill are shown and canceled as one', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { steadyWaitEnd } from '../../../src/domain/clients/drill/deadline';
+import { steadyWaitEnd } from '../../../src/drills/drill/deadline';
 
 test.each([
   [undefined, 20_000],

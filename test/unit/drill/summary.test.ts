@@ -3,18 +3,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Memento } from 'vscode';
-import { type DrillPlan, planDrill } from '../../../src/domain/clients/drill/plan-drill';
-import { Failure } from '../../../src/domain/model/failure';
-import { render, text } from '../../../src/domain/model/text';
-import { chooseDrill } from '../../../src/ui/commands/drill/choose-drill';
+import { Failure } from '../../../src/core/model/failure';
+import { render, text } from '../../../src/core/model/text';
+import { type DrillPlan, planDrill } from '../../../src/drills/drill/plan-drill';
+import { chooseDrill } from '../../../src/ui/drills/choose-drill';
 import {
   connectionAdvice,
   type DrillChoice,
   setbackOf,
   usualChoice,
   victimOf,
-} from '../../../src/ui/commands/drill/drill-choice';
-import { needsConsent } from '../../../src/ui/commands/drill/drill-consent';
+} from '../../../src/ui/drills/drill-choice';
+import { needsConsent } from '../../../src/ui/drills/drill-consent';
 import { beginShowing, type FakeInput, input, Uri, workspace } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 import { contextWith } from '../commands/context';

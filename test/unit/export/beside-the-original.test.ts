@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import { render } from '../../../src/domain/model/text';
-import { blueprintOf } from '../../../src/domain/topologies/export/blueprint';
-import { composeFiles } from '../../../src/domain/topologies/export/compose';
-import { shellScript } from '../../../src/domain/topologies/export/shell-script';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import { render } from '../../../src/core/model/text';
+import { blueprintOf } from '../../../src/topologies/export/blueprint';
+import { composeFiles } from '../../../src/topologies/export/compose';
+import { shellScript } from '../../../src/topologies/export/shell-script';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;

@@ -9,7 +9,7 @@ import {
   unusedFolder,
   writeChosenFile,
   writeNewFolder,
-} from '../../../src/ui/commands/dialogs/chosen-files';
+} from '../../../src/ui/core/dialogs/chosen-files';
 import { filesElsewhere } from '../../fixtures/offline/fake-vscode';
 
 const FILES = [

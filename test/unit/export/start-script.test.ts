@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { blueprintOf } from '../../../src/domain/topologies/export/blueprint';
-import { composeFiles } from '../../../src/domain/topologies/export/compose';
+import { blueprintOf } from '../../../src/topologies/export/blueprint';
+import { composeFiles } from '../../../src/topologies/export/compose';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { type ClusterSpec, defaultSpec, type Spec } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { type Blueprint, blueprintOf } from '../../../src/domain/topologies/export/blueprint';
-import { composeFiles } from '../../../src/domain/topologies/export/compose';
-import { specToRepeat } from '../../../src/domain/topologies/export/current-spec';
-import { shellScript } from '../../../src/domain/topologies/export/shell-script';
-import { topologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { type ClusterSpec, defaultSpec, type Spec } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { type Blueprint, blueprintOf } from '../../../src/topologies/export/blueprint';
+import { composeFiles } from '../../../src/topologies/export/compose';
+import { specToRepeat } from '../../../src/topologies/export/current-spec';
+import { shellScript } from '../../../src/topologies/export/shell-script';
+import { topologyFile } from '../../../src/topologies/topology-file/topology-file';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;

@@ -1,9 +1,5 @@
 import { expect, test } from 'vitest';
-import {
-  type Election,
-  electionsIn,
-  electionWaitMs,
-} from '../../../src/domain/topologies/failover/election-wait';
+import { type Election, electionsIn, electionWaitMs } from '../../../src/topologies/failover/election-wait';
 
 const NOW = Date.parse('2027-01-05T12:00:10Z');
 

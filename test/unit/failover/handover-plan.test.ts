@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Answer } from '../../../src/domain/model/snapshot';
-import { render, type Text } from '../../../src/domain/model/text';
-import type { SwitchPlan } from '../../../src/domain/topologies/failover/failover-plan';
-import { planFailover } from '../../../src/domain/topologies/failover/plan-failover';
+import type { Answer } from '../../../src/core/model/snapshot';
+import { render, type Text } from '../../../src/core/model/text';
+import type { SwitchPlan } from '../../../src/topologies/failover/failover-plan';
+import { planFailover } from '../../../src/topologies/failover/plan-failover';
 import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const said = (texts: readonly Text[]) => texts.map((t) => render(t));

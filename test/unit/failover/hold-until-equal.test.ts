@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { Cancelled, Failure } from '../../../src/domain/model/failure';
-import { silentLog } from '../../../src/domain/model/log';
-import { pauseUntilSynced } from '../../../src/operations/failover/catch-up';
-import type { FailoverNode } from '../../../src/operations/nodes/node-handle';
-import type { NodeConnection } from '../../../src/redis/connection';
-import type { Reply } from '../../../src/redis/reply';
+import { Cancelled, Failure } from '../../../src/core/model/failure';
+import { silentLog } from '../../../src/core/model/log';
+import type { NodeConnection } from '../../../src/core/redis/connection';
+import type { Reply } from '../../../src/core/redis/reply';
+import { pauseUntilSynced } from '../../../src/topologies/failover/catch-up';
+import type { FailoverNode } from '../../../src/topologies/nodes/node-handle';
 
 /** Stands for a node: answers as told, and remembers what it was sent. */
 function actor(

@@ -1,11 +1,7 @@
 import { expect, test } from 'vitest';
-import { parseUsers } from '../../../src/domain/model/config/server-settings';
-import { render } from '../../../src/domain/model/text';
-import {
-  accessLosses,
-  followProblem,
-  type Participant,
-} from '../../../src/domain/topologies/failover/readiness';
+import { parseUsers } from '../../../src/core/model/config/server-settings';
+import { render } from '../../../src/core/model/text';
+import { accessLosses, followProblem, type Participant } from '../../../src/topologies/failover/readiness';
 
 const server = (
   config: Record<string, string>,

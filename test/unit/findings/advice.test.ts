@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { diagnosedHealth, topologyHealth } from '../../../src/domain/model/health/topology-health';
-import { currentFinding, findingToRepair } from '../../../src/domain/model/rules/rule';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import { diagnosedHealth, topologyHealth } from '../../../src/core/model/health/topology-health';
+import { currentFinding, findingToRepair } from '../../../src/core/model/rules/rule';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
 import {
   answering,
   changed,

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { arrangeByCause } from '../../../src/domain/diagnosis/findings/causes';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { describeTopologyInRow } from '../../../src/domain/model/health/describe';
-import { diagnosedHealth } from '../../../src/domain/model/health/topology-health';
-import { repairWith } from '../../../src/domain/model/rules/remedy';
-import { type Finding, findingToRepair, repairableFindings } from '../../../src/domain/model/rules/rule';
-import type { RuleId } from '../../../src/domain/model/rules/rule-id';
-import { render, text } from '../../../src/domain/model/text';
-import { topologyRow } from '../../../src/ui/tree/topology-rows';
+import { describeTopologyInRow } from '../../../src/core/model/health/describe';
+import { diagnosedHealth } from '../../../src/core/model/health/topology-health';
+import { repairWith } from '../../../src/core/model/rules/remedy';
+import { type Finding, findingToRepair, repairableFindings } from '../../../src/core/model/rules/rule';
+import type { RuleId } from '../../../src/core/model/rules/rule-id';
+import { render, text } from '../../../src/core/model/text';
+import { arrangeByCause } from '../../../src/diagnosis/findings/causes';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { topologyRow } from '../../../src/ui/core/tree/topology-rows';
 import { changed, container, replication, stopped, withEvidence } from '../../fixtures/offline/broken';
 
 const finding = (id: string, explains: string[] = [], change: Partial<Finding> = {}): Finding => ({

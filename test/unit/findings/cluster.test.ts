@@ -1,15 +1,10 @@
 import { expect, test } from 'vitest';
-import { bareMaster } from '../../../src/domain/diagnosis/findings/cluster/cluster-slots';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import type {
-  ClusterPeer,
-  NodeSnapshot,
-  OpenSlot,
-  TopologySnapshot,
-} from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import type { ClusterPeer, NodeSnapshot, OpenSlot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { bareMaster } from '../../../src/diagnosis/findings/cluster/cluster-slots';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
 import {
   type ClusterChange,
   changed,

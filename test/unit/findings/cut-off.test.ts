@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { shownStep } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { describeInRow } from '../../../src/domain/model/health/describe';
-import { outageOf } from '../../../src/domain/model/health/outage';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import { describeInRow } from '../../../src/core/model/health/describe';
+import { outageOf } from '../../../src/core/model/health/outage';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import { shownStep } from '../../../src/diagnosis/repair/plans/repair-plan';
 import {
   answering,
   changed,

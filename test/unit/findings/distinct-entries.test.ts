@@ -1,9 +1,6 @@
 import { expect, test } from 'vitest';
-import {
-  type ClusterMember,
-  distinctEntries,
-} from '../../../src/domain/diagnosis/findings/cluster/cluster-views';
-import { clusterView } from '../../../src/domain/model/parse/cluster-nodes';
+import { clusterView } from '../../../src/core/model/parse/cluster-nodes';
+import { type ClusterMember, distinctEntries } from '../../../src/diagnosis/findings/cluster/cluster-views';
 import { observed } from '../../fixtures/offline/observed';
 
 /** A member of a cluster of the nodes a, b and c, which may have lost its link to one of them. */

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { outageOf } from '../../../src/domain/model/health/outage';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { topologyStructure } from '../../../src/domain/model/topology';
+import { outageOf } from '../../../src/core/model/health/outage';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { topologyStructure } from '../../../src/core/model/topology';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
 import { stretches } from '../../../webview-ui/slots/owners';
 import type { Scene } from '../../../webview-ui/state/scene';
 import {

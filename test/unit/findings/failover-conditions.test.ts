@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import { diagnosticsReport } from '../../../src/app/reports/diagnostics-report';
-import { failoverLines, headline } from '../../../src/cli/lines/failover-lines';
-import { failoverConditions } from '../../../src/domain/diagnosis/findings/outlook/failover-conditions';
-import { failoverOutlook } from '../../../src/domain/diagnosis/findings/outlook/failover-outlook';
-import { foreignSentinels } from '../../../src/domain/diagnosis/findings/sentinel/foreign-sentinels';
-import { aclPermits } from '../../../src/domain/model/config/acl-rules';
-import { outageOf } from '../../../src/domain/model/health/outage';
-import { diagnosedHealth } from '../../../src/domain/model/health/topology-health';
-import type { AclLogEntry, NodeEvidence } from '../../../src/domain/model/observed/evidence';
-import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
+import { failoverLines, headline } from '../../../src/cli/topologies/failover-lines';
+import { aclPermits } from '../../../src/core/model/config/acl-rules';
+import { outageOf } from '../../../src/core/model/health/outage';
+import { diagnosedHealth } from '../../../src/core/model/health/topology-health';
+import type { AclLogEntry, NodeEvidence } from '../../../src/core/model/observed/evidence';
+import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { failoverConditions } from '../../../src/diagnosis/findings/outlook/failover-conditions';
+import { failoverOutlook } from '../../../src/diagnosis/findings/outlook/failover-outlook';
+import { foreignSentinels } from '../../../src/diagnosis/findings/sentinel/foreign-sentinels';
+import { diagnosticsReport } from '../../../src/diagnosis/reports/diagnostics-report';
 import {
   answering,
   changed,

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import { connectionInfo } from '../../../src/domain/model/connection-info';
-import { failoverCourses } from '../../../src/domain/model/health/failover-progress';
-import { outageOf } from '../../../src/domain/model/health/outage';
-import { diagnosedHealth } from '../../../src/domain/model/health/topology-health';
+import { connectionInfo } from '../../../src/core/model/connection-info';
+import { failoverCourses } from '../../../src/core/model/health/failover-progress';
+import { outageOf } from '../../../src/core/model/health/outage';
+import { diagnosedHealth } from '../../../src/core/model/health/topology-health';
 import type {
   ClusterPeer,
   NodeSnapshot,
   SentinelView,
   TopologySnapshot,
-} from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { topologyRow } from '../../../src/ui/tree/topology-rows';
+} from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { topologyRow } from '../../../src/ui/core/tree/topology-rows';
 import {
   answering,
   changed,

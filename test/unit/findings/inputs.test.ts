@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { ALL_RULES } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { describeGaps, gapsIn } from '../../../src/domain/diagnosis/findings/inputs';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { ALL_RULES } from '../../../src/diagnosis/findings/evaluate-rules';
+import { describeGaps, gapsIn } from '../../../src/diagnosis/findings/inputs';
 import {
   type ClusterChange,
   changed,

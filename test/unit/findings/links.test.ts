@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { type Settings, settingsIn } from '../../../src/domain/model/observed/evidence';
-import { causesIn } from '../../../src/domain/model/rules/rule';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import { type Settings, settingsIn } from '../../../src/core/model/observed/evidence';
+import { causesIn } from '../../../src/core/model/rules/rule';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
 import {
   answering,
   changed,

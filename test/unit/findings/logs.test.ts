@@ -1,12 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { FATAL_MESSAGES, meaningOf } from '../../../src/domain/model/logs/known-messages';
-import {
-  fatalLine,
-  lastFatalLine,
-  linkErrorLine,
-  unresolvedNames,
-} from '../../../src/domain/model/logs/log-causes';
-import { MAX_LOG_LINES, MAX_MESSAGE_LENGTH, parseLog } from '../../../src/domain/model/logs/parse-log';
+import { FATAL_MESSAGES, meaningOf } from '../../../src/core/logs/known-messages';
+import { fatalLine, lastFatalLine, linkErrorLine, unresolvedNames } from '../../../src/core/logs/log-causes';
+import { MAX_LOG_LINES, MAX_MESSAGE_LENGTH, parseLog } from '../../../src/core/logs/parse-log';
 import { pickOne, randomNumbers } from '../../lab/random';
 
 const TIME = '03 Mar 2025 10:00:00.000';

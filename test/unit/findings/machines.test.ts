@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { shownStep } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { outageOf } from '../../../src/domain/model/health/outage';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { defaultSpec } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
-import { assertStable } from '../../../src/domain/topologies/apply/plan-apply';
-import { planFailover } from '../../../src/domain/topologies/failover/plan-failover';
-import { additionObstacle } from '../../../src/domain/topologies/scaling/plan-addition';
-import { planRemoval } from '../../../src/domain/topologies/scaling/plan-removal';
+import { outageOf } from '../../../src/core/model/health/outage';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { defaultSpec } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import { shownStep } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { assertStable } from '../../../src/topologies/apply/plan-apply';
+import { planFailover } from '../../../src/topologies/failover/plan-failover';
+import { additionObstacle } from '../../../src/topologies/scaling/plan-addition';
+import { planRemoval } from '../../../src/topologies/scaling/plan-removal';
 import {
   answering,
   changed,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { currentFinding, type RepairableFinding } from '../../../src/domain/model/rules/rule';
-import { text } from '../../../src/domain/model/text';
+import { currentFinding, type RepairableFinding } from '../../../src/core/model/rules/rule';
+import { text } from '../../../src/core/model/text';
 
 const finding = (rule: string, about: string): RepairableFinding => ({
   id: `${rule}/${about}`,

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { modulesTwice } from '../../../src/domain/diagnosis/findings/containers/containers';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { shownStep } from '../../../src/domain/diagnosis/repair/repair-plan';
-import type { ModulesEvidence } from '../../../src/domain/model/observed/evidence';
-import type { Repair } from '../../../src/domain/model/rules/remedy';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
+import type { ModulesEvidence } from '../../../src/core/model/observed/evidence';
+import type { Repair } from '../../../src/core/model/rules/remedy';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
+import { modulesTwice } from '../../../src/diagnosis/findings/containers/containers';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import { shownStep } from '../../../src/diagnosis/repair/plans/repair-plan';
 import { changed, replication, stopped, withEvidence } from '../../fixtures/offline/broken';
 
 const modules: ModulesEvidence = {

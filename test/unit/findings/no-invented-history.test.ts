@@ -1,14 +1,14 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { diagnosedHealth } from '../../../src/domain/model/health/topology-health';
+import { diagnosedHealth } from '../../../src/core/model/health/topology-health';
 import type {
   ClusterPeer,
   NodeSnapshot,
   SentinelPeer,
   TopologySnapshot,
-} from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+} from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
 import {
   answering,
   changed,

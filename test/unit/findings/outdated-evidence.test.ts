@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { Diagnostics } from '../../../src/monitor/diagnostics';
+import { silentLog } from '../../../src/core/model/log';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { Diagnostics } from '../../../src/diagnosis/evidence/diagnostics';
 import { replication, watched } from '../../fixtures/offline/broken';
 
 const SILENCE = { kind: 'unreachable', since: 1, cause: 'no reply', reason: 'timeout' } as const;

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { recheck } from '../../../src/domain/diagnosis/findings/repairs/remaining';
-import { findingsToRepair } from '../../../src/domain/diagnosis/repair/rounds';
-import type { StartsWith } from '../../../src/domain/model/observed/evidence';
-import { isOwnersChoice, startsWithIn } from '../../../src/domain/model/rules/owners-choice';
-import { findingToRepair } from '../../../src/domain/model/rules/rule';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { StartsWith } from '../../../src/core/model/observed/evidence';
+import { isOwnersChoice, startsWithIn } from '../../../src/core/model/rules/owners-choice';
+import { findingToRepair } from '../../../src/core/model/rules/rule';
+import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { recheck } from '../../../src/diagnosis/findings/repairs/remaining';
+import { findingsToRepair } from '../../../src/diagnosis/repair/plans/rounds';
 import {
   changed,
   cluster,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mayBeOutOfSight, placeOf } from '../../../src/domain/model/rules/address-place';
+import { mayBeOutOfSight, placeOf } from '../../../src/core/model/rules/address-place';
 import { answering, changed, replication, replicaWith } from '../../fixtures/offline/broken';
 import { found, outside } from '../../fixtures/offline/machines';
 

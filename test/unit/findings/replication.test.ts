@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { NodeSnapshot, ServerFacts, UnreachableReason } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
+import type { NodeSnapshot, ServerFacts, UnreachableReason } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
 import {
   answering,
   changed,

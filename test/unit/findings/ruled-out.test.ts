@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { parseLog } from '../../../src/domain/model/logs/parse-log';
-import type { NodeEvidence, Settings } from '../../../src/domain/model/observed/evidence';
-import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import { parseLog } from '../../../src/core/logs/parse-log';
+import type { NodeEvidence, Settings } from '../../../src/core/model/observed/evidence';
+import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
 import {
   answering,
   changed,

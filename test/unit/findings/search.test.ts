@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
-import { searchCutOff } from '../../../src/domain/diagnosis/findings/servers/search';
-import { parseServerVersion } from '../../../src/domain/model/images/server-version';
-import {
-  bundlesAnnouncedSearch,
-  isAnnouncedSearch,
-} from '../../../src/domain/topologies/create/loopback-relay';
-import { searchVersionIn } from '../../../src/redis/query-evidence';
+import { bundlesAnnouncedSearch, isAnnouncedSearch } from '../../../src/core/model/config/loopback-relay';
+import { parseServerVersion } from '../../../src/core/model/images/server-version';
+import { searchVersionIn } from '../../../src/core/redis/queries/query-evidence';
+import { searchCutOff } from '../../../src/diagnosis/findings/servers/search';
 import { master, observed, topology, view } from '../../fixtures/offline/observed';
 
 function findings(hostname: string | undefined, searchMisses: number[] | undefined): string[] {

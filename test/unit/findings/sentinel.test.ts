@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import type { ServerAccess } from '../../../src/domain/model/observed/evidence';
-import { readSentinelFile } from '../../../src/domain/model/parse/sentinel';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import type { ServerAccess } from '../../../src/core/model/observed/evidence';
+import { readSentinelFile } from '../../../src/core/model/parse/sentinel';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
 import {
   answering,
   changed,

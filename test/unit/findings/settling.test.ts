@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { settleTimeMs } from '../../../src/domain/diagnosis/findings/settling';
+import { settleTimeMs } from '../../../src/diagnosis/findings/settling';
 import { cluster, findingsOf } from '../../fixtures/offline/broken';
 
 test.each([

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Mount, Settings } from '../../../src/domain/model/observed/evidence';
-import { render } from '../../../src/domain/model/text';
+import type { Mount, Settings } from '../../../src/core/model/observed/evidence';
+import { render } from '../../../src/core/model/text';
 import {
   changed,
   config,

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
 import {
   claimedAt,
   membersIn,
   slotClaims,
   slotsWhere,
-} from '../../../src/domain/diagnosis/findings/cluster/cluster-views';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
+} from '../../../src/diagnosis/findings/cluster/cluster-views';
 import { cluster } from '../../fixtures/offline/broken';
 
 const LAST = 16_383;

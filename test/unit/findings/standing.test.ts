@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { diagnosticsReport } from '../../../src/app/reports/diagnostics-report';
-import { ALL_RULES, evaluateNow, evaluateRules } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { diagnosedHealth, shortDiagnosis } from '../../../src/domain/model/health/topology-health';
-import { render } from '../../../src/domain/model/text';
+import { diagnosedHealth, shortDiagnosis } from '../../../src/core/model/health/topology-health';
+import { render } from '../../../src/core/model/text';
+import { ALL_RULES, evaluateNow, evaluateRules } from '../../../src/diagnosis/findings/evaluate-rules';
+import { diagnosticsReport } from '../../../src/diagnosis/reports/diagnostics-report';
 import {
   answering,
   changed,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import type { StrandedKeys } from '../../../src/domain/model/observed/evidence';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import type { StrandedKeys } from '../../../src/core/model/observed/evidence';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
 import {
   type ClusterChange,
   changed,

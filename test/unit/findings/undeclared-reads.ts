@@ -1,7 +1,7 @@
-import { ALL_RULES } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import type { NodeEvidence } from '../../../src/domain/model/observed/evidence';
-import type { Input, Rule } from '../../../src/domain/model/rules/rule';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { NodeEvidence } from '../../../src/core/model/observed/evidence';
+import type { Input, Rule } from '../../../src/core/model/rules/rule';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { ALL_RULES } from '../../../src/diagnosis/findings/evaluate-rules';
 
 /** The input that each field comes from. Undefined: INFO, or the commands that give a node's answer. */
 const INPUTS: Record<keyof NodeEvidence, Input | undefined> = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { causesIn } from '../../../src/domain/model/rules/rule';
+import { causesIn } from '../../../src/core/model/rules/rule';
 import {
   changed,
   container,

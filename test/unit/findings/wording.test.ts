@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { findingLines } from '../../../src/cli/lines/finding-lines';
-import { nodeLines } from '../../../src/cli/lines/node-lines';
-import { commandOn, logCommand } from '../../../src/domain/diagnosis/findings/next-step';
-import { diagnosedHealth } from '../../../src/domain/model/health/topology-health';
-import type { NodeEvidence } from '../../../src/domain/model/observed/evidence';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render, text } from '../../../src/domain/model/text';
+import { nodeLines } from '../../../src/cli/core/node-lines';
+import { findingLines } from '../../../src/cli/diagnosis/finding-lines';
+import { diagnosedHealth } from '../../../src/core/model/health/topology-health';
+import type { NodeEvidence } from '../../../src/core/model/observed/evidence';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render, text } from '../../../src/core/model/text';
+import { commandOn, logCommand } from '../../../src/diagnosis/findings/next-step';
 import {
   answering,
   changed,

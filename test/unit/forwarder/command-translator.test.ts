@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { CommandTranslator } from '../../../src/redis/forwarder/command-translator';
-import { Conversation } from '../../../src/redis/forwarder/conversation';
+import { CommandTranslator } from '../../../src/drills/forwarder/command-translator';
+import { Conversation } from '../../../src/drills/forwarder/conversation';
 
 function encode(line: string): string {
   const words = line.split(' ');

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Conversation, MAX_UNANSWERED } from '../../../src/redis/forwarder/conversation';
+import { Conversation, MAX_UNANSWERED } from '../../../src/drills/forwarder/conversation';
 
 const bulk = (word: string): string => `$${word.length}\r\n${word}\r\n`;
 const array = (...words: string[]): string => `*${words.length}\r\n${words.map(bulk).join('')}`;

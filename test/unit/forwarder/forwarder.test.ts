@@ -5,10 +5,10 @@ import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { ConnectionListener } from '../../../src/domain/clients/programs/exchange';
-import { dialTcp } from '../../../src/redis/dial';
-import { ForwardedConnection } from '../../../src/redis/forwarder/forwarded-connection';
-import { Forwarder } from '../../../src/redis/forwarder/forwarder';
+import { dialTcp } from '../../../src/core/redis/dial';
+import { ForwardedConnection } from '../../../src/drills/forwarder/forwarded-connection';
+import { Forwarder } from '../../../src/drills/forwarder/forwarder';
+import type { ConnectionListener } from '../../../src/drills/programs/exchange';
 
 const listenerOf = (heard: string[]): ConnectionListener => ({
   onCommand: ({ name }) => heard.push(name),

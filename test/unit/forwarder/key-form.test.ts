@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formOf, hasForm } from '../../../src/domain/clients/programs/forwarded/key-form';
-import { CommandScanner } from '../../../src/redis/forwarder/command-scanner';
+import { CommandScanner } from '../../../src/drills/forwarder/command-scanner';
+import { formOf, hasForm } from '../../../src/drills/programs/forwarded/key-form';
 
 const key = fc.string({ unit: fc.constantFrom(...'/09:'), maxLength: 5 });
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Conversation } from '../../../src/redis/forwarder/conversation';
-import { ReplyTranslator } from '../../../src/redis/forwarder/reply-translator';
+import { Conversation } from '../../../src/drills/forwarder/conversation';
+import { ReplyTranslator } from '../../../src/drills/forwarder/reply-translator';
 
 type Reply = string | number | readonly Reply[];
 

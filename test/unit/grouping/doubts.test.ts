@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { discoveredTopology } from '../../../src/domain/diagnosis/grouping/discovered-topology';
-import { doubtAbout } from '../../../src/domain/diagnosis/grouping/doubts';
-import { groupServers } from '../../../src/domain/diagnosis/grouping/group-servers';
-import type { LiveAnswer, ServerRecord } from '../../../src/domain/diagnosis/grouping/sighting';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { existing } from '../../../src/domain/model/failure';
-import type { Repair } from '../../../src/domain/model/rules/remedy';
-import { countSlots, type SlotRange } from '../../../src/domain/model/slot-ranges';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import { existing } from '../../../src/core/model/failure';
+import type { Repair } from '../../../src/core/model/rules/remedy';
+import { countSlots, type SlotRange } from '../../../src/core/model/slot-ranges';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { discoveredTopology } from '../../../src/diagnosis/discovery/grouping/discovered-topology';
+import { doubtAbout } from '../../../src/diagnosis/discovery/grouping/doubts';
+import { groupServers } from '../../../src/diagnosis/discovery/grouping/group-servers';
+import type { LiveAnswer, ServerRecord } from '../../../src/diagnosis/discovery/grouping/sighting';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
 import { clusterNode, master, replica, row, sentinel, server } from '../discovery/servers';
 
 /** The topologies of these servers, by the names of their nodes. */

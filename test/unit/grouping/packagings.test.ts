@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { addressesOf } from '../../../src/domain/diagnosis/grouping/addressed-topology';
-import { doubtAbout } from '../../../src/domain/diagnosis/grouping/doubts';
-import { type Group, groupServers } from '../../../src/domain/diagnosis/grouping/group-servers';
+import { addressesOf } from '../../../src/diagnosis/discovery/grouping/addressed-topology';
+import { doubtAbout } from '../../../src/diagnosis/discovery/grouping/doubts';
+import { type Group, groupServers } from '../../../src/diagnosis/discovery/grouping/group-servers';
 import {
   type AddressRecord,
   idsIn,
@@ -10,7 +10,7 @@ import {
   type LiveAnswer,
   type ServerRecord,
   type Sighting,
-} from '../../../src/domain/diagnosis/grouping/sighting';
+} from '../../../src/diagnosis/discovery/grouping/sighting';
 import {
   CONTAINER_PACKAGINGS,
   type Container,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Answer } from '../../../src/domain/model/snapshot';
-import { ReplicationHistory } from '../../../src/monitor/replication-history';
-import { Store } from '../../../src/monitor/store';
-import { HistoryFeed } from '../../../src/ui/panel/page-feed';
+import type { Answer } from '../../../src/core/model/snapshot';
+import { ReplicationHistory } from '../../../src/core/monitor/history/history-recorder';
+import { Store } from '../../../src/core/monitor/store';
+import { HistoryFeed } from '../../../src/ui/core/panel/page-feed';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 const at = (answer: Answer, ms: number): Answer => ({ ...answer, at: ms }) as Answer;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { certainOutage, OutageLog } from '../../../src/domain/diagnosis/history/outage-log';
-import { outageOf } from '../../../src/domain/model/health/outage';
+import { outageOf } from '../../../src/core/model/health/outage';
+import { certainOutage, OutageLog } from '../../../src/core/monitor/history/outage-log';
 import { replication, withNode } from '../../page/snapshots/replication';
 import { stopped } from '../../page/snapshots/states';
 

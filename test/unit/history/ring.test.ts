@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CAPACITY, Ring } from '../../../src/domain/diagnosis/history/ring-buffer';
+import { CAPACITY, Ring } from '../../../src/core/monitor/history/ring-buffer';
 
 test('keeps the newest points, in order', () => {
   const ring = new Ring();

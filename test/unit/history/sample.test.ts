@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import type { Answer, MasterFacts, ReplicaFacts } from '../../../src/core/model/snapshot';
 import {
   backlogReach,
   behindBytes,
@@ -6,8 +7,7 @@ import {
   resumption,
   sampleOf,
   silentSeconds,
-} from '../../../src/domain/diagnosis/history/replication-history';
-import type { Answer, MasterFacts, ReplicaFacts } from '../../../src/domain/model/snapshot';
+} from '../../../src/core/monitor/history/replication-history';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 type Data = Extract<Answer, { kind: 'data' }>;

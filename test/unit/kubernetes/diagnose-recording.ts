@@ -1,18 +1,18 @@
 // Replies of real pods and servers. `LAB_RECORD=1 npm test -- kubernetes` records them anew.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ALL_RULES, evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { gapsIn } from '../../../src/domain/diagnosis/findings/inputs';
-import { failoverConditions } from '../../../src/domain/diagnosis/findings/outlook/failover-conditions';
-import { asCommands } from '../../../src/domain/diagnosis/findings/repairs/repair-commands';
-import { addressedTopology } from '../../../src/domain/diagnosis/grouping/addressed-topology';
-import type { NamespaceListing } from '../../../src/domain/diagnosis/kubernetes/api-types';
-import { candidatesIn } from '../../../src/domain/diagnosis/kubernetes/candidates';
-import { groupPods } from '../../../src/domain/diagnosis/kubernetes/group-pods';
-import { nodeHealth } from '../../../src/domain/model/health/node-health';
-import { diagnosedHealth } from '../../../src/domain/model/health/topology-health';
-import { causesIn } from '../../../src/domain/model/rules/rule';
-import { render } from '../../../src/domain/model/text';
+import { nodeHealth } from '../../../src/core/model/health/node-health';
+import { diagnosedHealth } from '../../../src/core/model/health/topology-health';
+import { causesIn } from '../../../src/core/model/rules/rule';
+import { render } from '../../../src/core/model/text';
+import { addressedTopology } from '../../../src/diagnosis/discovery/grouping/addressed-topology';
+import { ALL_RULES, evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { gapsIn } from '../../../src/diagnosis/findings/inputs';
+import { failoverConditions } from '../../../src/diagnosis/findings/outlook/failover-conditions';
+import { asCommands } from '../../../src/diagnosis/findings/repairs/repair-commands';
+import type { NamespaceListing } from '../../../src/diagnosis/kubernetes/api-types';
+import { candidatesIn } from '../../../src/diagnosis/kubernetes/candidates';
+import { groupPods } from '../../../src/diagnosis/kubernetes/group-pods';
 
 export const recording = (name: string) =>
   JSON.parse(readFileSync(join(__dirname, 'recorded', `${name}.json`), 'utf8'));

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { openPodSocket } from '../../../src/kubernetes/pod-socket';
-import type { ApiProxy } from '../../../src/kubernetes/proxy';
+import { openPodSocket } from '../../../src/diagnosis/kubernetes/pod-socket';
+import type { ApiProxy } from '../../../src/diagnosis/kubernetes/proxy';
 
 const frame = (opcode: number, payload: Buffer) =>
   Buffer.concat([Buffer.of(0x80 | opcode, payload.length), payload]);

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { ApiContainer, ApiPod } from '../../../src/domain/diagnosis/kubernetes/api-types';
-import { candidatesIn } from '../../../src/domain/diagnosis/kubernetes/candidates';
-import { passwordSecrets, passwordsIn } from '../../../src/domain/diagnosis/kubernetes/secret-sources';
-import { parseSelector } from '../../../src/domain/diagnosis/kubernetes/selector';
-import { sourceCan } from '../../../src/domain/model/sources';
+import { sourceCan } from '../../../src/core/model/sources';
+import type { ApiContainer, ApiPod } from '../../../src/diagnosis/kubernetes/api-types';
+import { candidatesIn } from '../../../src/diagnosis/kubernetes/candidates';
+import { passwordSecrets, passwordsIn } from '../../../src/diagnosis/kubernetes/secret-sources';
+import { parseSelector } from '../../../src/diagnosis/kubernetes/selector';
 
 const pod = (spec: ApiPod['spec']): ApiPod => ({ metadata: { name: 'p', uid: 'u' }, spec });
 

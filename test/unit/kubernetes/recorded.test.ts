@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ApiPod, NamespaceListing } from '../../../src/domain/diagnosis/kubernetes/api-types';
+import type { ApiPod, NamespaceListing } from '../../../src/diagnosis/kubernetes/api-types';
 import { diagnose, recording } from './diagnose-recording';
 
 test.each(['sidecars', 'rolled'])('%s: six healthy servers raise no alarm', (name) => {

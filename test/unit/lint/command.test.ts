@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { GITHUB_FORMAT } from '../../../src/cli/formats/github-format';
+import { GITHUB_FORMAT } from '../../../src/cli/compose/github-format';
 import { BROKEN, Folder, replicaOf, THE_REST, WORKING } from './folder';
 import { compose, server } from './project';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { acceptingComments } from '../../../src/app/lint/accept-problem';
-import { ProjectLint } from '../../../src/app/lint/lint-project';
-import { silentLog } from '../../../src/domain/model/log';
-import { render, text } from '../../../src/domain/model/text';
+import { acceptingComments } from '../../../src/compose/lint/accept-problem';
+import { ProjectLint } from '../../../src/compose/lint/lint-project';
+import { silentLog } from '../../../src/core/model/log';
+import { render, text } from '../../../src/core/model/text';
 import { RunningProject } from '../../../src/ui/compose/running-project';
 import { changedLineNear, type TextPosition, textChanges } from '../../../src/ui/compose/text-changes';
 import { nextStart } from '../compose/project';

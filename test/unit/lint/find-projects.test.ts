@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isComposeName } from '../../../src/app/lint/project-of-file';
+import { isComposeName } from '../../../src/compose/lint/project-of-file';
 import { BROKEN, Folder, THE_REST, WORKING } from './folder';
 import { compose, type Files, server } from './project';
 

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 import { describe, expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
 import { Folder } from './folder';
 import { compose, type Files, fixed, found, linterOf, MASTER_AT, SENTINEL, SUBNET, server } from './project';
 

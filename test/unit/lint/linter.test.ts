@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
 import { compose, fixed, found, linterOf, server } from './project';
 
 const LOST = server('--replicaof 127.0.0.1 6379');

@@ -1,7 +1,7 @@
 // Runs the examples of docs/lint.md, and checks what the page says about their fixes.
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { LINT_RULES } from '../../../src/domain/compose/rules';
+import { LINT_RULES } from '../../../src/compose/rules';
 import { readText } from '../../fixtures/offline/project-files';
 import { nextStart, type Options, type Running } from '../compose/project';
 import { type Files, found, gaps, linterOf } from './project';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
 import { WORKING_PROJECTS } from '../../engine/compose/working-projects';
 import { compose, found, gaps, linterOf, MASTER_AT, SUBNET, server } from './project';
 

@@ -1,8 +1,8 @@
 // A Compose project in /p that exists only as text.
 import { posix } from 'node:path';
-import { Linter } from '../../../src/domain/compose/lint/linter';
-import type { LintRule } from '../../../src/domain/compose/rules';
-import { render } from '../../../src/domain/model/text';
+import { Linter } from '../../../src/compose/lint/linter';
+import type { LintRule } from '../../../src/compose/rules';
+import { render } from '../../../src/core/model/text';
 
 export type Files = Record<string, string>;
 

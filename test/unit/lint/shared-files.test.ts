@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
 import { compose, found, linterOf, server } from './project';
 
 const three = (options: (name: string) => string, volume = (_: string): string => 'data:/data'): string =>

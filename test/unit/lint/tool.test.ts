@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Application } from '../../../src/app/application';
-import type { PlainLint } from '../../../src/app/lint/plain-lint';
-import { lintTool } from '../../../src/app/tools/lint';
-import { silentLog } from '../../../src/domain/model/log';
-import { NEVER } from '../../../src/domain/model/operation-context';
+import { lintTool } from '../../../src/api/compose/lint-tool';
+import type { PlainLint } from '../../../src/compose/lint/plain-lint';
+import type { Application } from '../../../src/core/application';
+import { silentLog } from '../../../src/core/model/log';
+import { NEVER } from '../../../src/core/model/operation-context';
 import { BROKEN, Folder, WORKING } from './folder';
 
 /** The application has no engine. */

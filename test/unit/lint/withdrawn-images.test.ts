@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
 import { compose, type Files, fixed, found, linterOf } from './project';
 
 const OPEN = 'environment: [ALLOW_EMPTY_PASSWORD=yes]';

@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { Failure, failureSentence } from '../../../src/domain/model/failure';
-import { withNameLists } from '../../../src/domain/model/joined-names';
-import { joinTexts, nameList, render, type Translate, text } from '../../../src/domain/model/text';
+import { Failure, failureSentence } from '../../../src/core/model/failure';
+import { withNameLists } from '../../../src/core/model/joined-names';
+import { joinTexts, nameList, render, type Translate, text } from '../../../src/core/model/text';
 import { readJson, readText } from '../../fixtures/offline/project-files';
 import { chineseStyleProblems } from '../../lab/chinese-style';
 import { projectDir } from '../../lab/paths';

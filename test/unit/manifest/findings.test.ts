@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { ALL_RULES, RULES } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { findingKind } from '../../../src/domain/diagnosis/repair/finding-name';
-import type { Rule } from '../../../src/domain/model/rules/rule';
+import type { Rule } from '../../../src/core/model/rules/rule';
+import { ALL_RULES, RULES } from '../../../src/diagnosis/findings/evaluate-rules';
+import { findingKind } from '../../../src/diagnosis/repair/plans/finding-name';
 import { readText, sourceFiles } from '../../fixtures/offline/project-files';
 
 const INTRODUCTION = `# Findings
 
-<!-- Generated from src/domain/diagnosis/findings: \`npx vitest run --project unit manifest/findings -u\` -->
+<!-- Generated from src/diagnosis/findings: \`npx vitest run --project unit manifest/findings -u\` -->
 
 These are the problems that Topology Lab can diagnose, each with its \`kind\` in [JSON results](json.md#finding) and its severities. A ✔ means that
 [**Repair…**](guide.md#find-and-repair-problems) can fix it.

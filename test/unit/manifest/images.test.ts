@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { DEFAULT_IMAGE, OFFICIAL_IMAGES } from '../../../src/domain/model/images/official-images';
-import { NEWEST_TESTED } from '../../../src/domain/model/images/untested-version';
+import { DEFAULT_IMAGE, OFFICIAL_IMAGES } from '../../../src/core/model/images/official-images';
+import { NEWEST_TESTED } from '../../../src/core/model/images/untested-version';
 import { readJson, readText, root } from '../../fixtures/offline/project-files';
 import { CORE_IMAGES } from '../../lab/images';
 
@@ -33,8 +33,8 @@ it.each([
   'docs/ci.md',
   'src/api/types.ts',
   'src/cli/library-types.ts',
-  'src/cli/commands/run.ts',
-  'src/cli/commands/lifecycle.ts',
+  'src/cli/topologies/run/run.ts',
+  'src/cli/topologies/lifecycle.ts',
 ])('%s names images as examples that the wizard offers', (file) => {
   const named = readText(file).match(/\b(redis|valkey\/valkey):\d[\d.]*\b/g) ?? [];
   expect(OFFICIAL_IMAGES).toEqual(expect.arrayContaining(named));

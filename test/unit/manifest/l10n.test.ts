@@ -5,7 +5,7 @@ import { hasWords, placeholders, templateCalls } from './templates';
 const bundle = readJson<Record<string, string>>('l10n/bundle.l10n.zh-cn.json');
 
 /** Where a template is handed on that somebody else wrote as a literal. */
-const HANDED_ON = new Set(['src/ui/localize.ts', 'webview-ui/l10n.ts']);
+const HANDED_ON = new Set(['src/ui/core/localize.ts', 'webview-ui/l10n.ts']);
 
 /** Texts of the command line never appear in the editor, and are in English only. */
 const calls = sourceFiles('src', 'webview-ui')

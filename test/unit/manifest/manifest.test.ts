@@ -4,12 +4,12 @@ import {
   growthCapabilities,
   nodeCapabilities,
   topologyCapabilities,
-} from '../../../src/domain/model/capabilities';
-import type { Finding } from '../../../src/domain/model/rules/rule';
-import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { defaultSpec, type Spec } from '../../../src/domain/model/spec';
-import { text } from '../../../src/domain/model/text';
-import { type Row, topologyRow } from '../../../src/ui/tree/topology-rows';
+} from '../../../src/core/model/capabilities';
+import type { Finding } from '../../../src/core/model/rules/rule';
+import type { Answer, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { defaultSpec, type Spec } from '../../../src/core/model/spec';
+import { text } from '../../../src/core/model/text';
+import { type Row, topologyRow } from '../../../src/ui/core/tree/topology-rows';
 import { master, observed, topology, view } from '../../fixtures/offline/observed';
 import { readJson, readText, sourceFiles } from '../../fixtures/offline/project-files';
 import { holds } from './when-clause';
@@ -64,7 +64,7 @@ const source = sourceFiles('src').map(readText).join('\n');
 
 describe('commands', () => {
   it('are those that the code implements, and no others', () => {
-    const implemented = readText('src/ui/commands/commands.ts').match(/(?<=')redisTopologyLab\.\w+(?=':)/g);
+    const implemented = readText('src/ui/commands.ts').match(/(?<=')redisTopologyLab\.\w+(?=':)/g);
     expect([...ids].sort()).toEqual(implemented?.sort());
   });
 
@@ -341,7 +341,7 @@ describe('when-clauses', () => {
       'redisTopologyLab.listed',
       'redisTopologyLab.previewsPatch',
     ]);
-    const setters = readText('src/ui/context-keys.ts') + readText('src/ui/commands/clients/cluster-check.ts');
+    const setters = readText('src/ui/core/context-keys.ts') + readText('src/ui/drills/cluster-check.ts');
     for (const key of keys) expect(setters).toContain(`'${key}'`);
   });
 
@@ -416,7 +416,7 @@ describe('the rest', () => {
       'onLanguage:dockercompose',
       'onLanguage:yaml',
     ]);
-    expect(readText('src/ui/panel/panels.ts')).toContain("'redisTopologyLab.dashboard'");
+    expect(readText('src/ui/core/panel/panels.ts')).toContain("'redisTopologyLab.dashboard'");
   });
 
   it('keeps workspaces from naming an engine or an image', () => {

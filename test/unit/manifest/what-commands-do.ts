@@ -1,4 +1,4 @@
-import type { CommandId } from '../../../src/ui/commands/command-ids';
+import type { CommandId } from '../../../src/ui/command-ids';
 
 /** Commands with a common purpose, in display order. A description is null if the title or the guide says it all. */
 export interface Section {

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { redisJobs } from '../../../src/operations/migration/atomic';
-import type { CountedMove, MigrationNode } from '../../../src/operations/migration/migration-node';
+import { redisJobs } from '../../../src/topologies/slots/atomic';
+import type { CountedMove, MigrationNode } from '../../../src/topologies/slots/migration-node';
 
 const TRIM =
   'Main channel - Failed to sync with source node: Error reply to CLUSTER SYNCSLOTS SYNC from the source: -ERR Trim is disabled by module';

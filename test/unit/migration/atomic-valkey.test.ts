@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { valkeyJobs } from '../../../src/operations/migration/atomic';
+import { ServerError } from '../../../src/core/redis/reply';
+import { valkeyJobs } from '../../../src/topologies/slots/atomic';
 import type {
   CountedMove,
   MigrationNode,
   MigrationNodes,
-} from '../../../src/operations/migration/migration-node';
-import { ServerError } from '../../../src/redis/reply';
+} from '../../../src/topologies/slots/migration-node';
 
 /** CLUSTER NODES, when one of them owns the slots. */
 const nodes = (owner: string) =>

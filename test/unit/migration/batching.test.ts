@@ -4,7 +4,7 @@ import {
   batchesOf,
   CallSize,
   splitTrial,
-} from '../../../src/domain/topologies/migration/migration-method';
+} from '../../../src/topologies/slots/plans/migration-method';
 
 const slots = (...keys: number[]) => keys.map((count, slot) => ({ slot, keys: count }));
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import { eachSlot, rangesOf } from '../../../src/domain/model/slot-ranges';
-import type { Move } from '../../../src/domain/model/slots/move';
-import type { MasterSlots, MovePlan } from '../../../src/domain/topologies/migration/moves';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import { eachSlot, rangesOf } from '../../../src/core/model/slot-ranges';
+import type { Move } from '../../../src/core/model/slots/move';
+import type { MasterSlots, MovePlan } from '../../../src/topologies/slots/plans/moves';
 
 /** Masters m0, m1 … with these slots. */
 export const masters = (...slots: readonly (readonly SlotRange[])[]): MasterSlots[] =>

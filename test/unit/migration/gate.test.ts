@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import { parseRanges } from '../../../src/domain/model/slot-ranges';
-import { areMoves } from '../../../src/domain/model/slots/move';
-import { openSlots } from '../../../src/domain/model/slots/slot-owners';
-import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
-import { movesProblem, movingObstacle } from '../../../src/domain/topologies/migration/moves';
-import { planMoves } from '../../../src/domain/topologies/migration/plan-migration';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import { parseRanges } from '../../../src/core/model/slot-ranges';
+import { areMoves } from '../../../src/core/model/slots/move';
+import { openSlots } from '../../../src/core/model/slots/slot-owners';
+import type { Answer, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
+import { movesProblem, movingObstacle } from '../../../src/topologies/slots/plans/moves';
+import { planMoves } from '../../../src/topologies/slots/plans/plan-migration';
 import { master, observed, topology, view } from '../../fixtures/offline/observed';
 
 const OWNERS: Record<string, SlotRange[]> = { a: [[0, 8191]], b: [[8192, 16383]] };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { KeysInDoubt } from '../../../src/operations/migration/keys-in-doubt';
-import type { MigrationNode } from '../../../src/operations/migration/migration-node';
+import { KeysInDoubt } from '../../../src/topologies/slots/keys-in-doubt';
+import type { MigrationNode } from '../../../src/topologies/slots/migration-node';
 
 test('keys in doubt are taken back once for all who wait, and none that are noted meanwhile are forgotten', async () => {
   const taken: string[][] = [];

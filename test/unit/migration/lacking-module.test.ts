@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { MigrationNode } from '../../../src/operations/migration/migration-node';
-import { refuseUnmovable } from '../../../src/operations/migration/target-limits';
+import type { MigrationNode } from '../../../src/topologies/slots/migration-node';
+import { refuseUnmovable } from '../../../src/topologies/slots/target-limits';
 
 /** The types that the source reports for its keys. Nodes of one cluster with different modules cannot be created. */
 const refusalOf = (...types: string[]) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import { planMoveBack, planRest } from '../../../src/domain/topologies/migration/move-back';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import { planMoveBack, planRest } from '../../../src/topologies/slots/plans/move-back';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const seenBy = (me: string) => view(me, { a: [[0, 99]], b: [[100, 16_383]] }, { c: 'b' });

@@ -1,11 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { countSlots } from '../../../src/domain/model/slot-ranges';
-import {
-  planDrain,
-  planMoveSlot,
-  planReshard,
-} from '../../../src/domain/topologies/migration/plan-migration';
+import { countSlots } from '../../../src/core/model/slot-ranges';
+import { planDrain, planMoveSlot, planReshard } from '../../../src/topologies/slots/plans/plan-migration';
 import { anyCluster, countsAfter, masters, movesIn } from './clusters';
 
 const even = masters([[0, 5460]], [[5461, 10922]], [[10923, 16383]]);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { countSlots, rangesOf } from '../../../src/domain/model/slot-ranges';
-import { planRebalance } from '../../../src/domain/topologies/migration/plan-migration';
+import { countSlots, rangesOf } from '../../../src/core/model/slot-ranges';
+import { planRebalance } from '../../../src/topologies/slots/plans/plan-migration';
 import { anyCluster, carriedOut, countsAfter, masters, movesIn } from './clusters';
 
 /** Each run carries out a plan for all 16384 slots. */

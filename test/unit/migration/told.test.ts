@@ -1,11 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { render, text } from '../../../src/domain/model/text';
-import type {
-  MigrationProgress,
-  MigrationResult,
-} from '../../../src/domain/topologies/migration/migration-progress';
-import { migrationEnd, migrationLine } from '../../../src/domain/topologies/migration/migration-progress';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import type { MigrationProgress, MigrationResult } from '../../../src/core/model/slots/migration-progress';
+import { migrationEnd, migrationLine } from '../../../src/core/model/slots/migration-progress';
+import { render, text } from '../../../src/core/model/text';
 import { parseToPage } from '../../../src/protocol';
 import { parsePageCall } from '../../../src/protocol-calls';
 import { feedOf } from '../../fixtures/offline/no-records';

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { Cancelled } from '../../../src/domain/model/failure';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import type { Answer, NodeSnapshot, OpenSlot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render, type Text } from '../../../src/domain/model/text';
-import { chooseMethod, movesWholeSlots } from '../../../src/domain/topologies/migration/migration-method';
+import { Migrations } from '../../../src/core/activity/running-migrations';
+import { Cancelled } from '../../../src/core/model/failure';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import type { Answer, NodeSnapshot, OpenSlot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render, type Text } from '../../../src/core/model/text';
+import { finishMigration } from '../../../src/topologies/slots/close-migration';
+import { chooseMethod, movesWholeSlots } from '../../../src/topologies/slots/plans/migration-method';
 import {
   planClosing,
   replacedImporters,
   unfinishedSlots,
-} from '../../../src/domain/topologies/migration/open-migration';
-import { finishMigration } from '../../../src/operations/migration/close-migration';
-import { Migrations } from '../../../src/operations/migration/running-migrations';
+} from '../../../src/topologies/slots/plans/open-migration';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Failure } from '../../../src/domain/model/failure';
+import { Failure } from '../../../src/core/model/failure';
 import {
   type NamedMigrationRequest,
   resolveRequest,
-} from '../../../src/domain/topologies/migration/plan-migration';
+} from '../../../src/topologies/slots/plans/plan-migration';
 import { cluster } from '../../fixtures/offline/broken';
 
 const topology = cluster();

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { ContainerRow } from '../../../src/docker/containers/container-row';
-import type { ContainerState } from '../../../src/domain/model/snapshot';
-import { ContainerExits } from '../../../src/monitor/container-exits';
+import type { ContainerRow } from '../../../src/core/docker/containers/container-row';
+import type { ContainerState } from '../../../src/core/model/snapshot';
+import { ContainerExits } from '../../../src/core/monitor/listing/container-exits';
 
 const event = (action: string, containerId = 'a') => ({
   action,

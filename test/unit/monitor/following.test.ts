@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { following, roundMs } from '../../../src/monitor/polling';
+import { following, roundMs } from '../../../src/core/monitor/polling';
 import { cluster } from '../../page/snapshots/cluster';
 
 const data = () => {

@@ -1,8 +1,8 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
-import { text } from '../../../src/domain/model/text';
-import { Listing } from '../../../src/monitor/listing';
-import { Store } from '../../../src/monitor/store';
+import { silentLog } from '../../../src/core/model/log';
+import { text } from '../../../src/core/model/text';
+import { Listing } from '../../../src/core/monitor/listing/listing';
+import { Store } from '../../../src/core/monitor/store';
 
 beforeEach(() => {
   vi.useFakeTimers();

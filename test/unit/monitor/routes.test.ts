@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { directRoutes, type Target } from '../../../src/redis/dial';
-import { RouteProofs } from '../../../src/redis/route-proofs';
+import { directRoutes, type Target } from '../../../src/core/redis/dial';
+import { RouteProofs } from '../../../src/core/redis/route-proofs';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());

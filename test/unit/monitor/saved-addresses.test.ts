@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
-import { SavedAddresses } from '../../../src/ui/saved-addresses';
+import { silentLog } from '../../../src/core/model/log';
+import { SavedAddresses } from '../../../src/ui/diagnosis/saved-addresses';
 import { freePort } from '../../lab/free-port';
 
 /** Saves an address with a password in one window, and opens the next. */

@@ -1,13 +1,13 @@
 // @module-tag posix
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
+import { silentLog } from '../../../src/core/model/log';
+import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
+import type { NodeConnection } from '../../../src/core/redis/connection';
+import { Connections } from '../../../src/core/redis/connection-pool';
+import { LookupStalls } from '../../../src/core/redis/lookup-stalls';
+import { NoReply } from '../../../src/core/redis/reply';
 import { createMonitor } from '../../../src/features';
-import type { EngineMonitor } from '../../../src/monitor/engine-monitor';
-import type { NodeConnection } from '../../../src/redis/connection';
-import { Connections } from '../../../src/redis/connection-pool';
-import { LookupStalls } from '../../../src/redis/lookup-stalls';
-import { NoReply } from '../../../src/redis/reply';
 import { FakeSwarm } from '../docker/fake-swarm';
 
 const INFO = 'redis_version:8.0.2\r\nrole:master\r\n';

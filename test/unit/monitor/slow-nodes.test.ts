@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { isSlow } from '../../../src/domain/model/answers/slow-nodes';
-import { asShown, shownOutage, shownState } from '../../../src/domain/model/health/shown-state';
-import { topologyHealth } from '../../../src/domain/model/health/topology-health';
-import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render, text } from '../../../src/domain/model/text';
-import { following } from '../../../src/monitor/polling';
+import { isSlow } from '../../../src/core/model/answers/slow-nodes';
+import { asShown, shownOutage, shownState } from '../../../src/core/model/health/shown-state';
+import { topologyHealth } from '../../../src/core/model/health/topology-health';
+import type { Answer, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render, text } from '../../../src/core/model/text';
+import { following } from '../../../src/core/monitor/polling';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 
 const unanswered = (since: number): Answer => ({

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { ContainerRow } from '../../../src/docker/containers/container-row';
-import { defaultSpec, type Spec } from '../../../src/domain/model/spec';
-import { Store, type StoreChange } from '../../../src/monitor/store';
-import { topologiesOf } from '../../../src/monitor/topologies-from-labels';
+import type { ContainerRow } from '../../../src/core/docker/containers/container-row';
+import { defaultSpec, type Spec } from '../../../src/core/model/spec';
+import { topologiesOf } from '../../../src/core/monitor/listing/topologies-from-labels';
+import { Store, type StoreChange } from '../../../src/core/monitor/store';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 test('the store tells just what changed, and never of a topology that is gone', () => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { connectEngine } from '../../../src/docker/connection/connect-engine';
-import type { Engine } from '../../../src/docker/engine';
-import { serverTarget } from '../../../src/monitor/server-target';
-import { openClient } from '../../../src/redis/open-client';
+import { connectEngine } from '../../../src/core/docker/connection/connect-engine';
+import type { Engine } from '../../../src/core/docker/engine';
+import { serverTarget } from '../../../src/core/monitor/server-target';
+import { openClient } from '../../../src/core/redis/open-client';
 import { observed } from '../../fixtures/offline/observed';
 
 const engineAt = (host: string) => connectEngine({ id: host, name: host, host, source: 'setting' });

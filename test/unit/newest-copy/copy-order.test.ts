@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { UNKNOWN_COPY } from '../../../src/domain/topologies/copies/copy';
-import { CopyOrder } from '../../../src/domain/topologies/newest-copy/copy-order';
-import { type Comparison, keyOf, type Member } from '../../../src/domain/topologies/newest-copy/shard';
+import { UNKNOWN_COPY } from '../../../src/core/model/copies/copy';
+import { CopyOrder } from '../../../src/topologies/start-stop/newest-copy/copy-order';
+import { type Comparison, keyOf, type Member } from '../../../src/topologies/start-stop/newest-copy/shard';
 import { pickOne, randomNumbers } from '../../lab/random';
 
 test('of two generated copies, at most one is ahead of the other', () => {

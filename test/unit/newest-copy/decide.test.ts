@@ -1,9 +1,9 @@
 // What the model in every-state.test.ts leaves out: nodes that do not respond, open slots, files that a kill has cut short, and writable replicas.
 import { expect, test } from 'vitest';
-import { type Copy, UNKNOWN_COPY } from '../../../src/domain/topologies/copies/copy';
-import { decide } from '../../../src/domain/topologies/newest-copy/decide';
-import type { Action } from '../../../src/domain/topologies/newest-copy/decision';
-import { type Comparison, keyOf, type Member } from '../../../src/domain/topologies/newest-copy/shard';
+import { type Copy, UNKNOWN_COPY } from '../../../src/core/model/copies/copy';
+import { decide } from '../../../src/topologies/start-stop/newest-copy/decide';
+import type { Action } from '../../../src/topologies/start-stop/newest-copy/decision';
+import { type Comparison, keyOf, type Member } from '../../../src/topologies/start-stop/newest-copy/shard';
 
 const hints = {
   changedAt: undefined,

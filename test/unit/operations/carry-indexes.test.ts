@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { LossRefused } from '../../../src/domain/model/loss';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { render } from '../../../src/domain/model/text';
-import { planInheritance } from '../../../src/domain/topologies/migration/plan-carrying';
-import { carry, planForMoves } from '../../../src/operations/migration/carry-beside-keys';
-import type { MigrationNodes } from '../../../src/operations/migration/migration-node';
+import { LossRefused } from '../../../src/core/model/loss';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { render } from '../../../src/core/model/text';
+import { carry, planForMoves } from '../../../src/topologies/slots/carry-beside-keys';
+import type { MigrationNodes } from '../../../src/topologies/slots/migration-node';
+import { planInheritance } from '../../../src/topologies/slots/plans/plan-carrying';
 
 const REDIS_8_2 = 'module:name=search,ver=80200,api=1';
 const REDIS_8_4 = 'module:name=search,ver=80400,api=1';

@@ -1,9 +1,9 @@
 // A real server cannot be made to die between two particular commands.
 import { expect, test } from 'vitest';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import type { NodeHandle } from '../../../src/operations/nodes/node-handle';
-import { proveCluster, proveWrite } from '../../../src/operations/verify/checks';
-import { NoReply } from '../../../src/redis/reply';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { NoReply } from '../../../src/core/redis/reply';
+import type { NodeHandle } from '../../../src/topologies/nodes/node-handle';
+import { proveCluster, proveWrite } from '../../../src/topologies/verify/checks';
 
 const closed = () => Promise.reject(new NoReply('the connection was closed'));
 const dying = {

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import type { ServerAccess } from '../../../src/monitor/roles';
-import { refreshTimeSeries } from '../../../src/operations/nodes/refresh-time-series';
-import { searchFaults } from '../../../src/operations/nodes/search-faults';
-import { ServerError } from '../../../src/redis/reply';
+import { silentLog } from '../../../src/core/model/log';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import type { ServerAccess } from '../../../src/core/monitor/roles';
+import { ServerError } from '../../../src/core/redis/reply';
+import { refreshTimeSeries } from '../../../src/topologies/nodes/refresh-time-series';
+import { searchFaults } from '../../../src/topologies/nodes/search-faults';
 import { changed, cluster, stopped } from '../../fixtures/offline/broken';
 
 /** The modules of Redis 8 are in no package, so these servers reply as their sources say. */

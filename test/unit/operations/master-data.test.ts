@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hasReached, judgeRestart } from '../../../src/domain/topologies/take-down/master-data';
+import { hasReached, judgeRestart } from '../../../src/topologies/start-stop/master-data';
 
 const info = (fields: Record<string, string | number>) =>
   new Map(Object.entries(fields).map(([name, value]) => [name, String(value)]));

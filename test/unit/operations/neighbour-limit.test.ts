@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Failure } from '../../../src/domain/model/failure';
-import { render, text } from '../../../src/domain/model/text';
-import { ServerEnded } from '../../../src/operations/create/configure-replication';
-import { withNeighbourAdvice } from '../../../src/operations/create/form-cluster';
+import { Failure } from '../../../src/core/model/failure';
+import { render, text } from '../../../src/core/model/text';
+import { ServerEnded } from '../../../src/topologies/create/configure-replication';
+import { withNeighbourAdvice } from '../../../src/topologies/create/form-cluster';
 
 const failed = new Failure(text('It failed'), { why: 'no reply', remedies: ['showLog'] });
 

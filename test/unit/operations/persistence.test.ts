@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { readConfiguration } from '../../../src/monitor/discovery/configuration';
-import { afterRestart } from '../../../src/operations/nodes/persistence';
+import { readConfiguration } from '../../../src/core/startup/configuration';
+import { afterRestart } from '../../../src/topologies/nodes/persistence';
 
 test.each([
   ['', 'rdb'],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { checkRunning, checkTopology } from '../../../src/operations/verify/verify-topology';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { checkRunning, checkTopology } from '../../../src/topologies/verify/verify-topology';
 
 test('a topology without nodes is not running', () => {
   expect(checkRunning({ nodes: [] }).outcome).toBe('failed');

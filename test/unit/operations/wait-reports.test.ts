@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { render, type Text, text } from '../../../src/domain/model/text';
-import { NotYet, waitUntil } from '../../../src/operations/nodes/wait';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { render, type Text, text } from '../../../src/core/model/text';
+import { NotYet, waitUntil } from '../../../src/topologies/nodes/wait';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }));
 afterEach(() => void vi.useRealTimers());

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { Cancelled } from '../../../src/domain/model/failure';
-import { text } from '../../../src/domain/model/text';
-import { NotYet, waitUntil } from '../../../src/operations/nodes/wait';
+import { Cancelled } from '../../../src/core/model/failure';
+import { text } from '../../../src/core/model/text';
+import { NotYet, waitUntil } from '../../../src/topologies/nodes/wait';
 
 test('a wait that is canceled ends at once, not with the next look', async () => {
   const abort = new AbortController();

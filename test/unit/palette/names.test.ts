@@ -72,7 +72,7 @@ describe.each([
   });
 
   test('the buttons of the dashboard and the actions that advice names are found', () => {
-    const names = ['webview-ui/widgets/action-labels.ts', 'src/domain/model/user-actions.ts']
+    const names = ['webview-ui/widgets/action-labels.ts', 'src/core/model/user-actions.ts']
       .flatMap((source) => templateCalls(readText(source)))
       .flatMap(({ template }) => template ?? []);
     // These belong to a question or a report that is open.

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import type { Finding } from '../../../src/domain/model/rules/rule';
+import type { Finding } from '../../../src/core/model/rules/rule';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
 import { parseToPage } from '../../../src/protocol';
 import { answering, changed, replication } from '../../fixtures/offline/broken';
 import { feedOf, NO_RECORDS } from '../../fixtures/offline/no-records';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { homesOn } from '../../../src/ui/panel/panels';
+import { homesOn } from '../../../src/ui/core/panel/panels';
 import { NO_RECORDS } from '../../fixtures/offline/no-records';
 import { on, put, sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Pace } from '../../../src/ui/panel/pace';
+import { Pace } from '../../../src/ui/core/panel/pace';
 
 test('updates wait until the window has taken the last one, and then go as one, but never wait for ever', async () => {
   vi.useFakeTimers();

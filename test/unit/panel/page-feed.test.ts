@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { Failure } from '../../../src/domain/model/failure';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { defaultSpec } from '../../../src/domain/model/spec';
-import { text } from '../../../src/domain/model/text';
-import type { EngineStatus } from '../../../src/monitor/store';
-import { diff, forPage, PageFeed } from '../../../src/ui/panel/page-feed';
+import { Failure } from '../../../src/core/model/failure';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { defaultSpec } from '../../../src/core/model/spec';
+import { text } from '../../../src/core/model/text';
+import type { EngineStatus } from '../../../src/core/monitor/store';
+import { diff, forPage, PageFeed } from '../../../src/ui/core/panel/page-feed';
 import { NO_RECORDS } from '../../fixtures/offline/no-records';
 
 const ready: EngineStatus = { kind: 'ready', name: 'default', version: '20.10' };

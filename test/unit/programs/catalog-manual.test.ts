@@ -1,15 +1,14 @@
 // docs/client-libraries.md lists what a report prints for each entry of the catalog. Update it with `-u`.
 import { expect, test } from 'vitest';
+import type { ProgramImpact, WaitedWork } from '../../../src/core/model/observed/program-impact';
+import { render } from '../../../src/core/model/text';
+import { CLIENT_LIBRARIES, FRAMEWORKS, type Recognized } from '../../../src/drills/programs/advice/catalog';
+import { stepsFor } from '../../../src/drills/programs/advice/program-advice';
+import type { CatalogEntry } from '../../../src/topologies/connection-code/libraries/client-library';
 import {
-  CLIENT_LIBRARIES,
-  FRAMEWORKS,
-  type Recognized,
-} from '../../../src/domain/clients/programs/advice/catalog';
-import type { CatalogEntry } from '../../../src/domain/clients/programs/advice/client-library';
-import { FAILURE_KINDS, type FailureKind } from '../../../src/domain/clients/programs/advice/failure-kinds';
-import { stepsFor } from '../../../src/domain/clients/programs/advice/program-advice';
-import type { ProgramImpact, WaitedWork } from '../../../src/domain/model/observed/program-impact';
-import { render } from '../../../src/domain/model/text';
+  FAILURE_KINDS,
+  type FailureKind,
+} from '../../../src/topologies/connection-code/libraries/failure-kinds';
 import { isIndirect } from '../../fixtures/offline/indirect-advice';
 import { readText, sourceFiles } from '../../fixtures/offline/project-files';
 

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { programCalls } from '../../../src/domain/model/health/command-rate';
+import { programCalls } from '../../../src/core/model/health/command-rate';
 import {
   commandCounts,
   isInternal,
   parseClientList,
   refusalCounts,
-} from '../../../src/domain/model/parse/client-list';
-import { parseInfo } from '../../../src/domain/model/parse/info';
+} from '../../../src/core/model/parse/client-list';
+import { parseInfo } from '../../../src/core/model/parse/info';
 
 /** From Redis 8.6, Valkey 9.1 and Redis 7.0, shortened. */
 const REPLY = [

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { MasterFollower } from '../../../src/domain/clients/programs/follow-masters';
-import { TrafficLog } from '../../../src/domain/clients/programs/forwarded/traffic-log';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import type { Answer } from '../../../src/domain/model/snapshot';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import type { Answer } from '../../../src/core/model/snapshot';
+import { MasterFollower } from '../../../src/drills/programs/follow-masters';
+import { TrafficLog } from '../../../src/drills/programs/forwarded/traffic-log';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 const SILENT: Answer = { kind: 'notRunning', since: 0 };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { plainPrograms } from '../../../src/cli/formats/plain-programs';
-import { programAdvice } from '../../../src/domain/clients/programs/advice/program-advice';
+import { plainPrograms } from '../../../src/cli/drills/plain-programs';
+import { programAdvice } from '../../../src/drills/programs/advice/program-advice';
 import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 
 test('a program with a connection for each request survives, and waits from its first failed one', () => {

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { programVerdict } from '../../../src/domain/clients/programs/program-impact';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { DrillPrograms, type WatchedFault } from '../../../src/operations/drill/drill-programs';
-import { ForwardedPrograms } from '../../../src/operations/drill/forwarded-programs';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { DrillPrograms, type WatchedFault } from '../../../src/drills/drill/with-programs/drill-programs';
+import { ForwardedPrograms } from '../../../src/drills/drill/with-programs/forwarded-programs';
+import { programVerdict } from '../../../src/drills/programs/program-impact';
 import { FAULT, scene, TAKEOVER } from './traffic-scene';
 
 const HOLD_MS = 8000;

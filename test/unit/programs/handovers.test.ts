@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import {
   forwardedEvidence,
   releasePrograms,
-} from '../../../src/domain/clients/programs/forwarded/forwarded-evidence';
-import { withHandovers } from '../../../src/domain/clients/programs/handovers';
-import { judge } from '../../../src/domain/clients/programs/judge';
-import { programVerdict } from '../../../src/domain/clients/programs/program-impact';
+} from '../../../src/drills/programs/forwarded/forwarded-evidence';
+import { withHandovers } from '../../../src/drills/programs/handovers';
+import { judge } from '../../../src/drills/programs/judge';
+import { programVerdict } from '../../../src/drills/programs/program-impact';
 import { AFTER, BEFORE, connect, END, every, FAULT, newTrafficLog, TAKEOVER } from './scenario';
 
 const LEADS = ['EVAL renew 1 leader', 'INCR cron'];

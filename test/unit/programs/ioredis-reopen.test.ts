@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { IOREDIS_REOPEN } from '../../../src/domain/clients/programs/advice/client-libraries';
+import { IOREDIS_REOPEN } from '../../../src/topologies/connection-code/libraries/client-libraries';
 
 /** A real sentinel answers too fast to announce a failover in the middle of the question. This one never answers. */
 async function statusAfter(interrupt: (redis: Redis) => void, listener: string): Promise<string> {

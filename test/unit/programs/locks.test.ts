@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { adviceFor } from '../../../src/domain/clients/programs/advice/program-advice';
-import type { KeyState } from '../../../src/domain/clients/programs/locks/watched-lock';
-import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
-import { render } from '../../../src/domain/model/text';
-import { Conversation } from '../../../src/redis/forwarder/conversation';
+import { render } from '../../../src/core/model/text';
+import { Conversation } from '../../../src/drills/forwarder/conversation';
+import { adviceFor } from '../../../src/drills/programs/advice/program-advice';
+import type { KeyState } from '../../../src/drills/programs/locks/watched-lock';
+import { programsOutcome } from '../../../src/drills/programs/programs-outcome';
 import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 
 /** Each line is a command, and then its reply as the last word. */

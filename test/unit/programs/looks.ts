@@ -1,11 +1,11 @@
-import type { DroppedWrites } from '../../../src/domain/clients/programs/forwarded/dropped-writes';
-import { type JudgedPeriod, judge } from '../../../src/domain/clients/programs/judge';
-import { worstFirst } from '../../../src/domain/clients/programs/program-impact';
-import { ProgramLog } from '../../../src/domain/clients/programs/sampled/program-log';
-import { sampledEvidence } from '../../../src/domain/clients/programs/sampled/sampled-evidence';
-import type { Period } from '../../../src/domain/clients/programs/sampled/sampled-workloads';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import type { CommandCount, ListedClient } from '../../../src/domain/model/parse/client-list';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import type { CommandCount, ListedClient } from '../../../src/core/model/parse/client-list';
+import type { DroppedWrites } from '../../../src/drills/programs/forwarded/dropped-writes';
+import { type JudgedPeriod, judge } from '../../../src/drills/programs/judge';
+import { worstFirst } from '../../../src/drills/programs/program-impact';
+import { ProgramLog } from '../../../src/drills/programs/sampled/program-log';
+import { sampledEvidence } from '../../../src/drills/programs/sampled/sampled-evidence';
+import type { Period } from '../../../src/drills/programs/sampled/sampled-workloads';
 
 export const AT = 1_000_000;
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { adviceFor } from '../../../src/domain/clients/programs/advice/program-advice';
-import type { DroppedWrites } from '../../../src/domain/clients/programs/forwarded/dropped-writes';
-import { programVerdict } from '../../../src/domain/clients/programs/program-impact';
-import type { ProgramLog } from '../../../src/domain/clients/programs/sampled/program-log';
-import { type ListedClient, parseClientList } from '../../../src/domain/model/parse/client-list';
+import { type ListedClient, parseClientList } from '../../../src/core/model/parse/client-list';
+import { adviceFor } from '../../../src/drills/programs/advice/program-advice';
+import type { DroppedWrites } from '../../../src/drills/programs/forwarded/dropped-writes';
+import { programVerdict } from '../../../src/drills/programs/program-impact';
+import type { ProgramLog } from '../../../src/drills/programs/sampled/program-log';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
 type Listed = Partial<ListedClient>;

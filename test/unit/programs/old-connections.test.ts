@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { type AddressInfo, createConnection, createServer, type Socket } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { Forwarder } from '../../../src/drills/forwarder/forwarder';
 import {
   forwardedEvidence,
   releasePrograms,
-} from '../../../src/domain/clients/programs/forwarded/forwarded-evidence';
-import { Forwarder } from '../../../src/redis/forwarder/forwarder';
+} from '../../../src/drills/programs/forwarded/forwarded-evidence';
 import {
   BEFORE,
   connect,

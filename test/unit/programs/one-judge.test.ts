@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
+import { programsOutcome } from '../../../src/drills/programs/programs-outcome';
 import {
   AFTER,
   BEFORE,

@@ -1,21 +1,18 @@
 import { expect, test } from 'vitest';
-import { CLIENTS } from '../../../src/domain/clients/connection-code/clients';
-import { markStillRunning } from '../../../src/domain/clients/drill/program-run';
-import { CLIENT_LIBRARIES } from '../../../src/domain/clients/programs/advice/catalog';
-import { IOREDIS_REOPEN } from '../../../src/domain/clients/programs/advice/client-libraries';
+import { CLIENT_NAME, connectionInfo, throughEndpoint } from '../../../src/core/model/connection-info';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import { render } from '../../../src/core/model/text';
+import { markStillRunning } from '../../../src/drills/drill/with-programs/program-run';
+import { CLIENT_LIBRARIES } from '../../../src/drills/programs/advice/catalog';
+import { adviceFor as allAdviceFor, programAdvice } from '../../../src/drills/programs/advice/program-advice';
+import { commandPattern } from '../../../src/drills/programs/forwarded/pattern-trackers';
+import { programsOutcome } from '../../../src/drills/programs/programs-outcome';
+import { CLIENTS } from '../../../src/topologies/connection-code/clients';
+import { IOREDIS_REOPEN } from '../../../src/topologies/connection-code/libraries/client-libraries';
 import {
   CLUSTER_WATCHDOG,
   pingWatchdog,
-} from '../../../src/domain/clients/programs/advice/node-redis-watchdogs';
-import {
-  adviceFor as allAdviceFor,
-  programAdvice,
-} from '../../../src/domain/clients/programs/advice/program-advice';
-import { commandPattern } from '../../../src/domain/clients/programs/forwarded/pattern-trackers';
-import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
-import { CLIENT_NAME, connectionInfo, throughEndpoint } from '../../../src/domain/model/connection-info';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import { render } from '../../../src/domain/model/text';
+} from '../../../src/topologies/connection-code/libraries/node-redis-watchdogs';
 import { isIndirect } from '../../fixtures/offline/indirect-advice';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { programAdvice } from '../../../src/domain/clients/programs/advice/program-advice';
-import { programName, programRow } from '../../../src/domain/clients/programs/program-impact';
-import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import { isProgram, OWN_CLIENT_NAME } from '../../../src/domain/model/parse/client-list';
-import { render } from '../../../src/domain/model/text';
-import { isProgramImpact } from '../../../src/stored/program-reports';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import { isProgram, OWN_CLIENT_NAME } from '../../../src/core/model/parse/client-list';
+import { render } from '../../../src/core/model/text';
+import { isProgramImpact } from '../../../src/core/stored/program-reports';
+import { programAdvice } from '../../../src/drills/programs/advice/program-advice';
+import { programName, programRow } from '../../../src/drills/programs/program-impact';
+import { programsOutcome } from '../../../src/drills/programs/programs-outcome';
 import { client, impactsOf, observe, sent } from './looks';
 
 describe('a program whose master is replaced', () => {

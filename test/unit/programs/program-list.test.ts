@@ -1,8 +1,8 @@
 import { setImmediate as answered } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
-import type { Answer } from '../../../src/domain/model/snapshot';
-import { ProgramList } from '../../../src/monitor/connected-programs';
+import { silentLog } from '../../../src/core/model/log';
+import type { Answer } from '../../../src/core/model/snapshot';
+import { ProgramList } from '../../../src/drills/programs/connected-programs';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const DOWN: Answer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'ECONNREFUSED' };

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { endsLimited } from '../../../src/app/drill/request-load';
-import { adviceFor } from '../../../src/domain/clients/programs/advice/program-advice';
-import { programVerdict } from '../../../src/domain/clients/programs/program-impact';
-import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
-import { withRateLimit } from '../../../src/domain/clients/programs/rate-limited';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import { render } from '../../../src/domain/model/text';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import { render } from '../../../src/core/model/text';
+import { endsLimited } from '../../../src/drills/drill/with-programs/request-load';
+import { adviceFor } from '../../../src/drills/programs/advice/program-advice';
+import { programVerdict } from '../../../src/drills/programs/program-impact';
+import { programsOutcome } from '../../../src/drills/programs/programs-outcome';
+import { withRateLimit } from '../../../src/drills/programs/rate-limited';
 
 const STOPPED: ProgramImpact = {
   name: 'shop',

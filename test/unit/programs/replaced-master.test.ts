@@ -1,19 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { adviceFor } from '../../../src/domain/clients/programs/advice/program-advice';
-import {
-  type DroppedWrites,
-  WriteTally,
-} from '../../../src/domain/clients/programs/forwarded/dropped-writes';
-import { identityOf } from '../../../src/domain/clients/programs/program-identity';
-import { programRow, programVerdict } from '../../../src/domain/clients/programs/program-impact';
-import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
-import { worksSteadily } from '../../../src/domain/clients/programs/sampled/sampled-evidence';
-import type { ListedClient } from '../../../src/domain/model/parse/client-list';
-import { writingCommands } from '../../../src/domain/model/parse/command-flags';
-import { withoutArguments } from '../../../src/domain/model/parse/monitor';
-import { render } from '../../../src/domain/model/text';
-import { MonitorParser } from '../../../src/redis/monitor-parser';
-import { isProgramImpact } from '../../../src/stored/program-reports';
+import type { ListedClient } from '../../../src/core/model/parse/client-list';
+import { writingCommands } from '../../../src/core/model/parse/command-flags';
+import { withoutArguments } from '../../../src/core/model/parse/monitor';
+import { render } from '../../../src/core/model/text';
+import { MonitorParser } from '../../../src/core/redis/monitor-parser';
+import { isProgramImpact } from '../../../src/core/stored/program-reports';
+import { adviceFor } from '../../../src/drills/programs/advice/program-advice';
+import { type DroppedWrites, WriteTally } from '../../../src/drills/programs/forwarded/dropped-writes';
+import { identityOf } from '../../../src/drills/programs/program-identity';
+import { programRow, programVerdict } from '../../../src/drills/programs/program-impact';
+import { programsOutcome } from '../../../src/drills/programs/programs-outcome';
+import { worksSteadily } from '../../../src/drills/programs/sampled/sampled-evidence';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
 const working = (ms: number, ...clients: Partial<ListedClient>[]): Moment => ({

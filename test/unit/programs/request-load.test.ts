@@ -2,24 +2,24 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import {
-  failedUntil,
-  RequestLoad,
-  type RequestOptions,
-  summarizeRequests,
-} from '../../../src/app/drill/request-load';
-import { commandLabel, shellCommandLabel } from '../../../src/app/programs/child-program';
-import { clusterCommand } from '../../../src/app/reports/cluster-check-report';
+import { runExpectations } from '../../../src/cli/drills/drill-expectations';
 import {
   requestHeader,
   requestRate,
   requestStatuses,
   requestUrl,
-} from '../../../src/cli/arguments/request-options';
-import { runExpectations } from '../../../src/cli/drill/drill-expectations';
-import { describeRequests } from '../../../src/domain/clients/drill/program-run';
-import type { RequestSummary } from '../../../src/domain/model/observed/drill-report';
-import { render } from '../../../src/domain/model/text';
+} from '../../../src/cli/topologies/arguments/request-options';
+import type { RequestSummary } from '../../../src/core/model/observed/drill-report';
+import { render } from '../../../src/core/model/text';
+import { clusterCommand } from '../../../src/drills/cluster-check/cluster-check-report';
+import { describeRequests } from '../../../src/drills/drill/with-programs/program-run';
+import {
+  failedUntil,
+  RequestLoad,
+  type RequestOptions,
+  summarizeRequests,
+} from '../../../src/drills/drill/with-programs/request-load';
+import { commandLabel, shellCommandLabel } from '../../../src/drills/programs/child-program';
 
 const request = (sentAt: number, tookMs: number, error?: string) => ({
   sentAt,

@@ -1,20 +1,20 @@
 // Plays one failover to both observers: as bytes to the forwarder's parser, and as samples of two servers.
 
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import type { ListedClient } from '../../../src/core/model/parse/client-list';
+import { render } from '../../../src/core/model/text';
+import { CommandScanner } from '../../../src/drills/forwarder/command-scanner';
+import { Conversation } from '../../../src/drills/forwarder/conversation';
 import {
   forwardedEvidence,
   releasePrograms,
-} from '../../../src/domain/clients/programs/forwarded/forwarded-evidence';
-import { TrafficLog } from '../../../src/domain/clients/programs/forwarded/traffic-log';
-import { judge } from '../../../src/domain/clients/programs/judge';
-import { programSummary, programVerdict } from '../../../src/domain/clients/programs/program-impact';
-import type { ExecutedCommand } from '../../../src/domain/clients/programs/sampled/node-sample';
-import { ProgramLog } from '../../../src/domain/clients/programs/sampled/program-log';
-import { sampledEvidence } from '../../../src/domain/clients/programs/sampled/sampled-evidence';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import type { ListedClient } from '../../../src/domain/model/parse/client-list';
-import { render } from '../../../src/domain/model/text';
-import { CommandScanner } from '../../../src/redis/forwarder/command-scanner';
-import { Conversation } from '../../../src/redis/forwarder/conversation';
+} from '../../../src/drills/programs/forwarded/forwarded-evidence';
+import { TrafficLog } from '../../../src/drills/programs/forwarded/traffic-log';
+import { judge } from '../../../src/drills/programs/judge';
+import { programSummary, programVerdict } from '../../../src/drills/programs/program-impact';
+import type { ExecutedCommand } from '../../../src/drills/programs/sampled/node-sample';
+import { ProgramLog } from '../../../src/drills/programs/sampled/program-log';
+import { sampledEvidence } from '../../../src/drills/programs/sampled/sampled-evidence';
 import { client } from './looks';
 
 /** The master `old` fails, `new` takes over, and the fault is undone. ms */

@@ -1,10 +1,10 @@
 import { expect } from 'vitest';
-import type { ForwardedCommand, ForwardedReply } from '../../../src/domain/clients/programs/exchange';
-import { forwardedEvidence } from '../../../src/domain/clients/programs/forwarded/forwarded-evidence';
-import { TrafficLog } from '../../../src/domain/clients/programs/forwarded/traffic-log';
-import { isBehind, judge } from '../../../src/domain/clients/programs/judge';
-import { programVerdict } from '../../../src/domain/clients/programs/program-impact';
-import { isProgramImpact } from '../../../src/stored/program-reports';
+import { isProgramImpact } from '../../../src/core/stored/program-reports';
+import type { ForwardedCommand, ForwardedReply } from '../../../src/drills/programs/exchange';
+import { forwardedEvidence } from '../../../src/drills/programs/forwarded/forwarded-evidence';
+import { TrafficLog } from '../../../src/drills/programs/forwarded/traffic-log';
+import { isBehind, judge } from '../../../src/drills/programs/judge';
+import { programVerdict } from '../../../src/drills/programs/program-impact';
 
 export const [FAULT, TAKEOVER, END] = [30_000, 35_000, 60_000];
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { adviceFor, codeLines } from '../../../src/domain/clients/programs/advice/program-advice';
-import { programTable, programTitle } from '../../../src/domain/clients/programs/program-impact';
-import { programsOutcome } from '../../../src/domain/clients/programs/programs-outcome';
-import type { ProgramImpact } from '../../../src/domain/model/observed/program-impact';
-import { render, text } from '../../../src/domain/model/text';
+import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
+import { render, text } from '../../../src/core/model/text';
+import { adviceFor, codeLines } from '../../../src/drills/programs/advice/program-advice';
+import { programTable, programTitle } from '../../../src/drills/programs/program-impact';
+import { programsOutcome } from '../../../src/drills/programs/programs-outcome';
 
 type Seen = Partial<ProgramImpact>;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { withoutUnnamedNodes } from '../../../src/domain/clients/programs/sampled/unnamed-nodes';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { withoutUnnamedNodes } from '../../../src/drills/programs/sampled/unnamed-nodes';
 import { client } from './looks';
 
 const sentinelAt = (ip: string) =>

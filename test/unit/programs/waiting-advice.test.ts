@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { adviceFor } from '../../../src/domain/clients/programs/advice/program-advice';
-import type { ProgramImpact, WaitedWork } from '../../../src/domain/model/observed/program-impact';
-import { render } from '../../../src/domain/model/text';
+import type { ProgramImpact, WaitedWork } from '../../../src/core/model/observed/program-impact';
+import { render } from '../../../src/core/model/text';
+import { adviceFor } from '../../../src/drills/programs/advice/program-advice';
 
 type Way = 'endpoint' | 'sentinel' | 'cluster';
 type Seen = Partial<ProgramImpact>;

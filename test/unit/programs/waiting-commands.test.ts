@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { isConsumer } from '../../../src/domain/clients/programs/forwarded/connection-work';
-import type { NodeSample } from '../../../src/domain/clients/programs/sampled/node-sample';
-import { WorkKinds } from '../../../src/domain/clients/programs/work/work-kinds';
-import { parseClientList } from '../../../src/domain/model/parse/client-list';
-import { waitingCommands, writingCommands } from '../../../src/domain/model/parse/command-flags';
-import { CommandScanner } from '../../../src/redis/forwarder/command-scanner';
+import { parseClientList } from '../../../src/core/model/parse/client-list';
+import { waitingCommands, writingCommands } from '../../../src/core/model/parse/command-flags';
+import { CommandScanner } from '../../../src/drills/forwarder/command-scanner';
+import { isConsumer } from '../../../src/drills/programs/forwarded/connection-work';
+import type { NodeSample } from '../../../src/drills/programs/sampled/node-sample';
+import { WorkKinds } from '../../../src/drills/programs/work/work-kinds';
 
 const REPLY = [
   ['Q.POP', 2, ['write', 'blocking'], 1, 1, 1, []],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { apiCalls } from '../../../src/api/acts';
-import { text } from '../../../src/domain/model/text';
-import type { CommandContext } from '../../../src/ui/command-context';
+import { text } from '../../../src/core/model/text';
+import type { CommandContext } from '../../../src/ui/core/command-context';
 
 const app = { sessions: { main: {} }, at: () => ({}) } as unknown as CommandContext;
 

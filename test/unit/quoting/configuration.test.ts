@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { passwordIn } from '../../../src/domain/model/config/directives';
-import { configString, configWord, configWords } from '../../../src/domain/model/quoting';
+import { passwordIn } from '../../../src/core/model/config/directives';
+import { configString, configWord, configWords } from '../../../src/core/model/quoting';
 
 test('what is written as a word of a configuration file is one word in one line, and read back', () => {
   fc.assert(

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { CLIENTS } from '../../../src/domain/clients/connection-code/clients';
-import type { ConnectionInfo } from '../../../src/domain/model/connection-info';
+import type { ConnectionInfo } from '../../../src/core/model/connection-info';
+import { CLIENTS } from '../../../src/topologies/connection-code/clients';
 import { HOSTILE } from './hostile-values';
 
 const SHAPES = ['replication', 'sentinel', 'cluster'] as const;

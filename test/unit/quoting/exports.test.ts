@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
-import { configWords } from '../../../src/domain/model/quoting';
-import { defaultSpec } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { blueprintOf } from '../../../src/domain/topologies/export/blueprint';
-import { composeFiles } from '../../../src/domain/topologies/export/compose';
-import { shellScript } from '../../../src/domain/topologies/export/shell-script';
+import { configWords } from '../../../src/core/model/quoting';
+import { defaultSpec } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { blueprintOf } from '../../../src/topologies/export/blueprint';
+import { composeFiles } from '../../../src/topologies/export/compose';
+import { shellScript } from '../../../src/topologies/export/shell-script';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 import { HOSTILE } from './hostile-values';
 

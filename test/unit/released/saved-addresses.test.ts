@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
-import { SavedAddresses } from '../../../src/ui/saved-addresses';
+import { silentLog } from '../../../src/core/model/log';
+import { SavedAddresses } from '../../../src/ui/diagnosis/saved-addresses';
 import of130 from './addresses-of-1.3.0.json';
 import of140 from './addresses-of-1.4.0.json';
 import of150 from './addresses-of-1.5.0.json';

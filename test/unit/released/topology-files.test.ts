@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readTopologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
+import { readTopologyFile } from '../../../src/topologies/topology-file/topology-file';
 import saved from './topology-files-of-1.4.0.json';
 import of180 from './topology-files-of-1.8.0.json';
 

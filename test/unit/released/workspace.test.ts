@@ -1,8 +1,8 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { silentLog } from '../../../src/domain/model/log';
-import { SavedLogins } from '../../../src/monitor/discovery/saved-logins';
-import { rememberedPrograms } from '../../../src/ui/commands/drill/choose-program';
-import { SavedAddresses } from '../../../src/ui/saved-addresses';
+import { silentLog } from '../../../src/core/model/log';
+import { SavedLogins } from '../../../src/diagnosis/discovery/saved-logins';
+import { SavedAddresses } from '../../../src/ui/diagnosis/saved-addresses';
+import { rememberedPrograms } from '../../../src/ui/drills/choose-program';
 import { storageOf } from './storage';
 import of150 from './workspace-of-1.5.0.json';
 

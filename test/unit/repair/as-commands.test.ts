@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { asCommands } from '../../../src/domain/diagnosis/findings/repairs/repair-commands';
-import type { Answer, TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { Answer, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { asCommands } from '../../../src/diagnosis/findings/repairs/repair-commands';
 import { replication, replicaWith } from '../../fixtures/offline/broken';
 
 function orphan(replicationId: string, offset: number): Answer {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { commandsOf } from '../../../src/domain/diagnosis/repair/by-hand';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import type { NodeEvidence } from '../../../src/domain/model/observed/evidence';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
+import type { NodeEvidence } from '../../../src/core/model/observed/evidence';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { commandsOf } from '../../../src/diagnosis/repair/plans/by-hand';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const client = { docker: ['docker'], options: ['-p', '6380'], user: undefined, needsPassword: false };

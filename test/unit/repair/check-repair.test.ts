@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import type { Finding } from '../../../src/domain/model/rules/rule';
-import type { SentinelView, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { checkRepair } from '../../../src/operations/repair/check-repair';
+import { NEVER } from '../../../src/core/model/operation-context';
+import type { Finding } from '../../../src/core/model/rules/rule';
+import type { SentinelView, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { checkRepair } from '../../../src/diagnosis/repair/check-repair';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 
 const before = topology('replication', [observed(0, master()), observed(1, replica(0))]);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { shownStep } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { newRisk } from '../../../src/domain/diagnosis/repair/rounds';
-import { repairableFindings } from '../../../src/domain/model/rules/rule';
-import type { ClusterPeer, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { containerOf } from '../../../src/domain/model/topology';
+import { repairableFindings } from '../../../src/core/model/rules/rule';
+import type { ClusterPeer, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { containerOf } from '../../../src/core/model/topology';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import { shownStep } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { newRisk } from '../../../src/diagnosis/repair/plans/rounds';
 import {
   answering,
   changed,

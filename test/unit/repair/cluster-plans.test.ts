@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import type { Planned } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { shownStep } from '../../../src/domain/diagnosis/repair/repair-plan';
-import type { KeyCounts } from '../../../src/domain/diagnosis/repair/settle-slots';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import type { ClusterPeer, NodeSnapshot, OpenSlot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import type { ClusterPeer, NodeSnapshot, OpenSlot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import type { Planned } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { shownStep } from '../../../src/diagnosis/repair/plans/repair-plan';
+import type { KeyCounts } from '../../../src/diagnosis/repair/plans/settle-slots';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 
 type Owners = Record<string, SlotRange[]>;

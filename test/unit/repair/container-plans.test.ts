@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import type { Planned } from '../../../src/domain/diagnosis/repair/repair-plan';
-import type { ContainerEvidence } from '../../../src/domain/model/observed/evidence';
-import type { Repair } from '../../../src/domain/model/rules/remedy';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { serversBeside } from '../../../src/domain/model/topology';
+import type { ContainerEvidence } from '../../../src/core/model/observed/evidence';
+import type { Repair } from '../../../src/core/model/rules/remedy';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { serversBeside } from '../../../src/core/model/topology';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import type { Planned } from '../../../src/diagnosis/repair/plans/repair-plan';
 import {
   changed,
   cluster,

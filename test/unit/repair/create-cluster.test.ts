@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { createsOnlyMasters } from '../../../src/domain/diagnosis/repair/create-cluster';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { createsOnlyMasters } from '../../../src/diagnosis/repair/plans/create-cluster';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
 import { cluster, clusterPeer, evidence } from '../../fixtures/offline/broken';
 import { master } from '../../fixtures/offline/observed';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import type { Repair } from '../../../src/domain/model/rules/remedy';
-import type { Answer, NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import type { Repair } from '../../../src/core/model/rules/remedy';
+import type { Answer, NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 function having(keys: number, answer: Answer, facts: object = {}): Answer {

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { ALL_RULES } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { lastingEdits } from '../../../src/domain/diagnosis/repair/lasting-edits';
-import { plan } from '../../../src/domain/diagnosis/repair/repair-plan';
-import type { ContainerEvidence } from '../../../src/domain/model/observed/evidence';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render, text } from '../../../src/domain/model/text';
-import { nodeRef } from '../../../src/domain/topologies/failover/failover-plan';
+import type { ContainerEvidence } from '../../../src/core/model/observed/evidence';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render, text } from '../../../src/core/model/text';
+import { ALL_RULES } from '../../../src/diagnosis/findings/evaluate-rules';
+import { lastingEdits } from '../../../src/diagnosis/repair/plans/lasting-edits';
+import { plan } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { nodeRef } from '../../../src/topologies/failover/failover-plan';
 import { LEFT_OUT, SETUPS } from '../../engine/repair/lasting/setups';
 import { inContainer, watched } from '../../fixtures/offline/broken';
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import { withSetting } from '../../../src/core/model/config/edit';
 import {
   chooseLogin,
   chooseSentinelLogin,
   type LoginFacts,
-} from '../../../src/domain/diagnosis/repair/choose-login';
-import { withSetting } from '../../../src/domain/model/config/edit';
+} from '../../../src/diagnosis/repair/plans/choose-login';
 
 test.each([
   ['under its old name', 'SLAVEOF a 1\n# end\n', 'replicaof', 'b 2', 'replicaof b 2\n# end\n'],

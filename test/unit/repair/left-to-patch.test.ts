@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isLeftToPatch } from '../../../src/domain/compose/left-to-patch';
+import { isLeftToPatch } from '../../../src/compose/left-to-patch';
 
 test.each([
   ['all of its causes', [true, true], true],

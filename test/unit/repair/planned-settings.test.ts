@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { plannedSettings } from '../../../src/domain/diagnosis/repair/planned-settings';
-import { PASSWORD, plan } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { text } from '../../../src/domain/model/text';
-import { nodeRef, REWRITE, type RedisCommand } from '../../../src/domain/topologies/failover/failover-plan';
+import { text } from '../../../src/core/model/text';
+import { plannedSettings } from '../../../src/diagnosis/repair/plans/planned-settings';
+import { PASSWORD, plan } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { nodeRef, REWRITE, type RedisCommand } from '../../../src/topologies/failover/failover-plan';
 import { observed, replica } from '../../fixtures/offline/observed';
 
 function settingsOf(...commands: RedisCommand[]) {

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { plan, type RepairPlan, type RepairStep } from '../../../src/domain/diagnosis/repair/repair-plan';
+import { advise, type Repair, repairWith } from '../../../src/core/model/rules/remedy';
+import type { Finding } from '../../../src/core/model/rules/rule';
+import { render, text } from '../../../src/core/model/text';
+import { plan, type RepairPlan, type RepairStep } from '../../../src/diagnosis/repair/plans/repair-plan';
 import {
   findingsToRepair,
   joinKey,
   joinRepairs,
   newRisk,
   stateOf,
-} from '../../../src/domain/diagnosis/repair/rounds';
-import { advise, type Repair, repairWith } from '../../../src/domain/model/rules/remedy';
-import type { Finding } from '../../../src/domain/model/rules/rule';
-import { render, text } from '../../../src/domain/model/text';
+} from '../../../src/diagnosis/repair/plans/rounds';
 
 const node = { id: 't/a', name: 'a', ip: '10.0.0.2', port: 6379 };
 const command: RepairStep = { kind: 'command', what: text('set'), node, commands: [] };

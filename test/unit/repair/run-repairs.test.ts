@@ -1,20 +1,20 @@
 // Real servers cannot be made to ignore a repair, or to produce a given problem after one.
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { repairTopology } from '../../../src/app/repair/repair';
-import * as operations from '../../../src/app/run-operation';
-import { recheck } from '../../../src/domain/diagnosis/findings/repairs/remaining';
-import { plan, type RepairStep } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { Cancelled, Failure } from '../../../src/domain/model/failure';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { nothingChanged } from '../../../src/domain/model/partly-done';
-import { type Repair, repairWith } from '../../../src/domain/model/rules/remedy';
-import type { Finding } from '../../../src/domain/model/rules/rule';
-import { render, text } from '../../../src/domain/model/text';
-import { nodeRef } from '../../../src/domain/topologies/failover/failover-plan';
+import { Cancelled, Failure } from '../../../src/core/model/failure';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { nothingChanged } from '../../../src/core/model/partly-done';
+import { type Repair, repairWith } from '../../../src/core/model/rules/remedy';
+import type { Finding } from '../../../src/core/model/rules/rule';
+import { render, text } from '../../../src/core/model/text';
+import { recheck } from '../../../src/diagnosis/findings/repairs/remaining';
+import * as checks from '../../../src/diagnosis/repair/check-repair';
+import { plan, type RepairStep } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { repairTopology } from '../../../src/diagnosis/repair/repair';
+import * as repairs from '../../../src/diagnosis/repair/run-repair';
 import { applicationOn } from '../../../src/features';
-import * as checks from '../../../src/operations/repair/check-repair';
-import * as repairs from '../../../src/operations/repair/run-repair';
-import { localize } from '../../../src/ui/localize';
+import { nodeRef } from '../../../src/topologies/failover/failover-plan';
+import * as operations from '../../../src/topologies/run-operation';
+import { localize } from '../../../src/ui/core/localize';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
 

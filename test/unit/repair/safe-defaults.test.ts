@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { recheck } from '../../../src/domain/diagnosis/findings/repairs/remaining';
-import { lastingEdits } from '../../../src/domain/diagnosis/repair/lasting-edits';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { type RepairPlan, shownStep } from '../../../src/domain/diagnosis/repair/repair-plan';
+import { Failure, failureSentence } from '../../../src/core/model/failure';
+import type { Repair } from '../../../src/core/model/rules/remedy';
+import type { TopologySnapshot, UnreachableReason } from '../../../src/core/model/snapshot';
+import { render, text } from '../../../src/core/model/text';
+import type { ConfigSource } from '../../../src/core/startup/container';
+import { recheck } from '../../../src/diagnosis/findings/repairs/remaining';
+import { lastingEdits } from '../../../src/diagnosis/repair/plans/lasting-edits';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import { type RepairPlan, shownStep } from '../../../src/diagnosis/repair/plans/repair-plan';
 import {
   chooseStrategy,
   type StrategyChoice,
   StrategyNeeded,
-} from '../../../src/domain/diagnosis/repair/strategy';
-import { Failure, failureSentence } from '../../../src/domain/model/failure';
-import type { Repair } from '../../../src/domain/model/rules/remedy';
-import type { TopologySnapshot, UnreachableReason } from '../../../src/domain/model/snapshot';
-import type { ConfigSource } from '../../../src/domain/model/startup/container';
-import { render, text } from '../../../src/domain/model/text';
+} from '../../../src/diagnosis/repair/plans/strategy';
 import {
   answering,
   changed,

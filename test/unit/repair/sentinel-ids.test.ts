@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import type { NodeSnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
 import { changed, findingsOf, watched } from '../../fixtures/offline/broken';
 
 function remedyIf(getsIdAtStart: boolean) {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import type { Planned } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { shownStep } from '../../../src/domain/diagnosis/repair/repair-plan';
-import { moveSentinelFile } from '../../../src/domain/diagnosis/repair/sentinels';
-import type { Repair } from '../../../src/domain/model/rules/remedy';
-import type { NodeSnapshot, SentinelView } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import type { Repair } from '../../../src/core/model/rules/remedy';
+import type { NodeSnapshot, SentinelView } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import type { Planned } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { shownStep } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { moveSentinelFile } from '../../../src/diagnosis/repair/plans/sentinels';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 
 const lines = (planned: Planned): string[] =>

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { recheck, settlingTime } from '../../../src/domain/diagnosis/findings/repairs/remaining';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { plansIn } from '../../../src/domain/diagnosis/repair/repair-plan';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { recheck, settlingTime } from '../../../src/diagnosis/findings/repairs/remaining';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import { plansIn } from '../../../src/diagnosis/repair/plans/repair-plan';
 import { changed, sentinelSays, watched } from '../../fixtures/offline/broken';
 
 const REPLICAS = [1, 2].map((n) => ({

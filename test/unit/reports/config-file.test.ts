@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { changedSince, linesThatSay } from '../../../src/app/reports/config-section';
-import { MASK } from '../../../src/domain/model/mask';
+import { MASK } from '../../../src/core/model/mask';
+import { changedSince, linesThatSay } from '../../../src/diagnosis/reports/config-section';
 
 const file = `# comment
 port 7000

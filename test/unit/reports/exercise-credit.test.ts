@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { byStep, solutionOf } from '../../../src/app/reports/exercise-steps';
-import { type ConsoleEntry, warning } from '../../../src/domain/console/entry';
-import { layoutOf } from '../../../src/domain/model/exercise/layout';
-import { STEPS } from '../../../src/domain/model/exercise-steps';
-import type { Shape } from '../../../src/domain/model/spec';
-import { text } from '../../../src/domain/model/text';
+import { STEPS } from '../../../src/core/model/exercise-steps';
+import type { Shape } from '../../../src/core/model/spec';
+import { text } from '../../../src/core/model/text';
+import { type ConsoleEntry, warning } from '../../../src/learn/console/entry';
+import { layoutOf } from '../../../src/learn/exercises/goals/layout';
+import { byStep, solutionOf } from '../../../src/learn/report/exercise-steps';
 import { withSentinels } from '../console/surroundings';
 
 /** Each line is the open step, the node and the command. One that ends in ! was followed by a warning. */

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { markdownText } from '../../../src/app/reports/document';
-import { exerciseDocument } from '../../../src/app/reports/exercise-report';
-import { byStep } from '../../../src/app/reports/exercise-steps';
-import type { ConsoleEntry } from '../../../src/domain/console/entry';
-import { isLayout, layoutOf } from '../../../src/domain/model/exercise/layout';
-import { STEPS } from '../../../src/domain/model/exercise-steps';
-import { render } from '../../../src/domain/model/text';
+import { markdownText } from '../../../src/core/document';
+import { STEPS } from '../../../src/core/model/exercise-steps';
+import { render } from '../../../src/core/model/text';
+import type { ConsoleEntry } from '../../../src/learn/console/entry';
+import { isLayout, layoutOf } from '../../../src/learn/exercises/goals/layout';
+import { exerciseDocument } from '../../../src/learn/report/exercise-report';
+import { byStep } from '../../../src/learn/report/exercise-steps';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 function entry(line: string, change: Partial<ConsoleEntry> = {}): ConsoleEntry {

@@ -1,8 +1,8 @@
 import { marked } from 'marked';
 import { expect, test } from 'vitest';
-import { markdownText, note, type SectionPart } from '../../../src/app/reports/document';
-import { quotedReplies } from '../../../src/app/reports/quoted-replies';
-import { render, text } from '../../../src/domain/model/text';
+import { markdownText, note, type SectionPart } from '../../../src/core/document';
+import { render, text } from '../../../src/core/model/text';
+import { quotedReplies } from '../../../src/diagnosis/reports/quoted-replies';
 
 const markdownOf = (parts: readonly SectionPart[], words = 'x'): string =>
   markdownText(

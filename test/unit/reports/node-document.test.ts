@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { markdownText, width } from '../../../src/app/reports/document';
-import type { ContainerDetails, NodeFindings, ServerFound } from '../../../src/app/reports/node-report';
-import { nodeDocument } from '../../../src/app/reports/node-report';
-import { verifyDocument } from '../../../src/app/reports/verify-report';
-import { clusterView } from '../../../src/domain/model/parse/cluster-nodes';
-import { parseInfo } from '../../../src/domain/model/parse/info';
-import { fieldsOf, sentinelView } from '../../../src/domain/model/parse/sentinel';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render, text } from '../../../src/domain/model/text';
+import { markdownText, width } from '../../../src/core/document';
+import { clusterView } from '../../../src/core/model/parse/cluster-nodes';
+import { parseInfo } from '../../../src/core/model/parse/info';
+import { fieldsOf, sentinelView } from '../../../src/core/model/parse/sentinel';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render, text } from '../../../src/core/model/text';
+import type { ContainerDetails, NodeFindings, ServerFound } from '../../../src/diagnosis/reports/node-report';
+import { nodeDocument } from '../../../src/diagnosis/reports/node-report';
+import { verifyDocument } from '../../../src/diagnosis/reports/verify-report';
 
 const node: NodeSnapshot = {
   id: 't1/orders-7000',

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Uri } from 'vscode';
-import { offerToOpen } from '../../../src/ui/commands/problems/open-report';
+import { offerToOpen } from '../../../src/ui/learn/open-report';
 import { env, notices } from '../../fixtures/offline/fake-vscode';
 
 /** Presses Open on the local side of a WSL window. */

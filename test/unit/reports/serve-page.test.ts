@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { servePage } from '../../../src/app/reports/serve-page';
+import { servePage } from '../../../src/learn/report/serve-page';
 
 test('a page is served on the loopback address, at its own path only, and only for a while', async () => {
   const url = await servePage('<h1>报告</h1>', 2000);

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { isDue } from '../../../src/app/temporary/run-cleanup';
-import { LABEL } from '../../../src/docker/labels';
-import { offersIn } from '../../../src/docker/records/reuse-offers';
-import { errorMessage } from '../../../src/domain/model/failure';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import type { NodeHandle } from '../../../src/operations/nodes/node-handle';
-import { withoutSecrets } from '../../../src/operations/temporary/read-setup';
-import { assertRunning, assertUnused } from '../../../src/operations/temporary/reset-topology';
+import { LABEL } from '../../../src/core/docker/labels';
+import { offersIn } from '../../../src/core/docker/records/reuse-offers';
+import { errorMessage } from '../../../src/core/model/failure';
+import { NEVER } from '../../../src/core/model/operation-context';
+import type { NodeHandle } from '../../../src/topologies/nodes/node-handle';
+import { withoutSecrets } from '../../../src/topologies/temporary/read-setup';
+import { assertRunning, assertUnused } from '../../../src/topologies/temporary/reset-topology';
+import { isDue } from '../../../src/topologies/temporary/run-cleanup';
 import { changed, replication, stopped } from '../../fixtures/offline/broken';
 
 const offerVolume = (name: string, label: string) => ({

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Persistence } from '../../../src/domain/model/spec';
+import type { Persistence } from '../../../src/core/model/spec';
 import { Ledger } from '../../search/sequences/busy/ledger';
 import { planBusySequence } from '../../search/sequences/busy/plan-busy-sequence';
 import type { Data } from '../../search/sequences/data';

@@ -14,7 +14,7 @@ const find = (pattern: string): string[] =>
 
 test('every source folder has long tests, whatever a file in it is called', () => {
   const folders = new Set(find('{src,webview-ui}/**/*.{ts,tsx,css}').map((file) => posix.dirname(file)));
-  expect(folders).toContain('src/operations/backup');
+  expect(folders).toContain('src/topologies/backup/restore');
   const unmapped = [...folders].filter((folder) => longTestsOf(`${folder}/new.ts`).length === 0);
   expect(unmapped, 'add them to scripts/test/features.ts').toEqual([]);
 });
@@ -25,10 +25,10 @@ test('every test that a source is mapped to exists', () => {
 });
 
 test.each([
-  ['src/ui/commands/files/backup.ts', 'test/engine/backup/'],
-  ['src/docker/leases/lease.ts', 'test/engine/lock/'],
-  ['src/operations/failover/promote.ts', 'test/engine/data-safety/'],
-  ['src/time-limits.ts', 'test/engine/lock/'],
+  ['src/ui/topologies/backup.ts', 'test/engine/backup/'],
+  ['src/core/locks/lease.ts', 'test/engine/lock/'],
+  ['src/topologies/failover/promote.ts', 'test/engine/data-safety/'],
+  ['src/core/time-limits.ts', 'test/engine/lock/'],
   ['test/fixtures/fixture.ts', 'test/engine/create/'],
   ['webview-ui/side-panel/side-panel.ts', 'test/page/'],
   ['test/engine/repair/mend.ts', 'test/engine/repair/'],

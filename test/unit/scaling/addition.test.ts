@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { specNow } from '../../../src/domain/model/sizes';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { defaultSpec, nodeCount, type Shape } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import type { AdditionRequest } from '../../../src/domain/topologies/scaling/plan-addition';
-import { planAddition } from '../../../src/domain/topologies/scaling/plan-addition';
+import { specNow } from '../../../src/core/model/sizes';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { defaultSpec, nodeCount, type Shape } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import type { AdditionRequest } from '../../../src/topologies/scaling/plan-addition';
+import { planAddition } from '../../../src/topologies/scaling/plan-addition';
 import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const room = (count: number, first = 7006) => ({

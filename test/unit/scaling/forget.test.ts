@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { NEVER } from '../../../src/domain/model/operation-context';
-import { leaverOf, type NodeHandle } from '../../../src/operations/nodes/node-handle';
-import { forgetInCluster } from '../../../src/operations/scaling/forget-nodes';
+import { NEVER } from '../../../src/core/model/operation-context';
+import { leaverOf, type NodeHandle } from '../../../src/topologies/nodes/node-handle';
+import { forgetInCluster } from '../../../src/topologies/scaling/forget-nodes';
 import { observed } from '../../fixtures/offline/observed';
 
 test('a stopped node is forgotten though the engine does not tell its address', async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Answer, MasterFacts } from '../../../src/domain/model/snapshot';
-import { lastCopyLoss } from '../../../src/domain/topologies/scaling/last-copy';
+import type { Answer, MasterFacts } from '../../../src/core/model/snapshot';
+import { lastCopyLoss } from '../../../src/topologies/scaling/last-copy';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 
 const DOWN: Answer = { kind: 'notRunning', since: 0 };

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { defaultSpec, type Shape } from '../../../src/domain/model/spec';
+import { defaultSpec, type Shape } from '../../../src/core/model/spec';
 import {
   byMembership,
   type LabeledNode,
   markHolders,
   whatItIs,
-} from '../../../src/monitor/topologies-from-labels';
+} from '../../../src/core/monitor/listing/topologies-from-labels';
 
 const one = (
   index: number,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { SlotRange } from '../../../src/domain/model/slot-ranges';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { mayBeAllThatIsLeft, planRemoval } from '../../../src/domain/topologies/scaling/plan-removal';
+import type { SlotRange } from '../../../src/core/model/slot-ranges';
+import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { mayBeAllThatIsLeft, planRemoval } from '../../../src/topologies/scaling/plan-removal';
 import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
 const ways = (snapshot: TopologySnapshot, id: string) => {

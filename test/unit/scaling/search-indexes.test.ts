@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
-import type { NodeHandle } from '../../../src/operations/nodes/node-handle';
-import { missingIndexes } from '../../../src/operations/scaling/copy-settings';
+import { render } from '../../../src/core/model/text';
+import type { NodeHandle } from '../../../src/topologies/nodes/node-handle';
+import { missingIndexes } from '../../../src/topologies/scaling/copy-settings';
 
 /** A server without settings or users. Only the official images of Redis 8 have FT._LIST. */
 function server(name: string, role: string, indexes: readonly string[]): NodeHandle {

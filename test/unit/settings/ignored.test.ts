@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { settings } from '../../../src/ui/settings';
+import { settings } from '../../../src/ui/core/settings';
 import { configured } from '../../fixtures/offline/fake-vscode';
 
 const IGNORE = 'redisTopologyLab.discovery.ignore';

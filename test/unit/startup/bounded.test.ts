@@ -2,10 +2,10 @@
 // Whatever a script or a configuration says, reading it throws nothing, and ends within a fixed number of steps.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { guessFromCommand, guessFromScript } from '../../../src/domain/model/startup/guess';
-import { readStart } from '../../../src/domain/model/startup/read-start';
-import { Budget, LIMITS } from '../../../src/domain/model/startup/unknown';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
+import { guessFromCommand, guessFromScript } from '../../../src/core/startup/guess';
+import { readStart } from '../../../src/core/startup/read-start';
+import { Budget, LIMITS } from '../../../src/core/startup/unknown';
 import { containerWith } from './container';
 import { ENVIRONMENT, FILES, generateScript } from './generate-script';
 

@@ -1,7 +1,7 @@
 // A container whose working folder holds some files, and nothing else.
-import type { Container, FileState } from '../../../src/domain/model/startup/container';
-import { fileContent } from '../../../src/domain/model/startup/content';
-import { plainWord, untraced } from '../../../src/domain/model/startup/traced';
+import type { Container, FileState } from '../../../src/core/startup/container';
+import { fileContent } from '../../../src/core/startup/content';
+import { plainWord, untraced } from '../../../src/core/startup/traced';
 
 export function containerWith(
   command: readonly string[],

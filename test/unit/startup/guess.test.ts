@@ -1,12 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 // What discovery tries in order to connect, where it cannot follow a start.
 import { describe, expect, test } from 'vitest';
-import { guessFromCommand, guessFromScript } from '../../../src/domain/model/startup/guess';
-import {
-  fileOfCommand,
-  isSentinelCommand,
-  optionLines,
-} from '../../../src/domain/model/startup/server-command';
+import { guessFromCommand, guessFromScript } from '../../../src/core/startup/guess';
+import { fileOfCommand, isSentinelCommand, optionLines } from '../../../src/core/startup/server-command';
 import { containerWith } from './container';
 
 function guessed(command: readonly string[]) {

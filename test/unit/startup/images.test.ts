@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { settingOf } from '../../../src/domain/compose/read/service-start';
-import { imageNamed, isExportedScript } from '../../../src/domain/model/startup/images';
+import { settingOf } from '../../../src/compose/read/service-start';
+import { imageNamed, isExportedScript } from '../../../src/core/startup/images';
 import { bitnami, linesOf, REDIS, serverOf, startOf, VALKEY } from './service';
 
 test('the entry point of Valkey’s image appends its variable to the arguments', () => {
@@ -45,7 +45,7 @@ test('an entry point that the user has replaced is read as a script', () => {
 });
 
 test('the script of an exported project is recognized', () => {
-  const source = readFileSync('src/domain/topologies/export/compose.ts', 'utf8');
+  const source = readFileSync('src/topologies/export/compose.ts', 'utf8');
   expect(isExportedScript(source.slice(source.indexOf('#!/bin/sh')))).toBe(true);
 });
 

@@ -2,8 +2,8 @@
 // The reader agrees with every shell that `sh` may be, or says "unknown". LAB_SCRIPTS=10000 runs more scripts, and
 // LAB_SCRIPTS=1@4711 only the one with that seed.
 import { expect, onTestFinished, test } from 'vitest';
-import { type KnownServer, readStart } from '../../../src/domain/model/startup/read-start';
-import type { Traced } from '../../../src/domain/model/startup/traced';
+import { type KnownServer, readStart } from '../../../src/core/startup/read-start';
+import type { Traced } from '../../../src/core/startup/traced';
 import { containerWith } from './container';
 import { ENVIRONMENT, FILES, generateScript } from './generate-script';
 import { RealShells, type ShellName, type Started } from './real-shells';

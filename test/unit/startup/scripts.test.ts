@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 import { describe, expect, test } from 'vitest';
-import { readStart } from '../../../src/domain/model/startup/read-start';
-import { render } from '../../../src/domain/model/text';
+import { render } from '../../../src/core/model/text';
+import { readStart } from '../../../src/core/startup/read-start';
 import { containerWith } from './container';
 import { linesOf, REDIS, serverOf, startOf } from './service';
 

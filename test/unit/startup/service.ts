@@ -1,12 +1,12 @@
 // What the one service of a Compose file in /p would start.
 import { posix } from 'node:path';
-import type { ImageDefaults } from '../../../src/domain/compose/read/container-files';
-import { readProject } from '../../../src/domain/compose/read/project';
+import type { ImageDefaults } from '../../../src/compose/read/container-files';
+import { readProject } from '../../../src/compose/read/project';
 import {
   readServiceStart,
   type ServerStart,
   type ServiceStart,
-} from '../../../src/domain/compose/read/service-start';
+} from '../../../src/compose/read/service-start';
 
 export const REDIS: ImageDefaults = {
   entrypoint: ['docker-entrypoint.sh'],

@@ -1,9 +1,9 @@
 import { deflateRawSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { text } from '../../../src/domain/model/text';
-import { isRecord } from '../../../src/domain/model/util/json';
-import { eventWords, tellsEvent } from '../../../src/stored/event-texts';
-import { packRecords, readRecords, unpackRecords, writeRecords } from '../../../src/stored/records';
+import { text } from '../../../src/core/model/text';
+import { isRecord } from '../../../src/core/model/util/json';
+import { eventWords, tellsEvent } from '../../../src/core/stored/event-texts';
+import { packRecords, readRecords, unpackRecords, writeRecords } from '../../../src/core/stored/records';
 
 const read = (...records: object[]) => readRecords(JSON.stringify(records));
 

@@ -6,7 +6,7 @@ const NAMES_RELEASE =
   /\b(?:versions?|releases?|up to|since|before|from) 1\.\d\b(?! m?s\b| to 1\.\d m?s\b)|\b1\.\d\.0\b(?!\.)|\bearlier (?:versions|releases)\b(?! of\b)/i;
 
 /** These mean the versions of Node.js. */
-const ABOUT_OTHERS = ['src/cli/compile-cache.ts'];
+const ABOUT_OTHERS = ['src/cli/core/compile-cache.ts'];
 
 test('only the readers of stored data name a release', () => {
   const files = sourceFiles('src', 'webview-ui').filter(

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { aboutContainer, engineTimelineEvent } from '../../../src/domain/diagnosis/timeline/engine-events';
-import { Timeline } from '../../../src/domain/diagnosis/timeline/timeline';
+import { aboutContainer, engineTimelineEvent } from '../../../src/core/activity/engine-events';
+import { Timeline } from '../../../src/core/activity/timeline';
 import { observed } from '../../fixtures/offline/observed';
 import { read } from './recorded';
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { engineTimelineEvent } from '../../../src/domain/diagnosis/timeline/engine-events';
-import type { TimelineEntry } from '../../../src/domain/diagnosis/timeline/entry';
-import { UNDER_WAY } from '../../../src/domain/diagnosis/timeline/grouped-events';
-import { Timeline } from '../../../src/domain/diagnosis/timeline/timeline';
-import type { EngineAction, TimelineEvent } from '../../../src/domain/diagnosis/timeline/timeline-event';
-import { render, type Text, text } from '../../../src/domain/model/text';
+import { engineTimelineEvent } from '../../../src/core/activity/engine-events';
+import type { TimelineEntry } from '../../../src/core/activity/entry';
+import { UNDER_WAY } from '../../../src/core/activity/grouped-events';
+import { Timeline } from '../../../src/core/activity/timeline';
+import type { EngineAction, TimelineEvent } from '../../../src/core/activity/timeline-event';
+import { render, type Text, text } from '../../../src/core/model/text';
 import { eventsFrom } from '../../../webview-ui/state/events';
 
 const id = (n: number) => `t/n${n}`;

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { UNDER_WAY } from '../../../src/domain/diagnosis/timeline/grouped-events';
-import { uniteEntries } from '../../../src/domain/diagnosis/timeline/kept-entry';
-import { Timeline } from '../../../src/domain/diagnosis/timeline/timeline';
-import type { TimelineEvent } from '../../../src/domain/diagnosis/timeline/timeline-event';
-import { render, text } from '../../../src/domain/model/text';
-import { entryAlone, isKeptEntry } from '../../../src/stored/activity';
+import { UNDER_WAY } from '../../../src/core/activity/grouped-events';
+import { uniteEntries } from '../../../src/core/activity/kept-entry';
+import { Timeline } from '../../../src/core/activity/timeline';
+import type { TimelineEvent } from '../../../src/core/activity/timeline-event';
+import { render, text } from '../../../src/core/model/text';
+import { entryAlone, isKeptEntry } from '../../../src/core/stored/activity';
 
 /** What the engine tells every window, a little later here and there. */
 const stopped = (node: string, at = 1000): TimelineEvent => ({

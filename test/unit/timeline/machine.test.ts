@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { ChangeDetector } from '../../../src/domain/diagnosis/timeline/change-detector';
-import { Timeline } from '../../../src/domain/diagnosis/timeline/timeline';
-import type { Answer } from '../../../src/domain/model/snapshot';
+import { ChangeDetector } from '../../../src/core/activity/change-detector';
+import { Timeline } from '../../../src/core/activity/timeline';
+import type { Answer } from '../../../src/core/model/snapshot';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { read } from './recorded';
 

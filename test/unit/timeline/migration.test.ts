@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { UNDER_WAY } from '../../../src/domain/diagnosis/timeline/grouped-events';
-import { Timeline } from '../../../src/domain/diagnosis/timeline/timeline';
-import type { TimelineEvent } from '../../../src/domain/diagnosis/timeline/timeline-event';
-import { render, text } from '../../../src/domain/model/text';
+import { UNDER_WAY } from '../../../src/core/activity/grouped-events';
+import { Timeline } from '../../../src/core/activity/timeline';
+import type { TimelineEvent } from '../../../src/core/activity/timeline-event';
+import { render, text } from '../../../src/core/model/text';
 
 const event = (at: number, about: string, more: Partial<TimelineEvent>): TimelineEvent => ({
   at,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { ChangeDetector } from '../../../src/domain/diagnosis/timeline/change-detector';
-import { Timeline } from '../../../src/domain/diagnosis/timeline/timeline';
-import type { Answer, NodeSnapshot } from '../../../src/domain/model/snapshot';
-import type { Shape } from '../../../src/domain/model/spec';
+import { ChangeDetector } from '../../../src/core/activity/change-detector';
+import { Timeline } from '../../../src/core/activity/timeline';
+import type { Answer, NodeSnapshot } from '../../../src/core/model/snapshot';
+import type { Shape } from '../../../src/core/model/spec';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 import { read } from './recorded';
 

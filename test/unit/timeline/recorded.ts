@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { aboutContainer, engineTimelineEvent } from '../../../src/domain/diagnosis/timeline/engine-events';
-import type { TimelineEntry } from '../../../src/domain/diagnosis/timeline/entry';
-import { sentinelTimelineEvent } from '../../../src/domain/diagnosis/timeline/sentinel-events';
-import { Timeline } from '../../../src/domain/diagnosis/timeline/timeline';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
+import { aboutContainer, engineTimelineEvent } from '../../../src/core/activity/engine-events';
+import type { TimelineEntry } from '../../../src/core/activity/entry';
+import { sentinelTimelineEvent } from '../../../src/core/activity/sentinel-events';
+import { Timeline } from '../../../src/core/activity/timeline';
+import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
 import { observed, sentinel, topology } from '../../fixtures/offline/observed';
 
 /** A failover after a master was killed, its return, and a manual failover, recorded on real servers. */

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { watchSentinel } from '../../../src/redis/sentinel-events';
+import { watchSentinel } from '../../../src/core/redis/sentinel-events';
 
 let server: Server;
 let port: number;

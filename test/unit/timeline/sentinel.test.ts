@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { mainSteps } from '../../../src/domain/diagnosis/timeline/main-steps';
+import { mainSteps } from '../../../src/core/activity/main-steps';
 import {
   parseSentinelMessage,
   parseSwitch,
   sentinelTimelineEvent,
-} from '../../../src/domain/diagnosis/timeline/sentinel-events';
-import { Timeline } from '../../../src/domain/diagnosis/timeline/timeline';
-import { render } from '../../../src/domain/model/text';
+} from '../../../src/core/activity/sentinel-events';
+import { Timeline } from '../../../src/core/activity/timeline';
+import { render } from '../../../src/core/model/text';
 import { observed } from '../../fixtures/offline/observed';
 import { play, RECORDINGS, read, snapshotOf } from './recorded';
 

@@ -1,17 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import {
-  eventsSince,
-  KEPT_MS,
-  MAX_DRILLS,
-  MAX_ENTRIES,
-  Timeline,
-} from '../../../src/domain/diagnosis/timeline/timeline';
-import type { TimelineEvent } from '../../../src/domain/diagnosis/timeline/timeline-event';
-import type { DrillReport } from '../../../src/domain/model/observed/drill-report';
-import { slotsInBoth, slotsWithout, uniteSlots } from '../../../src/domain/model/slot-ranges';
-import { render, text } from '../../../src/domain/model/text';
-import { isTimelineEntry } from '../../../src/stored/activity';
+import { eventsSince, KEPT_MS, MAX_DRILLS, MAX_ENTRIES, Timeline } from '../../../src/core/activity/timeline';
+import type { TimelineEvent } from '../../../src/core/activity/timeline-event';
+import type { DrillReport } from '../../../src/core/model/observed/drill-report';
+import { slotsInBoth, slotsWithout, uniteSlots } from '../../../src/core/model/slot-ranges';
+import { render, text } from '../../../src/core/model/text';
+import { isTimelineEntry } from '../../../src/core/stored/activity';
 import { play, RECORDINGS } from './recorded';
 
 const note = (n: number, change: Partial<TimelineEvent> = {}): TimelineEvent => ({

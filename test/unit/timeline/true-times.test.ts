@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { engineTimelineEvent } from '../../../src/domain/diagnosis/timeline/engine-events';
-import { Timeline } from '../../../src/domain/diagnosis/timeline/timeline';
-import type { FailoverPart, TimelineEvent } from '../../../src/domain/diagnosis/timeline/timeline-event';
-import { troublesOver } from '../../../src/domain/diagnosis/timeline/troubles';
-import { render, text } from '../../../src/domain/model/text';
-import { LogTimes } from '../../../src/monitor/log-times';
-import { ServerClock } from '../../../src/monitor/server-clock';
+import { engineTimelineEvent } from '../../../src/core/activity/engine-events';
+import { LogTimes } from '../../../src/core/activity/log-times';
+import { ServerClock } from '../../../src/core/activity/server-clock';
+import { Timeline } from '../../../src/core/activity/timeline';
+import type { FailoverPart, TimelineEvent } from '../../../src/core/activity/timeline-event';
+import { troublesOver } from '../../../src/core/activity/troubles';
+import { render, text } from '../../../src/core/model/text';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { read } from './recorded';
 

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { authority, newAuthority, reachedAt } from '../../../src/operations/tls/authority';
-import { bits, identifier, integer, octets, sequence, time } from '../../../src/operations/tls/certificate';
+import { authority, newAuthority, reachedAt } from '../../../src/topologies/tls/authority';
+import { bits, identifier, integer, octets, sequence, time } from '../../../src/topologies/tls/certificate';
 
 const NOW = Date.UTC(2026, 10, 22);
 const topology = { id: '12345678-90ab', name: 'orders' };

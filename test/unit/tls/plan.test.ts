@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { parseClusterNodes } from '../../../src/domain/model/parse/cluster-nodes';
-import type { Issuer } from '../../../src/domain/model/secrets';
-import { defaultSpec, type Shape } from '../../../src/domain/model/spec';
-import { type PlannedNode, planTopology } from '../../../src/domain/topologies/create/plan-topology';
-import { readTopologyFile, topologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
-import { readSpec } from '../../../src/stored/spec';
+import { parseClusterNodes } from '../../../src/core/model/parse/cluster-nodes';
+import type { Issuer } from '../../../src/core/model/secrets';
+import { defaultSpec, type Shape } from '../../../src/core/model/spec';
+import { readSpec } from '../../../src/core/stored/spec';
+import { type PlannedNode, planTopology } from '../../../src/topologies/create/plan-topology';
+import { readTopologyFile, topologyFile } from '../../../src/topologies/topology-file/topology-file';
 
 const issuer: Issuer = {
   certificate: 'the authority’s certificate',

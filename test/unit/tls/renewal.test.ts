@@ -1,13 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import { planRepair } from '../../../src/domain/diagnosis/repair/plan-repair';
-import { shownStep } from '../../../src/domain/diagnosis/repair/repair-plan';
-import type { CertificateEvidence } from '../../../src/domain/model/observed/evidence';
-import type { TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { render } from '../../../src/domain/model/text';
-import { containerOf } from '../../../src/domain/model/topology';
-import { authority, newAuthority, renewed } from '../../../src/operations/tls/authority';
+import type { CertificateEvidence } from '../../../src/core/model/observed/evidence';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { render } from '../../../src/core/model/text';
+import { containerOf } from '../../../src/core/model/topology';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { planRepair } from '../../../src/diagnosis/repair/plans/plan-repair';
+import { shownStep } from '../../../src/diagnosis/repair/plans/repair-plan';
+import { authority, newAuthority, renewed } from '../../../src/topologies/tls/authority';
 import { changed, container, rulesOf, stopped, watched, withEvidence } from '../../fixtures/offline/broken';
 
 const DAY_MS = 86_400_000;

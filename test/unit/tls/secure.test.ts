@@ -3,8 +3,8 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { newAuthority } from '../../../src/operations/tls/authority';
-import { secure } from '../../../src/redis/tls';
+import { secure } from '../../../src/core/redis/tls';
+import { newAuthority } from '../../../src/topologies/tls/authority';
 
 const ca = newAuthority({ id: '12345678', name: 'orders' }, Date.now());
 const node = { container: 'orders-7000', name: 'orders-7000', address: '172.20.0.2', index: 0 };

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
-import { summary } from '../../../src/domain/topologies/create/spec-summary';
-import { firstDraft, withShape } from '../../../src/ui/wizard/draft';
-import { optionRows } from '../../../src/ui/wizard/options';
+import { render } from '../../../src/core/model/text';
+import { summary } from '../../../src/topologies/create/spec-summary';
+import { firstDraft, withShape } from '../../../src/ui/topologies/wizard/draft';
+import { optionRows } from '../../../src/ui/topologies/wizard/options';
 
 const plain = firstDraft([]);
 const wanted = { ...plain, spec: { ...plain.spec, image: 'redis:8.0', tls: true as const } };

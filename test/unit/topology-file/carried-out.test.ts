@@ -1,20 +1,20 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type TextDocument, Uri } from 'vscode';
-import * as consequences from '../../../src/app/lifecycle/node-consequences';
-import { TopologyLocks } from '../../../src/app/locks/topology-locks';
-import { fileMark } from '../../../src/app/topology-file/file-mark';
-import { Cancelled, existing } from '../../../src/domain/model/failure';
-import type { EngineSessions } from '../../../src/monitor/engine-sessions';
-import { type CommandContext, contextOn } from '../../../src/ui/command-context';
-import type { TaskDefinition } from '../../../src/ui/commands/files/topology-files';
+import { TopologyLocks } from '../../../src/core/locks/topology-locks';
+import { Cancelled, existing } from '../../../src/core/model/failure';
+import type { EngineSessions } from '../../../src/core/monitor/engine-sessions';
+import * as consequences from '../../../src/topologies/start-stop/node-consequences';
+import { fileMark } from '../../../src/topologies/topology-file/file-mark';
+import { type CommandContext, contextOn } from '../../../src/ui/core/command-context';
+import { registerTasks } from '../../../src/ui/topologies/tasks';
+import type { TaskDefinition } from '../../../src/ui/topologies/topology-file-commands';
 import {
   applyFile,
   fileOfTask,
   performTask,
   upFromFile,
-} from '../../../src/ui/commands/files/topology-files';
-import { registerTasks } from '../../../src/ui/tasks';
-import { TopologyCodeLenses } from '../../../src/ui/topology-files';
+} from '../../../src/ui/topologies/topology-file-commands';
+import { TopologyCodeLenses } from '../../../src/ui/topologies/topology-files';
 import { answers, asked, filesElsewhere, taskProviders, workspace } from '../../fixtures/offline/fake-vscode';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 import { offlineMonitor } from '../../fixtures/offline/offline-monitor';

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { loadTopologyFile } from '../../../src/app/topology-file/load-topology-file';
-import { acceptedFindings } from '../../../src/cli/arguments/accepted-findings';
-import { readLogin } from '../../../src/cli/arguments/password';
+import { acceptedFindings } from '../../../src/cli/diagnosis/accepted-findings';
+import { readLogin } from '../../../src/cli/topologies/arguments/password';
+import { loadTopologyFile } from '../../../src/topologies/topology-file/load-topology-file';
 
 function saved(bytes: Buffer): string {
   const folder = mkdtempSync(join(tmpdir(), 'encodings-'));

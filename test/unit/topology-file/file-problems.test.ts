@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { render } from '../../../src/domain/model/text';
-import { problemsInFile } from '../../../src/domain/topologies/topology-file/file-problems';
+import { render } from '../../../src/core/model/text';
+import { problemsInFile } from '../../../src/topologies/topology-file/file-problems';
 
 const underlined = (content: string): string[] =>
   problemsInFile(content, '/work/shop.redis-topology.json').map(

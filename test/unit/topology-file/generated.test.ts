@@ -1,12 +1,8 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod/mini';
-import { DEFAULT_IMAGE, OFFICIAL_IMAGES } from '../../../src/domain/model/images/official-images';
-import { defaultSpec, type Shape, USUAL_RIGHTS } from '../../../src/domain/model/spec';
-import {
-  SHAPE_SCHEMAS,
-  SHAPES,
-  topologySchema,
-} from '../../../src/domain/topologies/topology-file/topology-schema';
+import { DEFAULT_IMAGE, OFFICIAL_IMAGES } from '../../../src/core/model/images/official-images';
+import { defaultSpec, type Shape, USUAL_RIGHTS } from '../../../src/core/model/spec';
+import { SHAPE_SCHEMAS, SHAPES, topologySchema } from '../../../src/topologies/topology-file/topology-schema';
 import { readText } from '../../fixtures/offline/project-files';
 
 type Property = z.core.JSONSchema.JSONSchema;

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { seedOf } from '../../../src/app/backup/seed';
-import { type Failure, failureSentence } from '../../../src/domain/model/failure';
-import { parseTopologyFile } from '../../../src/domain/topologies/topology-file/topology-file';
+import { type Failure, failureSentence } from '../../../src/core/model/failure';
+import { seedOf } from '../../../src/topologies/backup/seed';
+import { parseTopologyFile } from '../../../src/topologies/topology-file/topology-file';
 
 const FILE = resolve('/shop/test/redis-topology.json');
 

@@ -1,20 +1,17 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Failure } from '../../../src/domain/model/failure';
-import { defaultSpec, type Shape } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
-import { decodeText } from '../../../src/domain/model/util/decode-text';
-import { nameProblem, specProblems } from '../../../src/domain/topologies/create/validate-spec';
+import { Failure } from '../../../src/core/model/failure';
+import { defaultSpec, type Shape } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { decodeText } from '../../../src/core/model/util/decode-text';
+import { nameProblem, specProblems } from '../../../src/core/model/validate-spec';
 import {
   parseJson,
   readTopologyFile,
   topologyFile,
-} from '../../../src/domain/topologies/topology-file/topology-file';
-import {
-  isTopologyFile,
-  nameFromFile,
-} from '../../../src/domain/topologies/topology-file/topology-file-name';
-import { topologySchema } from '../../../src/domain/topologies/topology-file/topology-schema';
+} from '../../../src/topologies/topology-file/topology-file';
+import { isTopologyFile, nameFromFile } from '../../../src/topologies/topology-file/topology-file-name';
+import { topologySchema } from '../../../src/topologies/topology-file/topology-schema';
 
 const SHAPES: readonly Shape[] = ['replication', 'sentinel', 'cluster'];
 

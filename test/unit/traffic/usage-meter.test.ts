@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
-import { parseInfo, serverFacts } from '../../../src/domain/model/parse/info';
-import { ServerError } from '../../../src/redis/reply';
-import { UsageMeter } from '../../../src/redis/usage-meter';
+import { parseInfo, serverFacts } from '../../../src/core/model/parse/info';
+import { ServerError } from '../../../src/core/redis/reply';
+import { UsageMeter } from '../../../src/core/redis/usage-meter';
 
 const LIST = ['redis-topology-lab', 'sentinel-a1-cmd', 'sentinel-b2-cmd', 'sentinel-c3-cmd', 'shop']
   .map((name, i) => `id=${i} addr=127.0.0.1:${5000 + i} name=${name} age=60 flags=N cmd=ping`)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { nameWithin } from '../../../src/domain/model/node-names';
-import { topologyRow } from '../../../src/ui/tree/topology-rows';
+import { nameWithin } from '../../../src/core/model/node-names';
+import { topologyRow } from '../../../src/ui/core/tree/topology-rows';
 import { replication } from '../../fixtures/offline/broken';
 
 const LONG = 'customer-session-cache-staging-eu-west-1';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { describeTopologyInRow } from '../../../src/domain/model/health/describe';
-import { render, text } from '../../../src/domain/model/text';
+import { describeTopologyInRow } from '../../../src/core/model/health/describe';
+import { render, text } from '../../../src/core/model/text';
 import { master, observed, topology } from '../../fixtures/offline/observed';
 
 const shop = { ...topology('replication', [observed(0, master())]), name: 'shop' };

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { runningDrills } from '../../../src/app/drill/running-drills';
-import { TopologyLocks } from '../../../src/app/locks/topology-locks';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { text } from '../../../src/domain/model/text';
-import type { EngineSessions } from '../../../src/monitor/engine-sessions';
-import { StatusBar } from '../../../src/ui/status-bar';
+import { TopologyLocks } from '../../../src/core/locks/topology-locks';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { text } from '../../../src/core/model/text';
+import type { EngineSessions } from '../../../src/core/monitor/engine-sessions';
+import { runningDrills } from '../../../src/drills/drill/running-drills';
+import { StatusBar } from '../../../src/ui/core/status-bar';
 import { statusBarItems } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { put, sessionsWith } from '../../fixtures/offline/unreachable-sessions';

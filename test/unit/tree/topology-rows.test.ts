@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../../src/domain/diagnosis/findings/evaluate-rules';
-import type { NodeSnapshot, TopologySnapshot } from '../../../src/domain/model/snapshot';
-import { type Row, topologyRow } from '../../../src/ui/tree/topology-rows';
+import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { type Row, topologyRow } from '../../../src/ui/core/tree/topology-rows';
 import {
   answering,
   changed,

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Answer, NodeSnapshot } from '../../../src/domain/model/snapshot';
-import { TopologyTree } from '../../../src/ui/tree/topology-tree';
+import type { Answer, NodeSnapshot } from '../../../src/core/model/snapshot';
+import { TopologyTree } from '../../../src/ui/core/tree/topology-tree';
 import { executed, registered } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../fixtures/offline/observed';
 import { on, put, sessionsWith } from '../../fixtures/offline/unreachable-sessions';

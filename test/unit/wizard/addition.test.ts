@@ -1,10 +1,10 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { NamedAddition } from '../../../src/app/scaling/scaling';
-import { Cancelled, Failure } from '../../../src/domain/model/failure';
-import { defaultSpec } from '../../../src/domain/model/spec';
-import { text } from '../../../src/domain/model/text';
-import { planAddition } from '../../../src/domain/topologies/scaling/plan-addition';
-import { askForReplica, askForShard } from '../../../src/ui/wizard/addition';
+import { Cancelled, Failure } from '../../../src/core/model/failure';
+import { defaultSpec } from '../../../src/core/model/spec';
+import { text } from '../../../src/core/model/text';
+import { planAddition } from '../../../src/topologies/scaling/plan-addition';
+import type { NamedAddition } from '../../../src/topologies/scaling/scaling';
+import { askForReplica, askForShard } from '../../../src/ui/topologies/wizard/addition';
 import { beginShowing, input, inputsShown } from '../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology, view } from '../../fixtures/offline/observed';
 

@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { OFFICIAL_IMAGES } from '../../../src/domain/model/images/official-images';
-import { passwordProblem, randomPassword } from '../../../src/domain/model/secrets';
-import { defaultSpec, type Shape } from '../../../src/domain/model/spec';
-import { render } from '../../../src/domain/model/text';
+import { OFFICIAL_IMAGES } from '../../../src/core/model/images/official-images';
+import { passwordProblem, randomPassword } from '../../../src/core/model/secrets';
+import { defaultSpec, type Shape } from '../../../src/core/model/spec';
+import { render } from '../../../src/core/model/text';
+import { imageProblem, specProblems } from '../../../src/core/model/validate-spec';
+import { generatePassword } from '../../../src/topologies/create/new-secrets';
 import {
   describeCost,
   describeSize,
@@ -11,13 +13,11 @@ import {
   summary,
   usualSizes,
   withSize,
-} from '../../../src/domain/topologies/create/spec-summary';
-import { imageProblem, specProblems } from '../../../src/domain/topologies/create/validate-spec';
-import { generatePassword } from '../../../src/operations/create/new-secrets';
-import { firstDraft, namesInUse, withShape } from '../../../src/ui/wizard/draft';
-import { imageChoices, looksLikeServer, presentFirst } from '../../../src/ui/wizard/name-image';
-import { portProblem, withPort } from '../../../src/ui/wizard/options';
-import { wholeNumber } from '../../../src/ui/wizard/prompt';
+} from '../../../src/topologies/create/spec-summary';
+import { firstDraft, namesInUse, withShape } from '../../../src/ui/topologies/wizard/draft';
+import { imageChoices, looksLikeServer, presentFirst } from '../../../src/ui/topologies/wizard/name-image';
+import { portProblem, withPort } from '../../../src/ui/topologies/wizard/options';
+import { wholeNumber } from '../../../src/ui/topologies/wizard/prompt';
 
 const shapes: Shape[] = ['replication', 'sentinel', 'cluster'];
 

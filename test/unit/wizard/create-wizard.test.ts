@@ -1,14 +1,14 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { Cancelled, Failure } from '../../../src/domain/model/failure';
-import type { MachineFacts } from '../../../src/domain/model/machines';
-import type { AbsentMachine } from '../../../src/domain/model/snapshot';
-import type { Spec } from '../../../src/domain/model/spec';
-import { text } from '../../../src/domain/model/text';
-import { passwordStep } from '../../../src/ui/wizard/access';
-import { firstDraft } from '../../../src/ui/wizard/draft';
-import { askInTurn } from '../../../src/ui/wizard/prompt';
-import type { Correction } from '../../../src/ui/wizard/wizard';
-import { SUMMARY_STEP, wizardSteps } from '../../../src/ui/wizard/wizard';
+import { Cancelled, Failure } from '../../../src/core/model/failure';
+import type { MachineFacts } from '../../../src/core/model/machines';
+import type { AbsentMachine } from '../../../src/core/model/snapshot';
+import type { Spec } from '../../../src/core/model/spec';
+import { text } from '../../../src/core/model/text';
+import { passwordStep } from '../../../src/ui/topologies/wizard/access';
+import { firstDraft } from '../../../src/ui/topologies/wizard/draft';
+import { askInTurn } from '../../../src/ui/topologies/wizard/prompt';
+import type { Correction } from '../../../src/ui/topologies/wizard/wizard';
+import { SUMMARY_STEP, wizardSteps } from '../../../src/ui/topologies/wizard/wizard';
 import { beginShowing, input, inputsShown } from '../../fixtures/offline/fake-vscode';
 
 const moved = (spec: Spec): Spec =>

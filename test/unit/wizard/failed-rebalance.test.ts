@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
-import { Failure } from '../../../src/domain/model/failure';
-import { text } from '../../../src/domain/model/text';
-import { rebalanceOnto } from '../../../src/ui/commands/topology/migration';
+import { Failure } from '../../../src/core/model/failure';
+import { text } from '../../../src/core/model/text';
+import { rebalanceOnto } from '../../../src/ui/topologies/migration';
 import { topology } from '../../fixtures/offline/observed';
 
 test('if a new shard gets no slots, the error says that it was added, and Try Again repeats only the move', async () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { Failure } from '../../../src/domain/model/failure';
-import { render, text } from '../../../src/domain/model/text';
-import { misspelling, rejectedLine } from '../../../src/domain/topologies/create/rejected-line';
+import { Failure } from '../../../src/core/model/failure';
+import { render, text } from '../../../src/core/model/text';
+import { misspelling, rejectedLine } from '../../../src/topologies/create/rejected-line';
 
 const SPEC = {
   name: 'shop',

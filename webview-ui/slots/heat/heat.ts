@@ -1,5 +1,5 @@
-import { countsPerSlot, isSlotHeat, type SlotMetric } from '../../../src/domain/model/slots/slot-stats';
-import { isReadOnly } from '../../../src/domain/model/sources';
+import { countsPerSlot, isSlotHeat, type SlotMetric } from '../../../src/core/model/slots/slot-stats';
+import { isReadOnly } from '../../../src/core/model/sources';
 import type { CallResult } from '../../../src/protocol';
 import type { PageActions, Scene } from '../../state/scene';
 import { choices, type Heat, heatOf, type Shown, type SlotStatsState } from './metric';

@@ -1,12 +1,12 @@
-import { formatBytes } from '../../../src/domain/model/format';
+import { formatBytes } from '../../../src/core/model/format';
 import {
   hottest,
   perSecond,
   SLOT_METRICS,
   type SlotMetric,
   type SlotStats,
-} from '../../../src/domain/model/slots/slot-stats';
-import { getOrCreate, oncePer } from '../../../src/domain/model/util/cache';
+} from '../../../src/core/model/slots/slot-stats';
+import { getOrCreate, oncePer } from '../../../src/core/model/util/cache';
 import { number, t } from '../../l10n';
 import type { Polled } from './poller';
 

@@ -3,9 +3,13 @@
 // @module-tag weekly
 // The programs of the catalog have imports of their own, which would hide one that the advice lacks.
 import { expect, test } from 'vitest';
-import type { ClientLibrary } from '../../../../src/domain/clients/programs/advice/client-library';
-import { withJavaImports } from '../../../../src/domain/clients/programs/advice/java-imports';
-import { JEDIS, LETTUCE, REDISSON } from '../../../../src/domain/clients/programs/advice/java-libraries';
+import { withJavaImports } from '../../../../src/drills/programs/advice/java-imports';
+import type { ClientLibrary } from '../../../../src/topologies/connection-code/libraries/client-library';
+import {
+  JEDIS,
+  LETTUCE,
+  REDISSON,
+} from '../../../../src/topologies/connection-code/libraries/java-libraries';
 import { buildJavaProgram, type JavaLibrary } from '../../../fixtures/java-programs';
 
 test.for<[JavaLibrary, ClientLibrary, string]>([

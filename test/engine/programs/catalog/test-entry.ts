@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type ExpectStatic, test } from 'vitest';
-import { USUAL_FAULT_MS } from '../../../../src/domain/clients/faults/fault-duration';
-import { CLIENT_LIBRARIES, FRAMEWORKS } from '../../../../src/domain/clients/programs/advice/catalog';
-import type { FailureKind } from '../../../../src/domain/clients/programs/advice/failure-kinds';
+import { USUAL_FAULT_MS } from '../../../../src/drills/faults/fault-duration';
+import { CLIENT_LIBRARIES, FRAMEWORKS } from '../../../../src/drills/programs/advice/catalog';
+import type { FailureKind } from '../../../../src/topologies/connection-code/libraries/failure-kinds';
 import { quickFailover } from '../../../fixtures/fixture';
 import { isIndirect } from '../../../fixtures/offline/indirect-advice';
 import { codeBlocks, insertAdvice } from './insert-advice';

@@ -5,12 +5,17 @@
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { nameMembers } from '../../../../src/app/discovery/name-members';
-import { editsFor, examine, type FindingPlan, guessedEdits } from '../../../../src/app/repair/plan-repairs';
-import { plannedSettings } from '../../../../src/domain/diagnosis/repair/planned-settings';
-import type { Repair } from '../../../../src/domain/model/rules/remedy';
-import { render } from '../../../../src/domain/model/text';
-import { prepareRepair, runRepair } from '../../../../src/operations/repair/run-repair';
+import type { Repair } from '../../../../src/core/model/rules/remedy';
+import { render } from '../../../../src/core/model/text';
+import { nameMembers } from '../../../../src/diagnosis/discovery/name-members';
+import { plannedSettings } from '../../../../src/diagnosis/repair/plans/planned-settings';
+import {
+  editsFor,
+  examine,
+  type FindingPlan,
+  guessedEdits,
+} from '../../../../src/diagnosis/repair/preview-repairs';
+import { prepareRepair, runRepair } from '../../../../src/diagnosis/repair/run-repair';
 import type { ByHand } from '../../../fixtures/by-hand';
 import { ComposeProject } from '../../../fixtures/compose-project';
 import { work } from '../../../fixtures/fixture';

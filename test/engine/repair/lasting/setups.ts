@@ -1,5 +1,5 @@
 /** Broken setups for each kind of repair that leaves advice for the next start, and why the other kinds have none. */
-import type { Repair, RepairKind } from '../../../../src/domain/model/rules/remedy';
+import type { Repair, RepairKind } from '../../../../src/core/model/rules/remedy';
 import { ports } from '../../../fixtures/by-hand';
 
 export interface Server {

@@ -1,4 +1,4 @@
-import type { Persistence } from '../../../../src/domain/model/spec';
+import type { Persistence } from '../../../../src/core/model/spec';
 import { Dice, type Weighted } from '../dice';
 import { SEQUENCE_IMAGES } from '../plan-sequence';
 import type { OurStep, Sequence, Setup, Step } from '../sequence';

@@ -1,0 +1,211 @@
+import * as z from 'zod/mini';
+import { Failure } from '../../core/model/failure';
+import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
+import { CLIENT_PLACES } from '../../core/model/observed/client-access';
+import { type Text, text } from '../../core/model/text';
+import { MAX_FAULT_MS, USUAL_FAULT_MS } from '../../drills/faults/fault-duration';
+import { FAULT_MEANINGS, FAULT_NAMES } from '../../drills/faults/fault-names';
+import { MAX_PROBLEMS, normalizeFields, untilProblems } from '../../topologies/topology-file/topology-fields';
+import { SHAPES, topologySchema } from '../../topologies/topology-file/topology-schema';
+import { readUnknownArguments } from './unknown-arguments';
+
+const described = <T extends z.ZodMiniType>(type: T, description: string): T =>
+  type.check(z.describe(description));
+
+const optional = <T extends z.ZodMiniType>(type: T, description: string): z.ZodMiniOptional<T> =>
+  z.optional(described(type, description));
+
+const topology = described(z.string(), 'Name or id of the topology, as returned by redisTopology_list.');
+
+const acceptLoss = optional(
+  z.boolean(),
+  'Only if an earlier call was refused because data would be lost, and the user has accepted that loss.',
+);
+
+const pods = {
+  namespace: optional(
+    z.string(),
+    'A Kubernetes namespace, to look at its pods instead of Docker. They are only read.',
+  ),
+  selector: optional(z.string(), 'With a namespace: a label selector, such as app=redis.'),
+  kubeContext: optional(z.string(), 'With a namespace: the Kubernetes context; default: the current one.'),
+  readSecrets: optional(
+    z.boolean(),
+    'With a namespace, and only if the user has agreed: log in with the Secrets that the pods refer to. They are never returned.',
+  ),
+};
+
+/** The input of each tool. The schemas in package.json are generated from these. */
+export const TOOL_INPUTS = {
+  list: z.object(pods),
+  read: z.object({
+    topology,
+    library: optional(
+      z.string(),
+      'To also get the environment variables and code with which a program on this machine connects: a client library, such as ioredis, node-redis, redis-py, go-redis, jedis or lettuce. Not for pods.',
+    ),
+    client: optional(
+      z.enum(CLIENT_PLACES),
+      "Where the user's program runs, to get the cure for that place: on this machine (host), in a container beside the servers, or on another machine (remote). Default: the first place that fails.",
+    ),
+    ...pods,
+  }),
+  lint: z.object({
+    path: described(z.string(), 'Absolute path of a Compose file, or of a folder to search for them.'),
+    files: optional(
+      z.array(z.string()),
+      'Instead of a search: the files of one project, as for “docker compose -f”, from the folder in path.',
+    ),
+    envFiles: optional(z.array(z.string()), 'Absolute paths of files with variables, instead of .env.'),
+    profiles: optional(z.array(z.string()), 'The Compose profiles to enable.'),
+    ignore: optional(z.array(z.string()), 'Ids of rules whose problems the user has accepted.'),
+  }),
+  create: z.strictObject({
+    ...topologySchema.shape,
+    name: described(z.string(), 'Lowercase letters, digits and hyphens; must not be in use.'),
+    image: optional(z.string(), `A Redis or Valkey image; default ${DEFAULT_IMAGE}.`),
+    seed: optional(
+      z.array(z.string()),
+      'Absolute paths of RDB or append-only files, or of folders with them, whose data it starts with.',
+    ),
+    engine: optional(
+      z.string(),
+      'Name of the Docker engine, as returned by redisTopology_list; default: the current one.',
+    ),
+  }),
+  apply: z.strictObject({
+    topology,
+    ...z.omit(topologySchema, { name: true, firstPort: true, firstSentinelPort: true, seed: true }).shape,
+    shape: optional(
+      z.enum(SHAPES),
+      'Only replication can become sentinel in place; other changes need copyTo.',
+    ),
+    maxmemoryMb: optional(z.int().check(z.gte(0)), 'Memory limit of each data node, in MB; 0 for no limit.'),
+    extraConfig: optional(
+      z.array(z.string()),
+      'All extra configuration lines of the data nodes; they replace the current ones. No secrets.',
+    ),
+    copyTo: optional(
+      z.string(),
+      'Leaves the topology as it is, and creates a changed one of this name with a copy of its data. Needed for auth, appRights, tls and masterName.',
+    ),
+    acceptLoss,
+  }),
+  failOver: z.object({
+    topology,
+    node: optional(
+      z.string(),
+      'Name of the replica to promote, or of the master to fail over to its most up-to-date replica. Required for a cluster, where it selects the shard.',
+    ),
+    acceptLoss,
+  }),
+  drill: z.object({
+    topology,
+    node: optional(z.string(), 'Name of the node; by default the first master.'),
+    fault: optional(z.enum(FAULT_NAMES), FAULT_MEANINGS),
+    holdSeconds: optional(
+      z.number().check(z.gte(0), z.lte(MAX_FAULT_MS / 1000)),
+      `How long the user's connected programs get to move to the new master before the fault is undone; default ${USUAL_FAULT_MS / 1000}.`,
+    ),
+  }),
+  reshard: z.object({
+    topology,
+    how: described(
+      z.enum(['move', 'drain', 'rebalance']),
+      'move: a number of slots to one master (needs to and slots). drain: all slots of one master (from) to the others. rebalance: an even share for every master, including new ones.',
+    ),
+    from: optional(
+      z.array(z.string()),
+      'Names of masters. move: the masters to take slots from, default all others. drain: exactly the one to drain.',
+    ),
+    to: optional(z.string(), 'move: name of the master that receives the slots.'),
+    slots: optional(z.int().check(z.gte(1), z.lte(16_384)), 'move: how many slots.'),
+    acceptLoss,
+  }),
+  repair: z.object({
+    topology,
+    finding: optional(
+      z.string(),
+      'Id of the finding, exactly as redisTopology_read lists it. Omit it to repair all.',
+    ),
+    strategy: optional(
+      z.string(),
+      'Only if an earlier call returned several strategies: the name of one. Ask the user which.',
+    ),
+    acceptLoss,
+  }),
+  remove: z.object({ topology }),
+};
+
+export type ToolName = keyof typeof TOOL_INPUTS;
+
+export type ToolInput<Name extends ToolName> = z.output<(typeof TOOL_INPUTS)[Name]>;
+
+export interface InputSchema {
+  readonly type: 'object';
+  readonly properties: Record<string, object>;
+  readonly required: string[];
+}
+
+/** A tool's input as JSON Schema, with only the keywords that every model provider accepts. */
+export function inputSchemaOf(name: ToolName): InputSchema {
+  const { properties = {}, required = [] } = z.toJSONSchema(TOOL_INPUTS[name], {
+    override({ jsonSchema }) {
+      if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
+    },
+  });
+  return { type: 'object', properties: properties as InputSchema['properties'], required };
+}
+
+/**
+ * Validates what an assistant sent.
+ * @returns also what became of the arguments that the tool does not know
+ * @throws Failure that names every wrong field
+ */
+export function readInput<Name extends ToolName>(
+  name: Name,
+  given: object | undefined,
+): { readonly input: ToolInput<Name>; readonly notes: readonly Text[] } {
+  // Some models send null for what they omit.
+  const present = Object.fromEntries(
+    Object.entries(given ?? {})
+      .filter(([, value]) => value !== null)
+      .map(([field, value]) => [field, Array.isArray(value) ? untilProblems(value) : value]),
+  );
+  const { input, notes } =
+    name === 'create' || name === 'apply'
+      ? { input: normalizeFields(present), notes: [] }
+      : readUnknownArguments(present, Object.keys(TOOL_INPUTS[name].shape));
+  const { data, error } = TOOL_INPUTS[name].safeParse(input, { reportInput: true });
+  if (!error) return { input: data as ToolInput<Name>, notes };
+  throw new Failure(text('The input of the tool is not valid'), {
+    why: error.issues.map(describeIssue).join('; '),
+  });
+}
+
+/** Like {@link readInput}, without the notes. */
+export const parseInput = <Name extends ToolName>(name: Name, given: object | undefined): ToolInput<Name> =>
+  readInput(name, given).input;
+
+/** For the assistant, and so in English. */
+function describeIssue(issue: z.core.$ZodIssue): string {
+  const field = `“${issue.path.join('.')}”`;
+  if (issue.input === undefined) return `${field} is missing`;
+  switch (issue.code) {
+    case 'unrecognized_keys':
+      return `there is no field “${issue.keys
+        .slice(0, MAX_PROBLEMS)
+        .map((key) => key.slice(0, 60))
+        .join('”, “')}”`;
+    case 'invalid_value':
+      return `${field} is not one of ${issue.values.join(', ')}`;
+    case 'invalid_type':
+      return `${field} must be of type ${issue.expected}`;
+    case 'too_small':
+      return `${field} must be at least ${issue.minimum}`;
+    case 'too_big':
+      return `${field} must be at most ${issue.maximum}`;
+    default:
+      return `${field} is not valid`;
+  }
+}

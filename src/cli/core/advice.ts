@@ -1,0 +1,121 @@
+import { Failure, type FailureAction, failureSentence } from '../../core/model/failure';
+import { UntestedVersion } from '../../core/model/images/untested-version';
+import { maskSecrets } from '../../core/model/mask';
+import { shellWord } from '../../core/model/quoting';
+import type { Translate } from '../../core/model/text';
+import type { UserAction } from '../../core/model/user-actions';
+import { StrategyNeeded } from '../../diagnosis/repair/plans/strategy';
+import { PASSWORD_SOURCES } from '../topologies/arguments/password';
+import { UsageError } from './arguments/usage-error';
+import { repeatedOptions } from './options';
+
+/** The command or option for each action. */
+export const ACTION_NAMES: Readonly<Record<UserAction, string>> = {
+  acceptLoss: '--accept-loss',
+  addReplica: '“add replica”',
+  addSentinel: '“add sentinels”',
+  addShard: '“add shard”',
+  backUp: '“backup”',
+  belongsTo: '“status” or “repair” with the list of their names',
+  chooseStrategy: '--strategy',
+  connectionCode: '“code”',
+  convertToSentinel: '“add sentinels”',
+  drill: '“drill”',
+  enableTls: '--tls',
+  enterPassword: '--ask-password',
+  failover: '“failover”',
+  getCaCertificate: '“redis-topology-lab env”',
+  getPassword: '“redis-topology-lab env”',
+  openEndpoint: '“run --endpoint --drill freeze -- PROGRAM”',
+  publishOn: '--publish-on',
+  readSecrets: '--read-secrets',
+  rebalance: '“rebalance”',
+  registryPrefix: '--registry-prefix or TOPOLOGY_LAB_REGISTRY_PREFIX',
+  removeNode: '“remove-node”',
+  removeTopology: '“down”',
+  repair: '“repair”',
+  reshard: '“reshard”',
+  restartNode: '“restart”',
+  restore: '“restore”',
+  showLog: '--verbose',
+  showNodeLogs: '“logs”',
+  showStatus: '“status”',
+  standsAlone: '--complete',
+  startAll: '“start”',
+  startNode: '“start”',
+  unpauseNode: '“unpause”',
+  verify: '“verify”',
+};
+
+/** Names actions by their commands. Stored texts may have actions of a later version, which keep their titles. */
+export const inCommands: Translate = (template, action) => ACTION_NAMES[action as UserAction] ?? template;
+
+/** A topology in the command that is to be run next, with the options that lead to it. */
+export const topologyWords = (name: string): string =>
+  maskSecrets([name, ...repeatedOptions()].map(shellWord).join(' '));
+
+/** Ends a result with the one command that the user will probably want. @param lead what it is for */
+export const nextCommand = (lead: string, command: string, topology: string, ...more: string[]): string[] => [
+  '',
+  `${lead}: ${['redis-topology-lab', command, topologyWords(topology), ...more].join(' ')}`,
+];
+
+/** What failed and why, what to do next, and the commands or options that help. */
+export function failureLines(error: unknown, topology: string | undefined): string[] {
+  // Anything but a Failure is a defect: whoever reports it needs to know where it arose.
+  if (!(error instanceof Failure)) return [maskSecrets(String(error instanceof Error ? error.stack : error))];
+  if (error instanceof UntestedVersion)
+    return [
+      failureSentence(error, inCommands),
+      `To use it: ${withTestedImage(process.argv.slice(2), error)}`,
+    ];
+  if (error instanceof UsageError) return [failureSentence(error, inCommands), error.example];
+  const name = topologyWords(topology ?? 'NAME');
+  return [
+    failureSentence(error, inCommands),
+    ...(error instanceof StrategyNeeded ? strategyLines(error, name) : []),
+    ...error.remedies.flatMap((action) => REMEDIES[action]?.(name) ?? []),
+  ];
+}
+
+const strategyLines = ({ strategies }: StrategyNeeded, topology: string): string[] => [
+  'Choose one with --strategy. To see its plan:',
+  ...strategies.map(({ name }) => `  redis-topology-lab repair ${topology} --strategy ${name}`),
+];
+
+/** The user's command, with the newest tested image in place of the one that did not start. */
+export function withTestedImage(args: readonly string[], { image, testedImage }: UntestedVersion): string {
+  const command = args.findIndex((word) => ['up', 'run', 'apply'].includes(word));
+  const namesImage = (word: string, i: number): boolean =>
+    word === `--image=${image}` ||
+    word === `--set=image=${image}` ||
+    (word === image && args[i - 1] === '--image') ||
+    (word === `image=${image}` && args[i - 1] === '--set');
+  const given = args.findIndex(namesImage);
+  const word = args[given];
+  const changed =
+    word === undefined
+      ? args.toSpliced(command + 1, 0, '--image', testedImage)
+      : args.with(given, word.slice(0, -image.length) + testedImage);
+  return maskSecrets(['redis-topology-lab', ...changed].map(shellWord).join(' '));
+}
+
+/** What stands here in the place of the editor's buttons. The topology's name is quoted for a shell. */
+const REMEDIES: Readonly<Partial<Record<FailureAction, (topology: string) => string>>> = {
+  acceptLoss: () => 'To do it anyway, add --accept-loss.',
+  chooseContext: () =>
+    'Choose another engine with --engine: a Docker context, an address, or “built-in”, which needs no Docker.',
+  chooseImage: () => 'Choose another image with --image.',
+  choosePorts: () => 'Choose another first port with --port.',
+  finishTopology: (name) => `To finish it: redis-topology-lab up ${name}`,
+  startTopology: (name) => `To start it: redis-topology-lab start ${name}`,
+  finishMigration: (name) => `To finish it: redis-topology-lab repair ${name} --strategy finish --yes`,
+  removeTopology: (name) => `To remove it and delete its data: redis-topology-lab down ${name}`,
+  openDashboard: (name) => `To see its state: redis-topology-lab status ${name}`,
+  enterPassword: () => `Give the password with ${PASSWORD_SOURCES}.`,
+};
+
+/** A failure for the library and the tools, which have neither buttons nor flags. */
+export const failureMessage = (failure: Failure): string =>
+  failureSentence(failure, inCommands) +
+  (failure.remedies.includes('acceptLoss') ? ' To do it anyway, set acceptLoss.' : '');

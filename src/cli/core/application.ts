@@ -1,0 +1,92 @@
+import { homedir, hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import { version } from '../../../package.json';
+import type { Application, ClosableApplication } from '../../core/application';
+import {
+  builtInFolder,
+  removeBuiltInEngine,
+  startBuiltInEngine,
+} from '../../core/docker/connection/built-in-engine';
+import {
+  BUILT_IN,
+  type Endpoint,
+  presentSockets,
+  resolveEndpoint,
+} from '../../core/docker/connection/endpoint';
+import { USUAL_CONTAINERS } from '../../core/docker/containers/containers';
+import { withLogFile } from '../../core/log-file';
+import type { Log } from '../../core/model/log';
+import { applicationOn, createMonitor } from '../../features';
+
+export { version };
+
+export interface EngineOptions {
+  /** A Docker context, an engine's address or {@link BUILT_IN}; undefined for the engine that `docker` would use. */
+  readonly engine?: string | undefined;
+  /** The address on which ports are published. */
+  readonly publishOn?: string | undefined;
+  /** Whether the network between the machines of a Swarm is encrypted. */
+  readonly encryptNetwork?: boolean | undefined;
+  /** Whether to include topologies that Topology Lab did not create. That takes longer. */
+  readonly discovery?: boolean;
+  /** False to leave the built-in engine stopped. */
+  readonly startsEngine?: boolean;
+  /** Called when the built-in engine was started without having been asked for. */
+  readonly onFallback?: () => void;
+  readonly notify?: Application['notify'];
+}
+
+/** The application without an editor. The engine is contacted when it is first needed. */
+export function createApplication(options: EngineOptions, shown: Log): ClosableApplication {
+  const log = withLogFile(shown);
+  const { publishOn = USUAL_CONTAINERS.publishOn, encryptNetwork, discovery = false } = options;
+  const monitor = createMonitor({
+    endpoint: () => findEndpoint(options, log),
+    chosenEndpoint: () => findEndpoint({ ...options, startsEngine: false }, log),
+    log,
+    discovery: () => ({ enabled: discovery, ignore: [] }),
+    containers: () => ({ ...USUAL_CONTAINERS, publishOn, encryptNetwork }),
+  });
+  monitor.store.subscribe(({ kind }) => {
+    const { engine } = monitor.store;
+    if (kind === 'engine' && engine.kind === 'connecting' && engine.delay) options.notify?.(engine.delay);
+  });
+  return applicationOn(
+    monitor,
+    `redis-topology-lab (${hostname()}, process ${process.pid})`,
+    version,
+    options.notify,
+  );
+}
+
+/** A separate program, bundled next to this file. It keeps running, as a Docker engine does. */
+const BUILT_IN_COMMAND = [process.execPath, join(__dirname, 'built-in-engine.js')];
+
+/** Stops the built-in engine and deletes everything on it. @throws Failure */
+export const removeEngine = (): Promise<void> =>
+  removeBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(process.env, homedir()));
+
+/** The engine asked for. On a Linux machine without any engine, the built-in one takes its place. @throws Failure */
+async function findEndpoint(
+  { engine = '', startsEngine = true, onFallback }: EngineOptions,
+  log: Log,
+): Promise<Endpoint> {
+  const env = process.env;
+  const home = homedir();
+  const found = await resolveEndpoint({ setting: engine, env, home });
+  const endpoint = (await isMissing(found)) ? await resolveEndpoint({ setting: BUILT_IN, env, home }) : found;
+  if (endpoint.source !== BUILT_IN || !startsEngine) return endpoint;
+  log.info('using the built-in engine');
+  const isNew = await startBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(env, home));
+  if (isNew && engine !== BUILT_IN) onFallback?.();
+  return endpoint;
+}
+
+/** Whether nobody asked for an engine, and there is none. */
+async function isMissing({ source, name, host }: Endpoint): Promise<boolean> {
+  if (source !== 'default' || process.platform !== 'linux') return false;
+  return (await presentSockets([{ name, path: host.replace('unix://', '') }])).length === 0;
+}
+
+/** Where the certificates of authorities, which are public, are kept for programs that take a path. */
+export const certificateFolder = (): string => dirname(builtInFolder(process.env, homedir()));

@@ -1,0 +1,34 @@
+import { type Log, maskedLog } from '../../core/model/log';
+import { terminalText } from '../../core/model/quoting';
+
+const NAMESPACE = 'redis-topology-lab';
+
+/**
+ * The test library's log, which writes to standard error. Warnings and errors have the package's name as their namespace,
+ * and details have `:debug` after it.
+ * @param patterns the value of DEBUG: namespaces separated by commas or spaces, with `*` for any text and `-` to exclude
+ */
+export function debugLog(patterns = ''): Log {
+  const writer = (namespace: string, level: string): Log['warn'] =>
+    isEnabled(namespace, patterns)
+      ? (message) => {
+          process.stderr.write(
+            `${new Date().toISOString()} ${namespace} [${level}] ${terminalText(message)}\n`,
+          );
+        }
+      : () => {};
+  return maskedLog({
+    trace() {},
+    debug: writer(`${NAMESPACE}:debug`, 'DEBUG'),
+    info: writer(`${NAMESPACE}:debug`, 'INFO'),
+    warn: writer(NAMESPACE, 'WARN'),
+    error: writer(NAMESPACE, 'ERROR'),
+  });
+}
+
+function isEnabled(namespace: string, patterns: string): boolean {
+  const matches = (pattern: string): boolean =>
+    new RegExp(`^${pattern.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`).test(namespace);
+  const all = patterns.split(/[\s,]+/);
+  return all.some(matches) && !all.some((pattern) => pattern.startsWith('-') && matches(pattern.slice(1)));
+}

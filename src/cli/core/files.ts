@@ -1,0 +1,50 @@
+import { chmod, type FileHandle, mkdir, open, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { text } from '../../core/model/text';
+import type { ExportedFile } from '../../topologies/export/blueprint';
+
+const notWritten = (path: string, error: unknown): Failure =>
+  new Failure(text('{0} could not be written', path), { why: errorMessage(error) });
+
+/** Writes a file, and creates its folder if necessary. @throws Failure */
+export async function writeText(
+  file: string,
+  content: string,
+  options: { readonly mode?: number; readonly flag?: 'wx' } = {},
+): Promise<void> {
+  try {
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(file, content, options);
+  } catch (error) {
+    throw notWritten(file, error);
+  }
+}
+
+/** Opens a new or emptied file, and creates its folder if necessary. @throws Failure */
+export async function openForWriting(file: string): Promise<FileHandle> {
+  try {
+    await mkdir(dirname(file), { recursive: true });
+    return await open(file, 'w');
+  } catch (error) {
+    throw notWritten(file, error);
+  }
+}
+
+/** Writes all files into a new folder, or none. @throws Failure, also if the folder exists */
+export async function writeNewFolder(folder: string, files: readonly ExportedFile[]): Promise<void> {
+  const created = await mkdir(folder, { recursive: true }).catch((error: unknown) => {
+    throw notWritten(folder, error);
+  });
+  if (created === undefined) throw notWritten(folder, 'it already exists');
+  try {
+    for (const { path, content, mode } of files) {
+      await writeText(join(folder, path), content, { mode });
+      // A strict umask would keep the servers, which run as another user, from reading their files.
+      await chmod(join(folder, path), mode);
+    }
+  } catch (error) {
+    await rm(folder, { recursive: true });
+    throw error instanceof Failure ? error : notWritten(folder, error);
+  }
+}

@@ -1,0 +1,148 @@
+import { once } from 'node:events';
+import {
+  type CallToolResult,
+  ProtocolError,
+  ProtocolErrorCode,
+  Server,
+  type Tool,
+} from '@modelcontextprotocol/server';
+import { serveStdio } from '@modelcontextprotocol/server/stdio';
+import type { Command } from 'commander';
+import { contributes } from '../../../package.json';
+import type { AssistantTool } from '../../api/core/tool';
+import { inputSchemaOf, type ToolName } from '../../api/core/tool-inputs';
+import { TOOLS } from '../../api/tools';
+import type { Application } from '../../core/application';
+import { abridged, errorMessage, Failure } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import { findSession } from '../../core/monitor/lookup';
+import type { Question } from '../../topologies/proposal';
+import { failureMessage, inCommands } from './advice';
+import { perform } from './invocation';
+import { say } from './output';
+import { planLines } from './plans';
+
+export function addCommands(program: Command): void {
+  program
+    .command('mcp')
+    .description(
+      'serve the tools for assistants over the Model Context Protocol, on standard input and output',
+    )
+    .addHelpText('after', '\nExample:\n  $ claude mcp add redis -- npx --no-install redis-topology-lab mcp')
+    .action((_, command: Command) =>
+      perform(command, undefined, ({ app, operation }) => serveTools(app, operation.signal), {
+        onInterrupt: 'wait',
+      }),
+    );
+}
+
+const isToolName = (name: string): name is ToolName => Object.hasOwn(TOOLS, name);
+
+/** @throws ProtocolError, which the protocol prescribes for an unknown tool */
+function toolName(fullName: string): ToolName {
+  const name = fullName.replace(/^redisTopology_/, '');
+  if (isToolName(name)) return name;
+  throw new ProtocolError(ProtocolErrorCode.InvalidParams, `Unknown tool: ${abridged(fullName)}`);
+}
+
+/** Whether the user has seen and agreed to the plan. There is no dialog here that could ask. */
+const CONFIRM = {
+  type: 'boolean',
+  description:
+    'Omit it at first: nothing is changed, and the plan is returned. Show the plan to the user, and set this to true once they have agreed.',
+};
+
+/** With the descriptions in the editor's manifest, so that assistants are told the same everywhere. */
+const listTools = (): Tool[] =>
+  contributes.languageModelTools.map(({ name, modelDescription }) => {
+    const tool = toolName(name);
+    const inputSchema = inputSchemaOf(tool);
+    const asks = TOOLS[tool].confirm !== undefined;
+    return {
+      name,
+      description: modelDescription,
+      inputSchema: {
+        ...inputSchema,
+        properties: { ...inputSchema.properties, ...(asks && { confirm: CONFIRM }) },
+      },
+      // Creating or changing a topology may pull an image from a registry.
+      annotations: {
+        readOnlyHint: !asks,
+        destructiveHint: asks,
+        openWorldHint: tool === 'create' || tool === 'apply',
+      },
+    };
+  });
+
+/** Serves the tools until the client leaves or the signal is aborted. Calls are then canceled, and clean up first. */
+async function serveTools(app: Application, signal: AbortSignal): Promise<void> {
+  const running = new Set<Promise<CallToolResult>>();
+  // An abort, or a broken input, ends the server just as the end of the input does.
+  const left = once(process.stdin, 'end', { signal }).catch(() => {});
+  // It speaks the version of the protocol that the client opens with.
+  const connection = serveStdio(() => toolServer(app, running));
+  await left;
+  await connection.close();
+  await Promise.all(running);
+}
+
+/** @param running holds each call until it has ended */
+function toolServer(app: Application, running: Set<Promise<CallToolResult>>): Server {
+  const server = new Server(
+    { name: 'redis-topology-lab', version: app.version },
+    { capabilities: { tools: {} } },
+  );
+  server.setRequestHandler('tools/list', () => ({ tools: listTools() }));
+  server.setRequestHandler('tools/call', async ({ params }, { mcpReq: { signal, notify, _meta } }) => {
+    const token = _meta?.progressToken;
+    let progress = 0;
+    const step: OperationContext['step'] = (what) => {
+      if (token === undefined) return;
+      const told = { progressToken: token, progress: ++progress, message: say(what) };
+      // The client may have left; the operation goes on all the same.
+      notify({ method: 'notifications/progress', params: told }).catch(() => {});
+    };
+    const call = callTool(app, TOOLS[toolName(params.name)], params.arguments ?? {}, { signal, step });
+    running.add(call);
+    return call.finally(() => running.delete(call));
+  });
+  return server;
+}
+
+async function callTool(
+  app: Application,
+  tool: AssistantTool,
+  { confirm, ...input }: Readonly<Record<string, unknown>>,
+  operation: OperationContext,
+): Promise<CallToolResult> {
+  try {
+    if (typeof input.engine === 'string') findSession(app.sessions, input.engine);
+    const isAgreed = confirm === true && tool.hasPlan?.(input);
+    // Asking also keeps the plan, so that exactly what was shown is done.
+    const question = isAgreed ? undefined : await tool.confirm?.(app, input);
+    return answer(
+      question
+        ? planOf(question, confirm === true)
+        : await tool.act(app, input, operation, async () => 'leave', inCommands),
+    );
+  } catch (error) {
+    return answer(error instanceof Failure ? abridged(failureMessage(error)) : errorMessage(error), true);
+  }
+}
+
+const answer = (text: string, isError = false): CallToolResult => ({
+  content: [{ type: 'text', text }],
+  ...(isError && { isError }),
+});
+
+const planOf = (question: Question, wasConfirmed: boolean): string =>
+  [
+    ...planLines(question),
+    '',
+    ...(wasConfirmed
+      ? [
+          'confirm: true was not accepted yet: it confirms only a plan that was returned for exactly these arguments, and this is that plan.',
+        ]
+      : []),
+    'Nothing has been changed. Show this to the user; if they agree, call the tool again with confirm: true.',
+  ].join('\n');

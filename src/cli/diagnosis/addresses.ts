@@ -1,0 +1,117 @@
+import type { Command } from 'commander';
+import { parseServerUrl } from '../../core/model/addresses/server-url';
+import { existing, Failure } from '../../core/model/failure';
+import type { Login } from '../../core/model/secrets';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import type { AddressAccess, TlsOptions } from '../../diagnosis/addresses/address-entry';
+import { AddressMonitor } from '../../diagnosis/addresses/address-monitor';
+import { AccessNeeded, findByAddress } from '../../diagnosis/addresses/watch-address';
+import { Diagnostics } from '../../diagnosis/evidence/diagnostics';
+import { lineOf, partsOf } from '../core/arguments/typed-line';
+import { UsageError } from '../core/arguments/usage-error';
+import type { Invocation } from '../core/invocation';
+import { PASSWORD_SOURCES } from '../topologies/arguments/password';
+
+interface AddressOptions extends TlsOptions {
+  readonly trustAnnounced?: true;
+  readonly sentinelPasswordEnv?: string;
+}
+
+const OPTIONS: Readonly<Record<AccessNeeded['need'], string>> = {
+  login: `--user, and ${PASSWORD_SOURCES}`,
+  authority: '--cacert',
+  certificate: '--cert and --key',
+  serverName: '--sni',
+  masterName: 'redis://HOST:PORT#NAME',
+};
+
+const use = (option: string): Text => text('Use {0}.', option);
+
+/** What an example adds for each need. */
+const EXAMPLES: Readonly<Record<AccessNeeded['need'], readonly string[]>> = {
+  login: ['--ask-password'],
+  authority: ['--cacert', 'FILE'],
+  certificate: ['--cert', 'FILE', '--key', 'FILE'],
+  serverName: ['--sni', 'NAME'],
+  masterName: [],
+};
+
+function explainNeed(
+  { need, what, why, choices: [master = 'NAME'] }: AccessNeeded,
+  command: Command,
+  url: string,
+  hasLogin: boolean,
+): Failure {
+  const next = use(OPTIONS[need]);
+  // Only the user knows a better login.
+  if (need === 'login' && hasLogin) return new Failure(what, { why, next });
+  const added = EXAMPLES[need];
+  const better = need === 'masterName' ? `${url.replace(/#.*/s, '')}#${encodeURIComponent(master)}` : url;
+  const kept = partsOf(command)
+    .filter(({ flag = '' }) => !added.includes(flag))
+    .map((part) => (part.value === url ? { ...part, value: better } : part));
+  return new UsageError(what, { why, choices: next, example: [...lineOf(command, kept), ...added] });
+}
+
+/** Does a command's work on the servers at a URL. No engine is contacted. @throws Failure, Cancelled */
+export async function workByAddress(
+  command: Command,
+  url: string,
+  invocation: Invocation,
+  work: (invocation: Invocation, topology: TopologySnapshot) => Promise<unknown>,
+): Promise<unknown> {
+  const { out, operation, login } = invocation;
+  if (invocation.options.complete)
+    throw new Failure(text('{0} is only for topologies in containers', '--complete'));
+  const access = accessOf(url, command.opts<AddressOptions>(), login);
+  const monitor = new AddressMonitor({ log: out.log });
+  const diagnostics = new Diagnostics(monitor);
+  try {
+    const survey = await findByAddress(monitor, access, operation).catch((error: unknown) => {
+      throw error instanceof AccessNeeded ? explainNeed(error, command, url, login !== undefined) : error;
+    });
+    monitor.show(survey);
+    const topology = existing(monitor.store.get(survey.id));
+    const reasons = topology.nodes.flatMap(({ answer }) => (answer.kind === 'notAsked' ? answer.reason : []));
+    if (reasons.includes('noConsent'))
+      out.note(
+        'The password went only to the servers that you named. To send it to those that they announce, add --trust-announced.',
+      );
+    else if (reasons.includes('noLogin') && !login)
+      out.note(
+        `Some servers require a password. Give it with ${PASSWORD_SOURCES}, and add --trust-announced.`,
+      );
+    else if (reasons.includes('noLogin') && topology.shape === 'sentinel')
+      out.note('If the sentinels have a password of their own, give it with --sentinel-password-env.');
+    if (topology.shape === 'replication' && access.entry.seeds.length === 1)
+      out.note(
+        'A master lists only connected replicas. To check the others, name them too: redis://HOST:PORT,HOST:PORT',
+      );
+    return await work({ ...invocation, app: { ...invocation.app, diagnostics } }, topology);
+  } finally {
+    diagnostics.dispose();
+    monitor.dispose();
+  }
+}
+
+function accessOf(given: string, options: AddressOptions, login: Login | undefined): AddressAccess {
+  const { url, password } = parseServerUrl(given);
+  const { cacert, cert, key, sni, trustAnnounced, sentinelPasswordEnv } = options;
+  // redis-cli takes a single word before the @ for a password.
+  if (password !== undefined || (url.user !== undefined && !login))
+    throw new Failure(
+      text('A password in the URL is not accepted, because other users of this machine could see it'),
+      { next: use(PASSWORD_SOURCES) },
+    );
+  if (!url.tls && (cacert ?? cert ?? key ?? sni) !== undefined)
+    throw new Failure(text('Certificates are only used with TLS'), { next: use('rediss://') });
+  const logins: Login[] = login ? [{ ...(url.user && { user: url.user }), ...login }] : [];
+  if (sentinelPasswordEnv !== undefined) {
+    const second = process.env[sentinelPasswordEnv];
+    if (!second)
+      throw new Failure(text('The environment variable given with --sentinel-password-env is not set'));
+    logins.push({ password: second });
+  }
+  return { entry: { ...url, cacert, cert, key, sni, allowed: trustAnnounced ? 'all' : [] }, logins };
+}

@@ -1,0 +1,364 @@
+/** What `repair` prints: the outcome, what was done, what is left, the patch, and the next command. */
+
+import {
+  afterPatch,
+  fileNames,
+  patchCaveat,
+  startCaveat,
+  WITHOUT_COMPOSE,
+} from '../../compose/describe-start';
+import { isLeftToPatch } from '../../compose/left-to-patch';
+import { leftByRepair } from '../../core/model/conditions';
+import { isAboutSaving } from '../../core/model/config/saving';
+import { failureSentence } from '../../core/model/failure';
+import type { Patch } from '../../core/model/observed/next-start';
+import { shellWord } from '../../core/model/quoting';
+import { groupAlike, sayOnce } from '../../core/model/rules/alike';
+import type { Finding } from '../../core/model/rules/rule';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { Text } from '../../core/model/text';
+import { groupBy } from '../../core/model/util/group-by';
+import { joinedByNodes } from '../../diagnosis/repair/plans/joined-by-nodes';
+import {
+  type FindingPlan,
+  guessedEdits,
+  type RepairPreview,
+  shownSteps,
+} from '../../diagnosis/repair/preview-repairs';
+import type { RepairResult } from '../../diagnosis/repair/repair';
+import { stepLines } from '../../topologies/failover/failover-plan';
+import { type FileOutcome, hasSucceeded } from '../compose/file-outcome';
+import { patchLines, startWarningLines } from '../compose/next-start-lines';
+import { failureLines, inCommands, nextCommand } from '../core/advice';
+import { SIGNS, say } from '../core/output';
+import { sentenceLines } from '../core/wrap-lines';
+import { findingLines } from './finding-lines';
+
+/** What the user has typed, as far as the next command has to repeat it. */
+export interface RepairCall {
+  readonly name: string;
+  readonly finding?: string | undefined;
+  readonly strategy?: string | number | undefined;
+  readonly ignore?: readonly string[] | undefined;
+  readonly isBrief: boolean;
+  /** Whether long plans are shortened. */
+  readonly cutsPlans: boolean;
+}
+
+const MAX_BRIEF_STEPS = 6;
+
+const ignoring = ({ ignore = [] }: RepairCall): string[] =>
+  ignore.length > 0 ? ['--ignore', ignore.join()] : [];
+
+const withoutSymptoms = (findings: readonly Finding[]): Finding[] =>
+  findings.filter(({ causedBy }) => !findings.some(({ id }) => id === causedBy));
+
+const remarkLines = (remarks: readonly Text[]): string[] => remarks.flatMap((one) => sentenceLines(say(one)));
+
+const joinedRemarkLines = (remarks: readonly Text[], { nodes }: TopologySnapshot): string[] =>
+  remarkLines(joinedByNodes(remarks, (word) => nodes.some(({ name }) => name === word)));
+
+/** Each cause once, with its nodes. */
+const causeLines = (lead: string, findings: readonly Finding[], { nodes }: TopologySnapshot): string[] =>
+  groupAlike(findings, nodes).flatMap((alike) =>
+    sentenceLines(`${lead}: ${say(sayOnce(alike, nodes))}`, '  '),
+  );
+
+const editLines = (edits: readonly Text[]): string[] =>
+  edits.length === 0
+    ? []
+    : [
+        'For the repair to last, change this yourself:',
+        // Each begins with the names of nodes or of their services.
+        ...joinedByNodes(edits, () => true).flatMap((edit) => sentenceLines(say(edit), '  ')),
+      ];
+
+/** Splits the findings that remain into those whose cause the patch removes, and the others. */
+function sortOut(
+  remaining: readonly Finding[],
+  { next, failure }: FileOutcome,
+): { patched: Finding[]; left: Finding[] } {
+  const causes = remaining.filter(
+    (finding) => next?.patch && !failure && isLeftToPatch(finding, next.problems),
+  );
+  const patched = remaining.filter((one) => causes.some(({ id }) => id === one.id || id === one.causedBy));
+  return { patched, left: remaining.filter((finding) => !patched.includes(finding)) };
+}
+
+/**
+ * The outcome if nothing was repaired on the running servers.
+ * @param result of the attempt, which may have changed them; undefined for a plan
+ */
+function unrepairedOutcome(
+  remaining: readonly Finding[],
+  files: FileOutcome,
+  result?: RepairResult,
+): string[] {
+  const attempt = result?.summary;
+  const { next, written, isDone } = files;
+  const { patched, left } = sortOut(remaining, files);
+  if (written) {
+    const changed = `Changed ${fileNames(written)}`;
+    if (!isDone) return sentenceLines(`${changed}, but problems remain.`, `${SIGNS.warning} `);
+    if (left.length > 0)
+      return sentenceLines(
+        `${changed}. Check again once that has taken effect: the running servers still have the problems below.`,
+        `${SIGNS.warning} `,
+      );
+    const effect =
+      patched.length > 0
+        ? ', which removes the cause. The running servers keep the problem until it takes effect'
+        : '';
+    const isWell = result ? hasSucceeded(result, files) : remaining.length === 0;
+    return sentenceLines(`${changed}${effect}.`, `${isWell ? SIGNS.ok : SIGNS.warning} `);
+  }
+  if (remaining.length === 0)
+    return [
+      next?.problems.length
+        ? 'The running servers need no repair, but their files do.'
+        : 'There is nothing to repair.',
+    ];
+  const failed = `${SIGNS.error} `;
+  if (!next?.patch || files.failure)
+    return sentenceLines(attempt ? say(attempt) : 'This cannot be repaired automatically:', failed);
+  const effect = left.length > 0 ? 'solve part of this' : 'remove the cause';
+  const offer = `A patch for ${fileNames(next.patch)} would ${effect}.`;
+  return attempt
+    ? sentenceLines(`${say(attempt)}. ${offer}`, failed)
+    : sentenceLines(`${offer} Nothing has been changed.`);
+}
+
+function fileLines(files: FileOutcome, { isBrief }: RepairCall): string[] {
+  const { next, written, failure, writes } = files;
+  if (!next) return writes ? ['No patch was applied: these containers name no Compose file.'] : [];
+  if (written) {
+    // What Compose has not checked is said with the command that applies the patch.
+    const notChecked = written.result.notChecked.filter(({ key }) => !isBrief || key !== WITHOUT_COMPOSE.key);
+    return [
+      ...startWarningLines({ ...next, ...written.result, notChecked }, isBrief),
+      ...patchLines(written),
+    ];
+  }
+  const { patch } = next;
+  if (!patch)
+    return [
+      ...startWarningLines(next, isBrief),
+      ...(writes && files.isDone ? ['The files need no patch.'] : []),
+    ];
+  return [
+    ...startWarningLines(next, isBrief),
+    ...patchLines(patch),
+    ...(failure
+      ? sentenceLines(failureSentence(failure, inCommands), `${SIGNS.error} `)
+      : remarkLines([patchCaveat(patch) ?? []].flat())),
+  ];
+}
+
+/** @param patched the findings that stay until the patch takes effect; their own advice would not help */
+function fixedLines(
+  patched: readonly Finding[],
+  { next, written }: FileOutcome,
+  examined: TopologySnapshot,
+): string[] {
+  if (!written) return causeLines('The patch would fix', withoutSymptoms(patched), examined);
+  const fixed = next?.problems.filter(({ isPatched }) => isPatched) ?? [];
+  return fixed.flatMap(({ what }) => sentenceLines(`Fixed in the files: ${say(what)}`, '  '));
+}
+
+/** Ends with the command that makes a patch take effect only if that deletes no data. */
+function effectLines(patch: Patch): string[] {
+  const steps = patch.review?.steps ?? [];
+  const [step, another] = steps;
+  const deletes = patch.backups?.length || (step && step.emptied.length + step.atRisk.length > 0);
+  if (!step || another || deletes || patch.result.problems.some(({ losesData }) => losesData))
+    return ['', say(afterPatch(patch))];
+  return [
+    '',
+    ...sentenceLines(say(afterPatch(patch, 'below'))),
+    ...step.commands.map((command) => `  ${command}`),
+  ];
+}
+
+/**
+ * A state that the repair leaves to another command, as a sentence and as that command.
+ * @param hasFindings whether the result tells of any, which then include the nodes that have crashed
+ */
+function stateOf(
+  examined: TopologySnapshot,
+  hasFindings: boolean,
+  name: string,
+): { lines: string[]; next: string[] } {
+  const state = leftByRepair(examined);
+  if (!state || (hasFindings && state.remedies.includes('openDashboard'))) return { lines: [], next: [] };
+  const [sentence = '', command] = failureLines(state, name);
+  return {
+    lines: sentenceLines(command ? say(state.what) : sentence, `${SIGNS.warning} `),
+    next: command ? ['', command] : [],
+  };
+}
+
+/** The last lines, if no plan is waiting for --yes. */
+function ending(
+  files: FileOutcome,
+  remaining: readonly Finding[],
+  examined: TopologySnapshot,
+  call: RepairCall,
+): string[] {
+  const { next, written, failure } = files;
+  const state = stateOf(examined, remaining.length > 0, call.name);
+  if (written) return [...state.lines, ...effectLines(written)];
+  if (next?.patch && !failure)
+    return [...state.lines, ...nextCommand('To apply it', 'repair', call.name, ...ignoring(call), '--write')];
+  const check = remaining.length > 0 ? nextCommand('Afterwards, check again', 'status', call.name) : [];
+  return [...state.lines, ...(state.next.length > 0 ? state.next : check)];
+}
+
+const leftLines = (
+  left: readonly Finding[],
+  examined: TopologySnapshot,
+  { name, isBrief }: RepairCall,
+): string[] => findingLines(left, { ...examined, name }, { isBrief });
+
+/** The plans for one cause on several nodes, as one. */
+function planLines(
+  alike: readonly FindingPlan[],
+  what: Text,
+  examined: TopologySnapshot,
+  call: RepairCall,
+): string[] {
+  const steps = stepLines(alike.flatMap(({ plan }) => shownSteps(plan))).map((line) => `  ${say(line)}`);
+  const hidden = call.cutsPlans && steps.length > MAX_BRIEF_STEPS + 1 ? steps.splice(MAX_BRIEF_STEPS) : [];
+  const strategies = alike.flatMap((one) => one.strategies);
+  return [
+    '',
+    ...remarkLines([what]),
+    ...joinedRemarkLines(
+      alike.flatMap(({ plan }) => plan.givesUp),
+      examined,
+    ),
+    ...steps,
+    ...(hidden.length > 0 ? [`  … and ${hidden.length} more lines (--verbose lists them)`] : []),
+    ...new Set(strategies.map(({ name, label }) => `--strategy ${name}: ${say(label)}`)),
+    ...(alike.some(losesData) ? ['This is done only with --accept-loss.'] : []),
+  ];
+}
+
+const losesData = ({ plan }: FindingPlan): boolean => plan.losses !== undefined;
+
+function allPlanLines({ plans, examined }: RepairPreview, call: RepairCall): string[] {
+  const { nodes } = examined;
+  return groupBy(plans, losesData).flatMap((some) =>
+    groupAlike(
+      some.map(({ finding }) => finding),
+      nodes,
+    ).flatMap((findings) => {
+      const alike = some.filter(({ finding }) => findings.includes(finding));
+      return planLines(alike, sayOnce(findings, nodes), examined, call);
+    }),
+  );
+}
+
+/** The command that carries out the plans. It accepts a loss only if it would do nothing otherwise. */
+function agreeingLines({ plans, nextStart }: RepairPreview, files: FileOutcome, call: RepairCall): string[] {
+  const needsLoss = plans.every(losesData);
+  const options = [
+    ...(call.finding === undefined ? [] : [shellWord(call.finding)]),
+    ...(typeof call.strategy === 'number' ? ['--way', `${call.strategy}`] : []),
+    ...(typeof call.strategy === 'string' ? ['--strategy', shellWord(call.strategy)] : []),
+    ...ignoring(call),
+    '--yes',
+    ...(nextStart?.patch && !files.written ? ['--write'] : []),
+    ...(needsLoss ? ['--accept-loss'] : []),
+  ];
+  const lead = needsLoss
+    ? 'To do it, and accept the loss'
+    : plans.some(losesData)
+      ? 'To do the rest'
+      : 'To do it';
+  const [gap = '', ...command] = nextCommand(lead, 'repair', call.name, ...options);
+  const more = 'Problems that this uncovers, also on other nodes, are repaired too if that adds no risk.';
+  return [gap, ...(call.finding === undefined ? sentenceLines(more) : []), ...command];
+}
+
+/** For a repair that has only been planned. The files may have been patched, if the servers need nothing first. */
+export function previewLines(preview: RepairPreview, files: FileOutcome, call: RepairCall): string[] {
+  const { plans, remaining, examined, remarks, nextStart } = preview;
+  const { patched, left } = sortOut(remaining, files);
+  const fixed = fixedLines(patched, files, examined);
+  const rest = [
+    ...(left.length > 0 && plans.length > 0 ? ['', 'This cannot be repaired automatically:'] : []),
+    ...leftLines(left, examined, call).slice(plans.length > 0 ? 1 : 0),
+    ...remarkLines(remarks),
+    ...fileLines(files, call),
+  ];
+  if (plans.length === 0)
+    return [
+      ...unrepairedOutcome(remaining, files),
+      ...fixed,
+      ...rest,
+      ...ending(files, remaining, examined, call),
+    ];
+  const startsNodes = plans.some(({ plan }) =>
+    plan.steps.some(({ kind }) => ['start', 'rebuild', 'finishCreation'].includes(kind)),
+  );
+  return [
+    files.written
+      ? `Changed ${fileNames(files.written)}. The running servers have not been changed, but can be repaired:`
+      : `${left.length > 0 ? 'Part of this' : 'This'} can be repaired. Nothing has been changed.`,
+    ...fixed,
+    ...allPlanLines(preview, call),
+    ...rest,
+    ...editLines(guessedEdits(plans, nextStart)),
+    ...(startsNodes ? [] : stateOf(examined, true, call.name).lines),
+    ...(files.written ? ['', say(afterPatch(files.written))] : []),
+    ...agreeingLines(preview, files, call),
+  ];
+}
+
+function repairedOutcome(result: RepairResult, files: FileOutcome, { finding }: RepairCall): string[] {
+  const { resolved, summary, remaining, needsEdits } = result;
+  const { next, written } = files;
+  const { patched, left } = sortOut(remaining, files);
+  const subject = finding === undefined ? 'the running servers' : 'this finding';
+  const what = `Repaired ${subject}${written ? `, and changed ${fileNames(written)}` : ''}`;
+  if (!resolved && written && patched.length > 0 && left.length === 0)
+    return sentenceLines(
+      `Repaired some problems, and changed ${fileNames(written)}, which removes the cause of the others once it takes effect.`,
+      `${SIGNS.warning} `,
+    );
+  if (!resolved) return sentenceLines(`${say(summary)}.`, `${SIGNS.error} `);
+  const caveat = startCaveat(written && next ? { ...next, ...written.result } : next);
+  if (caveat) return sentenceLines(`${what}, but ${say(caveat)}.`, `${SIGNS.warning} `);
+  return sentenceLines(
+    `${what}.`,
+    `${hasSucceeded(result, files) && !needsEdits ? SIGNS.ok : SIGNS.warning} `,
+  );
+}
+
+/** For a repair that has run. */
+export function resultLines(result: RepairResult, files: FileOutcome, call: RepairCall): string[] {
+  const { remaining, examined, unchecked, remarks, edits, isPatchRevised } = result;
+  const repaired = result.repaired.map(({ finding }) => finding);
+  const causes = call.isBrief ? withoutSymptoms(repaired) : repaired;
+  const { patched, left } = sortOut(remaining, files);
+  const lasts = call.isBrief && files.written && files.isDone;
+  return [
+    ...(repaired.length > 0
+      ? repairedOutcome(result, files, call)
+      : unrepairedOutcome(remaining, files, result)),
+    ...causeLines('Repaired', causes, examined),
+    ...fixedLines(patched, files, examined),
+    ...leftLines(left, examined, call),
+    ...remarkLines(unchecked),
+    ...joinedRemarkLines(
+      remarks.filter((remark) => !(lasts && isAboutSaving(remark))),
+      examined,
+    ),
+    ...(isPatchRevised && files.next?.patch
+      ? sentenceLines('The repair has changed what the files need, so the patch differs from its preview.')
+      : []),
+    ...fileLines(files, call),
+    ...editLines(edits),
+    ...ending(files, remaining, examined, call),
+  ];
+}

@@ -1,0 +1,120 @@
+import { startCaveat } from '../../compose/describe-start';
+import { discoveredCapabilities } from '../../core/model/capabilities';
+import { isToldIn } from '../../core/model/health/topology-health';
+import type { ClientAccess, ClientPlace } from '../../core/model/observed/client-access';
+import type { NextStart } from '../../core/model/observed/next-start';
+import type { FailoverCondition } from '../../core/model/rules/examination';
+import type { Finding } from '../../core/model/rules/rule';
+import type { Health, TopologySnapshot } from '../../core/model/snapshot';
+import { isReadOnly, sourceCan } from '../../core/model/sources';
+import type { Text } from '../../core/model/text';
+import { alarmingPlace, failingPlace, SHUT_OUT } from '../../diagnosis/client-access/client-access';
+import { findingsToRepair } from '../../diagnosis/repair/plans/rounds';
+import { nextStartLines, startWarningLines } from '../compose/next-start-lines';
+import { nextCommand } from '../core/advice';
+import { commandWords } from '../core/arguments/usage-error';
+import { nodeLines } from '../core/node-lines';
+import { forExample } from '../core/options';
+import { SIGNS, say } from '../core/output';
+import { sentenceLines } from '../core/wrap-lines';
+import { PASSWORD_SOURCES } from '../topologies/arguments/password';
+import { failoverLines, headline, outlookLines } from '../topologies/failover-lines';
+import { accessLines, cureLines } from './access-lines';
+import { findingParagraphs } from './finding-lines';
+
+export interface Status {
+  readonly topology: TopologySnapshot;
+  /** What the next command has to call it. */
+  readonly name: string;
+  readonly health: Health;
+  readonly findings: readonly Finding[];
+  readonly conditions: readonly FailoverCondition[];
+  readonly access?: ClientAccess | undefined;
+  /** Where the user's client is, if they have said so. */
+  readonly client?: ClientPlace | undefined;
+  readonly notChecked?: Text | undefined;
+  readonly next?: NextStart | undefined;
+  readonly hasLogin?: boolean;
+  /** The arguments of this command. */
+  readonly typed?: readonly string[];
+}
+
+/** The outcome with its cause, the nodes, whatever else is wrong, and the next command. */
+export function statusLines(status: Status, isBrief: boolean): string[] {
+  const { topology, name, health, findings, conditions, access, client, notChecked, next } = status;
+  const failing = failingPlace(access, client);
+  const shutOut = failing && SHUT_OUT[failing];
+  const caveats = health.level === 'ok' ? [shutOut, startCaveat(next)] : [client && shutOut];
+  const isShutOut = alarmingPlace(access, client) !== undefined;
+  const line =
+    headline(health, conditions, sourceCan(topology, 'members') ? `${topology.name}: ` : '') +
+    caveats.map((caveat) => (caveat ? `; ${say(caveat)}` : '')).join('');
+  // A check mark would promise that the user's program works.
+  const outcome = isShutOut ? line.replace(SIGNS.ok, SIGNS.warning) : line;
+  const paragraphs = findingParagraphs(
+    findings,
+    { ...topology, name },
+    { isBrief, headline: outcome, endsWithRepair: canRepair(status) },
+  );
+  // Only the cause that the headline names has no heading, and so no empty line.
+  const cause = paragraphs[0]?.[0]?.startsWith(' ') ? (paragraphs.shift() ?? []) : [];
+  const ending = [
+    ...(isBrief ? outlookLines(conditions) : failoverLines(conditions).slice(1)),
+    ...(notChecked ? sentenceLines(say(notChecked), `${SIGNS.off} `) : []),
+    ...startLines(status, isBrief).slice(1),
+  ];
+  return [
+    ...sentenceLines(outcome.slice(2), outcome.slice(0, 2)),
+    ...cause,
+    ...(cause.length > 0 ? withGap(clientLines(status, isBrief)) : clientLines(status, isBrief)),
+    '',
+    // In a terminal, each footnote takes several lines to repeat what a finding says.
+    ...nodeLines(topology, (node) => isBrief && process.stdout.isTTY && isToldIn(findings, node)),
+    ...withGap(paragraphs.flat()),
+    ...withGap(access ? cureLines(access, client, isBrief) : []),
+    ...withGap(ending),
+    ...nextStep(status),
+  ];
+}
+
+function clientLines({ topology, health, access, client }: Status, isBrief: boolean): string[] {
+  // Beside a fault, a brief result does not add that it leaves this question open.
+  const isOpen = !access || (access.host.answer === 'unknown' && !failingPlace(access));
+  if (isOpen && isBrief && !client && health.level !== 'ok') return [];
+  if (access) return accessLines(access);
+  return topology.origin === 'kubernetes'
+    ? sentenceLines('Clients: unknown (not tried): the ways to pods are not examined', '  ')
+    : [];
+}
+
+/** Beside a fault of the running servers, a brief result leaves out what would go well at the next start. */
+function startLines({ findings, next }: Status, isBrief: boolean): string[] {
+  const hasFault = findings.some(({ severity }) => severity !== 'info');
+  return isBrief && hasFault && !next?.neededOptions?.length
+    ? startWarningLines(next, true)
+    : nextStartLines(next, isBrief);
+}
+
+const withGap = (lines: readonly string[]): readonly string[] => (lines[0] ? ['', ...lines] : lines);
+
+const canRepair = ({ topology, findings, next }: Status): boolean =>
+  !isReadOnly(topology) &&
+  (next?.patch !== undefined || findingsToRepair(findings).some(({ severity }) => severity !== 'info'));
+
+function nextStep(status: Status): string[] {
+  const { topology, name, health, findings, next, hasLogin, typed = ['status', name] } = status;
+  const isLocked = topology.nodes.some((node) => discoveredCapabilities(node, topology).includes('locked'));
+  if (isLocked && !hasLogin)
+    return [
+      '',
+      `Give the password with ${PASSWORD_SOURCES}.`,
+      forExample(commandWords([...typed, '--ask-password'])),
+    ];
+  if (canRepair(status))
+    return nextCommand(next?.patch ? 'To see the repair and its patch' : 'To see the repair', 'repair', name);
+  if (isReadOnly(topology) || health.level === 'ok') return [];
+  if (findings.some(({ severity }) => severity !== 'info'))
+    return nextCommand('Afterwards, check again', 'status', name);
+  const isStopped = topology.nodes.some(({ container }) => container?.state === 'exited');
+  return isStopped ? nextCommand('To start the stopped nodes', 'start', name) : [];
+}

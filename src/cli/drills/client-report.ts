@@ -1,0 +1,90 @@
+import { type Command, Option } from 'commander';
+import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { Shape } from '../../core/model/spec';
+import type { Text } from '../../core/model/text';
+import { type Advice, codeLines, programAdvice } from '../../drills/programs/advice/program-advice';
+import { programTable } from '../../drills/programs/program-impact';
+import { programsOutcome } from '../../drills/programs/programs-outcome';
+import type { Invocation } from '../core/invocation';
+import { say } from '../core/output';
+import { wrapCode, wrapText } from '../core/wrap-lines';
+import { plainPrograms } from './plain-programs';
+
+export interface ReportOptions {
+  /** Whether to wait for the user's programs and report on them. Not by default: one may be waiting for this command. */
+  readonly watchClients?: true;
+}
+
+export const withClientReport = (command: Command): Command =>
+  command
+    .option('--watch-clients', 'wait for connected programs to come back, and report what each went through')
+    .addOption(new Option('--programs', 'the same as --watch-clients').implies({ watchClients: true }));
+
+/** What an operation runs with, and how its result is printed: with a report on programs if that is wanted. */
+export function reporting(
+  { out, operation }: Invocation,
+  { shape }: TopologySnapshot,
+  wanted: ReportOptions,
+) {
+  let programs: readonly ProgramImpact[] | undefined;
+  const onPrograms = (found: readonly ProgramImpact[]) => {
+    programs = found;
+  };
+  return {
+    operation: wanted.watchClients ? { ...operation, onPrograms } : operation,
+    print: (data: object, lines: readonly Text[]) =>
+      out.result({ ...data, programs: programs && plainPrograms(programs, shape) }, [
+        ...lines.map(say),
+        ...(programs ? programLines(programs, shape) : []),
+      ]),
+  };
+}
+
+export function programLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
+  const verdict = verdictLines(programsOutcome(programs), programs, shape);
+  return programs.length === 0 ? verdict : ['', ...evidenceLines(programs), ...verdict];
+}
+
+/** A paragraph for each program: a table of sentences would not fit. */
+export function evidenceLines(programs: readonly ProgramImpact[]): string[] {
+  const { head, rows } = programTable(programs);
+  const labels = head.slice(1).map(say);
+  const labelWidth = Math.max(0, ...labels.map((label) => label.length));
+  return rows.flatMap((row) => {
+    const [name = '', ...cells] = row.map((cell) => (typeof cell === 'string' ? cell : say(cell)));
+    const facts = cells.flatMap((cell, i) =>
+      cell === '' ? [] : wrapText(cell, `  ${labels[i]?.padEnd(labelWidth)}  `),
+    );
+    return [...wrapText(name), ...facts, ''];
+  });
+}
+
+/** The end of a report, which is all that a terminal may still show: what happened, and the lines to add. */
+export const verdictLines = (headline: Text, programs: readonly ProgramImpact[], shape: Shape): string[] => [
+  ...wrapText(say(headline)),
+  ...fixLines(programs, shape),
+];
+
+/** A paragraph for each piece of advice. */
+export const fixLines = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
+  programAdvice(programs, shape).flatMap((advice) => ['', ...withCode(advice.what, advice)]);
+
+/** The causes and cures alone, as one paragraph. */
+export function briefFixLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
+  const lines = programAdvice(programs, shape).flatMap((advice) =>
+    advice.brief ? withCode(advice.brief, advice) : [],
+  );
+  return lines.length > 0 ? ['', ...lines] : [];
+}
+
+const withCode = (words: Text, advice: Advice): string[] => [
+  ...wrapText(say(words)),
+  ...codeLines(advice).flatMap(wrapCode),
+];
+
+export const adviceLines = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
+  programAdvice(programs, shape).flatMap((advice) => [
+    say(advice.what),
+    ...codeLines(advice).map((line) => `    ${line}`),
+  ]);

@@ -1,0 +1,82 @@
+import { markdownText } from '../../core/document';
+import type { DrillReport } from '../../core/model/observed/drill-report';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import type { DrillDeadline } from '../../drills/drill/deadline';
+import { compareWithEarlier } from '../../drills/drill/drill';
+import { faultMsAfterWatching, USUAL_FAULT_MS } from '../../drills/faults/fault-duration';
+import { writeText } from '../core/files';
+import type { Invocation } from '../core/invocation';
+import { say } from '../core/output';
+import { type Expectation, expectationsOf, junitReport } from './drill-expectations';
+import { drillLines } from './drill-lines';
+import { plainDrill } from './plain-drill';
+import type { TimedOptions, VerdictOptions } from './verdict-options';
+
+/** A program must not fail for lack of time that its limit allows. ms */
+export const faultMsOf = ({ hold, maxProgramOutage = 0, slowJobs = 0 }: VerdictOptions): number =>
+  faultMsAfterWatching(hold ?? Math.max(USUAL_FAULT_MS, maxProgramOutage), slowJobs);
+
+/** Tells a drill how much time it has, and whether the verdict depends on programs. Its steps are its phases. */
+export const drillOperation = (
+  { operation, out, deadlineAt }: Invocation,
+  { maxProgramOutage, slowJobs }: VerdictOptions,
+): OperationContext & {
+  readonly deadline: DrillDeadline | undefined;
+  readonly watchMs: number | undefined;
+} => ({
+  ...operation,
+  watchMs: slowJobs,
+  step(what) {
+    out.phase(what);
+    operation.step(what);
+  },
+  deadline: deadlineAt === undefined ? undefined : { at: deadlineAt, maxProgramOutageMs: maxProgramOutage },
+});
+
+/** The report does not know the command's limits, so it would read as a success although one of them was exceeded. */
+export function withFailedChecks(markdown: string, expectations: readonly Expectation[]): string {
+  const failures = expectations.flatMap(({ what, failure, subject = what }) =>
+    failure === undefined ? [] : text('The drill failed. {0}', `${subject}: ${failure}.`),
+  );
+  const lines = markdownText({ heading: '', lead: failures, sections: [] }, say).split('\n').slice(1);
+  const [title, ...rest] = markdown.split('\n');
+  return failures.length === 0 ? markdown : [title, lines.join('\n').trimEnd(), ...rest].join('\n');
+}
+
+/**
+ * Prints a drill's result and writes its reports.
+ * @param more what else it had to prove
+ * @returns whether everything was as expected
+ */
+export async function giveVerdict(
+  { app, out, options: common }: Invocation,
+  topology: TopologySnapshot,
+  report: DrillReport,
+  options: TimedOptions,
+  more: readonly Expectation[] = [],
+): Promise<boolean> {
+  const expectations = [...expectationsOf(report, options), ...more];
+  const { report: markdown, ...result } = plainDrill(topology.name, report);
+  const compared = options.compare ? compareWithEarlier(app, topology, report) : undefined;
+  const comparison = compared && markdownText(compared, say);
+  if (options.markdown)
+    await writeText(
+      options.markdown,
+      withFailedChecks(comparison ? `${markdown}\n${comparison}` : markdown, expectations),
+    );
+  if (options.junit)
+    await writeText(options.junit, junitReport(topology.name, report, expectations, options.beganAt));
+  out.result(
+    {
+      ...result,
+      settings: report.settings,
+      expectations: expectations.map(({ what, failure }) => ({ what, failure })),
+      comparison,
+      requests: report.run?.requests?.summary,
+    },
+    [...(comparison ? [comparison] : []), ...drillLines(report, expectations, common.verbose === true)],
+  );
+  return expectations.every(({ failure }) => failure === undefined);
+}

@@ -1,0 +1,115 @@
+import type { Command } from 'commander';
+import { Failure } from '../../core/model/failure';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { isServerCommand } from '../../core/redis/open-client';
+import { selectNode } from '../../core/select-node';
+import { keepingOnWrite } from '../../learn/redis-cli/on-leftover';
+import { cliLoginOf, runRedisCli } from '../../learn/redis-cli/redis-cli';
+import { CliSession } from '../../learn/redis-cli/session';
+import { hasTopology } from '../../topologies/find-topologies';
+import { partsOf } from '../core/arguments/typed-line';
+import { FAILED } from '../core/exit-codes';
+import { type Invocation, perform, unlessCancelled } from '../core/invocation';
+import { orNode, readingCommand } from '../core/options';
+import { workOnNodes } from '../topologies/arguments/node-arguments';
+
+export function addCommands(program: Command): void {
+  orNode(
+    readingCommand(
+      program,
+      'cli shop --node replica INFO replication',
+      'run redis-cli in a node’s container, logged in',
+    ),
+  )
+    .argument('[arguments...]', 'options and a command for redis-cli; it reads commands if there is none')
+    .option('--node <node>', 'its name, or master, replica or sentinel (default: the first master)')
+    .allowUnknownOption()
+    .action((name: string | undefined, args: string[], { node }: { node?: string }, command: Command) =>
+      perform(command, name, async (invocation) => {
+        const isCommand = name !== undefined && (await beginsCommand(command, invocation, name));
+        const operands = { name: isCommand ? undefined : name, nodes: [node ?? []].flat() };
+        return workOnNodes(command, invocation, operands, (_, topology, [wanted]) => {
+          if (isCommand) invocation.adviseOn(topology.name);
+          return redisCli(
+            invocation,
+            topology,
+            selectNode(topology, wanted),
+            isCommand ? [name, ...args] : args,
+          );
+        });
+      }),
+    );
+}
+
+/**
+ * Whether the first operand is meant for redis-cli, as in `cli --node NAME ROLE`. A mistyped topology must fail
+ * instead: redis-cli would send it to the server, and exit with 0.
+ */
+async function beginsCommand(command: Command, { app }: Invocation, word: string): Promise<boolean> {
+  const first = partsOf(command).find(({ flag, option }) => flag === '--node' || !option);
+  if (first?.flag !== '--node' || (await hasTopology(app, word))) return false;
+  // The commands of modules are in no list.
+  return /^-|^[A-Z]+\.[A-Z_]+$/.test(word) || isServerCommand(word);
+}
+
+/** @returns the exit code of redis-cli */
+async function redisCli(
+  invocation: Invocation,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  given: readonly string[],
+): Promise<number> {
+  const { app, out, operation, options } = invocation;
+  const { stdin, stdout, stderr } = process;
+  if (node.container?.state !== 'running')
+    throw new Failure(text('{0} is not running', node.name), { why: node.container?.state });
+  const args = options.json ? ['--json', ...given] : given;
+  const isTerminal = stdin.isTTY && stdout.isTTY;
+  // A plain command must not consume the input of the shell loop that it runs in.
+  const mayRead = !isTerminal && (given[0]?.startsWith('-') ?? true);
+  const call = { topology, node, args, input: mayRead ? stdin : undefined };
+  return keepingOnWrite(app, call, operation, (input) => {
+    out.allowSilence();
+    out.clear();
+    if (isTerminal) return onTerminal(invocation, topology, node, args);
+    const streams = { stdin: input, stdout, stderr, signal: AbortSignal.any([operation.signal, out.closed]) };
+    return runRedisCli(app.monitor, topology, node, stdout.isTTY ? ['--no-raw', ...args] : args, streams);
+  });
+}
+
+async function onTerminal(
+  { app: { monitor, log }, operation }: Invocation,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  args: readonly string[],
+): Promise<number> {
+  const { stdin, stdout } = process;
+  const engine = await monitor.connect();
+  const entrance = await cliLoginOf(monitor, topology, node);
+  let onEnd: (code: number | undefined) => void = () => {};
+  const ended = new Promise<number | undefined>((resolve) => {
+    onEnd = resolve;
+  });
+  const session = new CliSession({
+    engine,
+    topology,
+    node,
+    log,
+    entrance,
+    args,
+    onEnd,
+    onData: (data) => stdout.write(data),
+  });
+  const size = () => ({ columns: stdout.columns || 80, rows: stdout.rows || 24 });
+  stdin.setRawMode(true);
+  try {
+    await session.open(size());
+    stdout.on('resize', () => session.setDimensions(size()));
+    stdin.setEncoding('utf8').on('data', (data: string) => session.handleInput(data));
+    return (await unlessCancelled(ended, operation.signal)) ?? FAILED;
+  } finally {
+    stdin.setRawMode(false).pause();
+    await session.close();
+  }
+}

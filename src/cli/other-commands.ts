@@ -1,0 +1,21 @@
+// These are loaded together. Each separate import() splits shared code into more files, which slows down every command.
+
+// `lint --fix` needs these only for a backup.
+export { createApplication } from './core/application';
+export * as completionCommands from './core/completion/completion';
+export * as repairCommands from './diagnosis/repair';
+export * as reportCommands from './diagnosis/report';
+export * as drillCommands from './drills/drill';
+export * as redisCliCommands from './learn/redis-cli';
+export * as applyCommands from './topologies/apply';
+export { readLogin } from './topologies/arguments/password';
+export * as backupCommands from './topologies/backup';
+export * as connectCommands from './topologies/connect';
+export * as exportCommands from './topologies/export';
+export * as failoverCommands from './topologies/failover';
+export * as lifecycleCommands from './topologies/lifecycle';
+export * as logsCommands from './topologies/logs';
+export * as migrationCommands from './topologies/migration';
+export * as nodesCommands from './topologies/nodes';
+export * as scalingCommands from './topologies/scaling';
+export * as trafficCommands from './topologies/traffic';

@@ -1,7 +1,0 @@
-// What `run` needs only for a drill, an endpoint or a check. One import() for all of it keeps the bundler from splitting
-// it into many small files.
-export { canForwardPort } from '../../app/cluster-check/forwarder';
-export { forwardNodes, isOnlyPublishedHere } from '../../app/programs/forward-nodes';
-export { assertEndpointPossible, openEndpoint } from '../../app/programs/master-endpoint';
-export { checkProgram } from './run-check';
-export { runWithDrill } from './run-drill';

@@ -1,0 +1,107 @@
+/** Commands about nodes, in which the name of a node may stand in place of its topology. */
+import type { Command } from 'commander';
+import { isRoleName } from '../../../core/model/node-names';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { text } from '../../../core/model/text';
+import { locateNode, NodeInsteadOfTopology } from '../../../topologies/find-topologies';
+import { theNodes, UsageError } from '../../core/arguments/usage-error';
+import { FAILED, MISUSED } from '../../core/exit-codes';
+import { topologyFor } from '../../core/find-topology';
+import { type Invocation, perform, type Traits } from '../../core/invocation';
+import { explainUnclearNode, sampleNode, topologyNeeded } from './wrong-nodes';
+
+interface Operands {
+  /** The first one: a topology, or a node. */
+  readonly name: string | undefined;
+  readonly nodes: readonly string[];
+}
+
+type Work = (
+  invocation: Invocation,
+  topology: TopologySnapshot,
+  nodes: readonly string[],
+) => Promise<unknown>;
+
+/** The topology of a node. @throws UsageError if several have one of that name */
+function topologyOf(
+  node: NodeInsteadOfTopology,
+  command: Command,
+  invocation: Invocation,
+): Promise<TopologySnapshot> {
+  const [{ topology, name }, another] = node.homes;
+  if (another) throw topologyNeeded(node, command, 'before');
+  invocation.adviseOn(name);
+  return topologyFor(invocation, topology.id);
+}
+
+/** A topology comes first: its name has always meant it, also if a node has the same. */
+async function resolve(
+  command: Command,
+  invocation: Invocation,
+  { name, nodes }: Operands,
+): Promise<[TopologySnapshot, readonly string[]]> {
+  const [first] = nodes;
+  if (name === undefined) {
+    const node =
+      first === undefined || isRoleName(first) ? undefined : await locateNode(invocation.app, first);
+    return [await (node ? topologyOf(node, command, invocation) : topologyFor(invocation, undefined)), nodes];
+  }
+  try {
+    return [await topologyFor(invocation, name), nodes];
+  } catch (error) {
+    const takesSeveral = command.registeredArguments.some((one) => one.name() === 'node' && one.variadic);
+    if (!(error instanceof NodeInsteadOfTopology) || (first !== undefined && !takesSeveral)) throw error;
+    return [await topologyOf(error, command, invocation), [name, ...nodes]];
+  }
+}
+
+/** Finds the topology of the operands, and does the work on it. @throws Failure, Cancelled */
+export async function workOnNodes(
+  command: Command,
+  invocation: Invocation,
+  operands: Operands,
+  work: Work,
+): Promise<unknown> {
+  const [topology, nodes] = await resolve(command, invocation, operands);
+  try {
+    return await work(invocation, topology, nodes);
+  } catch (error) {
+    throw explainUnclearNode(error, command, topology);
+  }
+}
+
+/** Like `performOn`, with the nodes that were named. */
+export const performOnNodes = (
+  command: Command,
+  operands: Operands,
+  work: Work,
+  traits?: Traits,
+): Promise<void> =>
+  perform(command, operands.name, (invocation) => workOnNodes(command, invocation, operands, work), traits);
+
+/** Like {@link performOnNodes}, for a command that does nothing without a node. */
+export async function performOnSomeNodes(
+  command: Command,
+  operands: Operands,
+  work: (
+    invocation: Invocation,
+    topology: TopologySnapshot,
+    nodes: readonly [string, ...string[]],
+  ) => Promise<unknown>,
+): Promise<void> {
+  let hasNode = operands.nodes.length > 0;
+  await performOnNodes(command, operands, (invocation, topology, [first, ...more]) => {
+    if (first === undefined) throw nodeNeeded(command, topology);
+    hasNode = true;
+    return work(invocation, topology, [first, ...more]);
+  });
+  // A missing node is a usage error, also if the topology was not found.
+  if (!hasNode && process.exitCode === FAILED) process.exitCode = MISUSED;
+}
+
+function nodeNeeded(command: Command, { name, nodes }: TopologySnapshot): UsageError {
+  return new UsageError(text('“{0}” needs a node', command.name()), {
+    choices: theNodes(nodes),
+    example: [command.name(), name, sampleNode(nodes)?.name ?? 'NODE'],
+  });
+}

@@ -1,0 +1,66 @@
+/** The options with which `run --drill` calls a web server. */
+import { InvalidArgumentError, Option } from 'commander';
+import { parseRequestUrl } from '../../../drills/drill/with-programs/request-load';
+
+type Header = readonly [name: string, value: string];
+
+export interface RequestFlags {
+  readonly request?: URL;
+  readonly requestHeader?: readonly Header[];
+  readonly requestRate?: number;
+  readonly requestStatus?: readonly number[];
+}
+
+/** Fewer would take longer to show a recovery than a drill waits. */
+const RATES = { least: 0.5, most: 100 };
+
+/** Parses the value of `--request`. */
+export function requestUrl(given: string): URL {
+  const url = parseRequestUrl(given);
+  if (url) return url;
+  throw new InvalidArgumentError('Use an http or https URL without a login, such as http://localhost:3000/.');
+}
+
+/** Parses `NAME=VARIABLE`. A header often holds a token, which must not be among the arguments. */
+export function requestHeader(given: string, before: readonly Header[] = []): readonly Header[] {
+  const [, name, variable = ''] = /^([\w-]+)=([a-z_]\w*)$/i.exec(given) ?? [];
+  if (name === undefined)
+    throw new InvalidArgumentError(
+      'Name the header and the variable that has its value, as in Authorization=API_TOKEN.',
+    );
+  const value = process.env[variable];
+  if (value === undefined || !/^[\t\x20-\x7e]*$/.test(value))
+    throw new InvalidArgumentError('Set that variable to one line of ASCII text.');
+  return [...before, [name, value]];
+}
+
+export function requestRate(given: string): number {
+  const rate = Number(given);
+  if (rate >= RATES.least && rate <= RATES.most) return rate;
+  throw new InvalidArgumentError(`Use a number from ${RATES.least} to ${RATES.most}.`);
+}
+
+export function requestStatuses(given: string, before: readonly number[] = []): readonly number[] {
+  if (/^[45]\d\d(?:,[45]\d\d)*$/.test(given)) return [...before, ...given.split(',').map(Number)];
+  throw new InvalidArgumentError(
+    'List statuses from 400 to 599, as in 401,404. Lower ones are always accepted.',
+  );
+}
+
+export const requestOptions = (): Record<'url' | 'header' | 'rate' | 'status', Option> => ({
+  url: new Option(
+    '--request <url>',
+    'wait until this URL answers, and keep calling it during the drill',
+  ).argParser(requestUrl),
+  header: new Option(
+    '--request-header <name=variable>',
+    'send this header, with the value of that variable; can be repeated',
+  ).argParser(requestHeader),
+  rate: new Option('--request-rate <n>', 'how many requests to send each second (default: 4)').argParser(
+    requestRate,
+  ),
+  status: new Option(
+    '--request-status <list>',
+    'count these statuses as answers too, such as 401,404',
+  ).argParser(requestStatuses),
+});

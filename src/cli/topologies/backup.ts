@@ -1,0 +1,190 @@
+import { type Command, Option } from 'commander';
+import { type BackupList, listBackups } from '../../core/docker/volumes/volumes';
+import type { Backup } from '../../core/model/backup';
+import { Failure } from '../../core/model/failure';
+import { formatBytes, formatCount } from '../../core/model/format';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { backUpTopology, deleteBackups } from '../../topologies/backup/backup';
+import { suggestedBackupName, totalBytes, totalKeys } from '../../topologies/backup/backup-layout';
+import { exportBackup } from '../../topologies/backup/export-backup';
+import {
+  proposeImport,
+  proposeRestore,
+  proposeRestoreAsNew,
+  selectBackup,
+} from '../../topologies/backup/propose-restore';
+import type { Proposal } from '../../topologies/proposal';
+import { nextCommand } from '../core/advice';
+import { performOn, topologyFor } from '../core/find-topology';
+import { type Invocation, isAgreed, perform, READS } from '../core/invocation';
+import { ACCEPT_LOSS, changingCommand, example, sampleCommand, topologyCommand, YES } from '../core/options';
+import { say, table } from '../core/output';
+import { checked, showPlans } from '../core/plans';
+
+export function addCommands(program: Command): void {
+  topologyCommand(program, 'backup shop before-upgrade', 'back up the data of a topology on its engine')
+    .argument('[name]', 'of the backup; by default named after the topology')
+    .action((wanted: string, name: string | undefined, _, command: Command) =>
+      performOn(command, wanted, (invocation, topology) => backUp(invocation, topology, name)),
+    );
+
+  program
+    .command('backups')
+    .description('list all backups on the engine')
+    .addHelpText('after', example('backups --json'))
+    .action((_, command: Command) => perform(command, undefined, list, { ...READS, discovery: false }));
+
+  changingCommand(
+    program,
+    'restore shop before-upgrade --yes',
+    'replace the data of a topology with a backup',
+  )
+    .argument('<backup>', 'its name or id')
+    .addOption(
+      new Option(
+        '--create',
+        'create the topology, like the one that the backup was taken from, but with a new password',
+      ).implies({
+        yes: true,
+      }),
+    )
+    .option(...YES)
+    .option(...ACCEPT_LOSS)
+    .action((name: string, wanted: string, { create }: { create?: true }, command: Command) =>
+      perform(command, name, async (invocation) => {
+        const { app, login } = invocation;
+        if (create && login)
+          throw new Failure(text('--create generates the password, so you cannot specify one'), {
+            next: text('To choose the password yourself, create the topology with “up”, then use “restore”.'),
+          });
+        const backup = selectBackup((await backupsOf(invocation)).saved, wanted);
+        const proposal = create
+          ? await proposeRestoreAsNew(app, name, backup)
+          : await proposeRestore(app, await topologyFor(invocation, name), backup);
+        // A backup has no password in it.
+        const hasNewPassword = create && backup.spec?.auth !== 'none';
+        const next = hasNewPassword ? nextCommand('It has a new password. To get it', 'env', name) : [];
+        return replaceData(invocation, proposal, { restored: backup.name }, next);
+      }),
+    );
+
+  changingCommand(
+    program,
+    'import shop dump.rdb --yes',
+    'replace the data of a topology with that of RDB or append-only files',
+  )
+    .argument('<path...>', 'RDB or append-only files, also as .gz, or folders with them')
+    .option(...YES)
+    .option(...ACCEPT_LOSS)
+    .action((name: string, paths: string[], _, command: Command) =>
+      performOn(command, name, async (invocation, topology) =>
+        replaceData(invocation, await proposeImport(invocation.app, topology, paths), { imported: paths }),
+      ),
+    );
+
+  sampleCommand(
+    program,
+    'export-backup before-upgrade dumps',
+    'write a backup as RDB files, one for each master',
+  )
+    .argument('<backup>', 'its name or id')
+    .argument('<folder>', 'created if necessary; no file is overwritten')
+    .action((name: string, folder: string, _, command: Command) =>
+      perform(command, undefined, (invocation) => writeFiles(invocation, name, folder), { discovery: false }),
+    );
+
+  sampleCommand(program, 'remove-backup before-upgrade', 'delete backups')
+    .argument('<backup...>', 'names or ids')
+    .action((names: string[], _, command: Command) =>
+      perform(command, undefined, (invocation) => remove(invocation, names), { discovery: false }),
+    );
+}
+
+const backupsOf = async ({ app, operation }: Invocation): Promise<BackupList> =>
+  listBackups(await app.monitor.connect(), operation.signal);
+
+const plainBackup = (backup: Backup) => ({
+  id: backup.id,
+  name: backup.name,
+  topology: backup.topology.name,
+  shape: backup.shape,
+  server: backup.server,
+  createdAt: new Date(backup.at).toISOString(),
+  keys: totalKeys(backup),
+  bytes: totalBytes(backup),
+});
+
+async function backUp(
+  invocation: Invocation,
+  topology: TopologySnapshot,
+  wanted: string | undefined,
+): Promise<void> {
+  const { app, out, operation } = invocation;
+  const name = wanted?.trim() ?? suggestedBackupName(topology.name, (await backupsOf(invocation)).saved);
+  const summary = say(await backUpTopology(app, topology, name, operation));
+  out.result({ ...plainBackup(selectBackup((await backupsOf(invocation)).saved, name)), summary }, summary);
+}
+
+async function list(invocation: Invocation): Promise<void> {
+  const { out } = invocation;
+  const { saved, unfinished } = await backupsOf(invocation);
+  for (const { id, name } of unfinished) {
+    out.warn(text('The backup "{0}" is still being saved, or was interrupted.', name));
+    out.note(`If it was interrupted, delete it with: redis-topology-lab remove-backup ${id}`);
+  }
+  const backups = saved.map(plainBackup);
+  const rows = backups.map(({ name, topology, createdAt, keys, bytes }) => [
+    name,
+    topology,
+    `${createdAt.slice(0, 19).replace('T', ' ')} UTC`,
+    formatCount(keys),
+    formatBytes(bytes),
+  ]);
+  out.result(
+    backups,
+    rows.length === 0
+      ? 'There are no backups.'
+      : table(['Name', 'Topology', 'Created', 'Keys', 'Size'], rows),
+  );
+}
+
+/**
+ * @param next the lines that follow the summary
+ * @returns false without --yes, so that a script that forgot it does not go on with the old data
+ */
+async function replaceData(
+  invocation: Invocation,
+  proposal: Proposal<Text | { readonly what: Text }>,
+  result: object,
+  next: readonly string[] = [],
+): Promise<boolean> {
+  const { out, operation, options } = invocation;
+  if (!isAgreed(invocation)) {
+    showPlans(invocation, await checked(invocation, proposal));
+    return options.dryRun === true;
+  }
+  const done = await proposal.run(operation);
+  const summary = say('what' in done ? done.what : done);
+  out.result({ ...result, summary }, [summary, ...next]);
+  return true;
+}
+
+async function writeFiles(invocation: Invocation, name: string, folder: string): Promise<void> {
+  const { app, out, operation } = invocation;
+  const backup = selectBackup((await backupsOf(invocation)).saved, name);
+  const { files, what } = await exportBackup(app.monitor, backup, folder, operation);
+  out.result({ files }, say(what));
+}
+
+async function remove(invocation: Invocation, names: readonly string[]): Promise<void> {
+  const { app, out, operation } = invocation;
+  const { saved, unfinished } = await backupsOf(invocation);
+  const chosen = [...new Set(names.map((name) => selectBackup([...saved, ...unfinished], name)))];
+  await deleteBackups(app.monitor, chosen, operation);
+  const removed = chosen.map(({ name }) => name);
+  out.result(
+    { removed },
+    removed.map((name) => `The backup "${name}" was deleted.`),
+  );
+}

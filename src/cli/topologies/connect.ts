@@ -1,0 +1,84 @@
+import { type Command, Option } from 'commander';
+import { CA_VARIABLE, type ClientLocation, PASSWORD_VARIABLE } from '../../core/model/connection-info';
+import { shellWord } from '../../core/model/quoting';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { requiresClientCertificates } from '../../core/model/topology';
+import { CLIENTS_BY_ID } from '../../topologies/connection-code/clients';
+import { connectionCode } from '../../topologies/connection-code/connection-code';
+import { accessForPrograms } from '../../topologies/connection-code/program-access';
+import { certificateFolder } from '../core/application';
+import { performOn } from '../core/find-topology';
+import { type Invocation, READS } from '../core/invocation';
+import { readingCommand } from '../core/options';
+import { ENV_FORMATS, type EnvFormat, envLines, unsetLines } from './run/env-formats';
+import { SPRING, type SpringOptions, withSpring } from './run/spring-variables';
+import { staleVariables } from './run/stale-variables';
+
+interface EnvOptions extends SpringOptions {
+  readonly format: EnvFormat;
+}
+
+interface CodeOptions {
+  readonly library: string;
+  readonly clients: ClientLocation;
+}
+
+export function addCommands(program: Command): void {
+  readingCommand(program, 'env shop --format dotenv > .env', 'print how programs on this machine connect')
+    .addOption(new Option('--format <format>', 'for which shell or file').choices(ENV_FORMATS).default('sh'))
+    .option(...SPRING)
+    .action((name: string | undefined, options: EnvOptions, command: Command) =>
+      performOn(command, name, (invocation, topology) => env(invocation, topology, options), READS),
+    );
+
+  readingCommand(
+    program,
+    'code shop --library redis-py',
+    'print code that connects to a topology, without its password',
+  )
+    .addOption(
+      new Option('--library <library>', 'the client library')
+        .choices([...CLIENTS_BY_ID.keys()])
+        .default('ioredis'),
+    )
+    .addOption(
+      new Option('--clients <location>', 'where the code runs')
+        .choices(['host', 'containers'])
+        .default('host'),
+    )
+    .action((name: string | undefined, options: CodeOptions, command: Command) =>
+      performOn(command, name, (invocation, topology) => printCode(invocation, topology, options), READS),
+    );
+}
+
+async function env(
+  { app, out, options }: Invocation,
+  { id }: TopologySnapshot,
+  wanted: EnvOptions,
+): Promise<void> {
+  const access = await accessForPrograms(app.monitor, id, certificateFolder());
+  const variables = withSpring(access.variables, wanted);
+  const unset = unsetLines(staleVariables(variables), wanted.format);
+  out.result(variables, options.json ? [] : [...unset, ...envLines(variables, wanted.format)]);
+}
+
+async function printCode(
+  { app, out }: Invocation,
+  topology: TopologySnapshot,
+  { library, clients }: CodeOptions,
+): Promise<void> {
+  const client = CLIENTS_BY_ID.get(library);
+  if (!client) throw new Error(`unknown library ${library}`);
+  const { code, info } = await connectionCode(app, topology, client, clients);
+  const variables = [PASSWORD_VARIABLE, CA_VARIABLE].filter((name) => code.includes(name));
+  out.result({ language: client.language, code, variables }, code.trimEnd());
+  if (variables.length > 0)
+    out.note(`For ${variables.join(' and ')}: redis-topology-lab env ${shellWord(topology.name)}`);
+  const { sharedNetwork, networkName } = topology.nodes[0]?.container ?? {};
+  const network = sharedNetwork ? `container:${sharedNetwork.holder}` : networkName;
+  if (clients === 'containers' && network) out.note(`Run it in a container with --network ${network}`);
+  if (info.onlyOn) out.warn(text('This code works only on {0}.', info.onlyOn));
+  if (requiresClientCertificates(topology))
+    out.warn(text('The servers also require a client certificate: add one to the code.'));
+}

@@ -1,0 +1,58 @@
+import type { Command } from 'commander';
+import { assertPossible } from '../../core/model/conditions';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { waitReady } from '../../topologies/create/bring-up';
+import { readTopology } from '../../topologies/find-topologies';
+import type { NodeActionName } from '../../topologies/start-stop/node-actions';
+import { proposeNodeAction } from '../../topologies/start-stop/propose-node-action';
+import type { Invocation } from '../core/invocation';
+import { ACCEPT_LOSS, changingCommand, orNode } from '../core/options';
+import { say } from '../core/output';
+import { showPlans } from '../core/plans';
+import { performOnNodes, performOnSomeNodes } from './arguments/node-arguments';
+
+const ACTIONS: readonly (readonly [action: NodeActionName, description: string, sample: string])[] = [
+  ['start', 'start nodes that were stopped or killed', 'shop --wait'],
+  ['stop', 'stop nodes, which may save their data first', 'shop replica'],
+  ['restart', 'restart nodes one after another', 'shop shop-6380'],
+  ['kill', 'end nodes at once, like a crash', 'shop master --wait'],
+  ['pause', 'freeze nodes: connections stay open, but nothing responds', 'shop master'],
+  ['unpause', 'let paused nodes continue', 'shop'],
+];
+
+export function addCommands(program: Command): void {
+  for (const [action, description, sample] of ACTIONS) {
+    const added = orNode(changingCommand(program, `${action} ${sample}`, description));
+    const which =
+      'names of nodes, containers or Compose services, or master, replica or sentinel for the first with that role';
+    const needsNode = action === 'kill' || action === 'pause';
+    const performOnWanted = needsNode ? performOnSomeNodes : performOnNodes;
+    added
+      .argument('[node...]', needsNode ? which : `${which}; all if omitted`)
+      .option('--wait', 'then wait until clients can use the topology, for example after a failover')
+      .option(...ACCEPT_LOSS)
+      .action((name: string, given: string[], { wait }: { wait?: true }, command: Command) =>
+        performOnWanted(command, { name, nodes: given }, async (invocation, topology, wanted) => {
+          const { app, out, operation, options } = invocation;
+          const proposal = await proposeNodeAction(app, topology, action, wanted, operation.signal);
+          if (options.dryRun) return showPlans(invocation, proposal);
+          const { nodes, summary, remarks } = await out.showSlowSteps(() => proposal.run(operation));
+          if (wait)
+            await out
+              .showSlowSteps(() => waitUntilUsable(invocation, topology))
+              .catch((error: unknown) => {
+                for (const done of [summary, ...remarks]) out.note(say(done));
+                throw error;
+              });
+          out.result({ action, nodes, notes: remarks.map(say) }, [summary, ...remarks].map(say));
+        }),
+      );
+  }
+}
+
+/** Does not wait for what only another command can bring about. @throws Failure, Cancelled */
+async function waitUntilUsable({ app, operation }: Invocation, topology: TopologySnapshot): Promise<void> {
+  // Whatever created the others may be about to start them.
+  if (topology.origin === 'created') assertPossible(await readTopology(app, topology.id), 'wait');
+  await waitReady(app, topology, operation, 'running');
+}

@@ -1,0 +1,90 @@
+/** Finds a cluster that no service creates, and adds a service that runs `redis-cli --cluster create`. */
+import { isAddress } from '../../core/model/addresses/addresses';
+import { versionInTag } from '../../core/model/images/version-in-tag';
+import { text } from '../../core/model/text';
+import { selfPeer } from '../../core/model/topology';
+import type { Change } from '../change';
+import { settingOf } from '../read/service-start';
+import { plainOf, valueAt } from '../read/yaml-tree';
+import type { Addressing } from './addressing';
+import { type CheckContext, isScaled, nameOf, type Problem } from './check-context';
+
+/** A shell command that succeeds if a node belongs to a cluster that serves all slots. */
+export const hasCluster = (client: string, options: string): string =>
+  `${client} ${options} cluster info | grep -q cluster_slots_assigned:16384`;
+
+export const RETRIES = 'on-failure:10';
+
+export const passwordOf = ({ data: [first] }: CheckContext) =>
+  first && settingOf(first.start, 'requirepass')?.values[0];
+
+export function missingCreator(context: CheckContext, addressing: Addressing): Problem[] {
+  const [member] = context.data;
+  if (!member || (context.isLive && context.data.length < 3)) return [];
+  const { service } = member;
+  const masters = context.data.filter(({ node }) => node && selfPeer(node)?.slots.length).length;
+  const replicas = Math.floor(context.data.length / (masters || 3)) - 1;
+  const isAlone = context.data.length === 1;
+  const needsIp = !isAlone && !context.isAtLeast(member, 7, 0);
+  const addresses = context.data.map((one) =>
+    addressing.of({ ...member, service: { ...service } }, one, { needsIp }),
+  );
+  const password = passwordOf(context);
+  const [secret] = password ? context.secretFor(password).forms.filter((form) => !form.startsWith('$$')) : [];
+  const isPossible =
+    context.isAtLeast(member, 5, 0) &&
+    !isScaled(member, context.setup) &&
+    addresses.every((one) => one && (!needsIp || isAddress(one.host))) &&
+    !member.node?.tls &&
+    !settingOf(member.start, 'tls-port') &&
+    // With only the files to go by, we assume three masters with equally many replicas: 6 nodes fit, but 7 do not.
+    (context.isLive || context.data.length % 3 === 0 || isAlone) &&
+    (!password || secret);
+  const client =
+    (member.node?.answer.kind === 'data' ? member.node.answer.server : versionInTag(member.baseImage))
+      ?.product === 'valkey'
+      ? 'valkey-cli'
+      : 'redis-cli';
+  const build = service.definitions.map((map) => valueAt(map, 'build')).findLast(Boolean);
+  const first = `-h ${addresses[0]?.host} -p ${addresses[0]?.port}`;
+  const nodes = addresses.map((one) => `${one?.host}:${one?.port}`).join(' ');
+  const creating = isAlone
+    ? `${client} ${first} cluster addslots $$(seq 0 16383)`
+    : `${client} --cluster create ${nodes} --cluster-replicas ${replicas} --cluster-yes`;
+  const definition = {
+    ...(service.image || !build
+      ? { image: service.image || (member.container?.imageName ?? '') }
+      : { build: plainOf(build) }),
+    depends_on: [
+      ...new Set(context.data.filter((one) => one.service.project === service.project).map(nameOf)),
+    ],
+    restart: RETRIES,
+    ...(service.profiles.length > 0 && { profiles: service.profiles }),
+    ...(service.networkMode && { network_mode: service.networkMode }),
+    ...(service.networks.some(({ key }) => key !== 'default') && {
+      networks: service.networks.map(({ key }) => key),
+    }),
+    ...(secret && { environment: { REDISCLI_AUTH: secret } }),
+    // `up` also starts it beside nodes that have formed their cluster already.
+    entrypoint: ['sh', '-c', `${hasCluster(client, first)} || ${creating}`],
+  };
+  const adding: Change = {
+    kind: 'key',
+    service,
+    isTop: true,
+    path: ['services', 'create-cluster'],
+    value: definition,
+  };
+  return [
+    {
+      rule: 'cluster-not-created',
+      // Many owners run the command by hand.
+      isUncertain: true,
+      what: () => text('The nodes would start without a cluster, because nothing in the project creates one'),
+      member,
+      changes: isPossible ? [...addresses.flatMap((one) => one?.changes ?? []), adding] : [],
+      advice: text('Add a service that runs “redis-cli --cluster create”.'),
+      causes: ['cluster-never-created'],
+    },
+  ];
+}

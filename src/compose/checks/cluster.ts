@@ -1,0 +1,202 @@
+/** Whether the nodes would form their cluster again after the next start. */
+
+import { isBoundLocally } from '../../core/model/addresses/addresses';
+import { versionInTag } from '../../core/model/images/version-in-tag';
+import { type Text, text } from '../../core/model/text';
+import { keysOf, observedRole, selfPeer } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import { groupBy } from '../../core/model/util/group-by';
+import { imageNamed } from '../../core/startup/images';
+import { ALLOW_PLAIN_BUS, BUS_PROTECTION, protectsBus } from '../../topologies/create/cluster-bus';
+import { mountAt, sourceOf } from '../read/container-files';
+import { settingOf } from '../read/service-start';
+import type { ServerMember } from '../setup';
+import type { Addressing } from './addressing';
+import { announcementProblems, isFormed } from './announcements';
+import {
+  type CheckContext,
+  changeSetting,
+  dataFolder,
+  keepsData,
+  keepsFile,
+  nameOf,
+  namesOf,
+  type Problem,
+  settingText,
+} from './check-context';
+import { clusterCreation } from './creators';
+import { areApart, isOnHost, networkOwner, portOf, reach, sharedNetworks } from './reach';
+import { sharedState, statePath } from './shared-files';
+
+/** Whether its nodes.conf outlasts its container. */
+export const remembersCluster = (member: ServerMember): boolean => keepsFile(member, statePath(member));
+
+export function clusterOutlook(
+  context: CheckContext,
+  addressing: Addressing,
+): { outlook: Text[]; problems: Problem[] } {
+  const remembering = context.data.filter(remembersCluster);
+  const forgetting = context.data.filter((one) => !remembersCluster(one));
+  const isSaved = remembering.some(isFormed);
+  const creation = clusterCreation(context, addressing, isSaved);
+  const problems = [
+    ...networkProblems(context, addressing),
+    ...announcementProblems(context),
+    ...context.data.flatMap((one) => busProblem(context, one) ?? sharedState(context, one) ?? []),
+    ...creation.problems,
+  ];
+  if (!isSaved) return { outlook: problems.length === 0 ? creation.outlook : [], problems };
+  return {
+    outlook: [text('{0} would rejoin the cluster that is saved in nodes.conf.', namesOf(remembering))],
+    problems: [
+      ...problems,
+      ...remembering.flatMap((one) => addressProblem(context, addressing, one)),
+      ...forgetting.map(forgetful),
+      ...remembering.flatMap(emptyMaster(context)),
+    ],
+  };
+}
+
+/** The tags that follow each release. Others without a version, such as `bookworm`, have stopped at some release. */
+const NEWEST_TAG = /^(?:latest|8|(?:8-)?(?:alpine|trixie))$/;
+
+/** Redis 8.12 refuses a cluster bus without TLS, unless a setting allows it. Old servers exit if they find that setting. */
+function busProblem(context: CheckContext, member: ServerMember): Problem | undefined {
+  const version = versionInTag(member.baseImage);
+  const isAllowed = settingText(member, BUS_PROTECTION)?.toLowerCase() === 'no';
+  if (isAllowed || settingText(member, 'tls-cluster')?.toLowerCase() === 'yes') return undefined;
+  const hasRefused = member.node?.evidence?.fatalLine?.includes(BUS_PROTECTION) === true;
+  const isByTag =
+    version !== undefined &&
+    protectsBus(version) &&
+    member.start.command !== undefined &&
+    imageNamed(member.baseImage)?.family !== 'stack';
+  if (!hasRefused && (context.isLive || !isByTag)) return undefined;
+  const isCertain =
+    hasRefused ||
+    version?.isFloating === false ||
+    (NEWEST_TAG.test(version?.full ?? '') && imageNamed(member.baseImage)?.family === 'official');
+  const busPort = Number(settingText(member, 'cluster-port')) || portOf(member) + 10_000;
+  const isReachable =
+    isOnHost(context, member) ||
+    member.service.ports.some(({ target, hostIp }) => target === busPort && !isBoundLocally([hostIp]));
+  return {
+    rule: 'cluster-bus-protection',
+    isUncertain: !isCertain,
+    what: (names) =>
+      isCertain
+        ? text('{0} would exit, because Redis 8.12 and later refuse to open a cluster bus without TLS', names)
+        : text(
+            '{0} would exit where its tag means Redis 8.12 or later, which refuses a cluster bus without TLS',
+            names,
+          ),
+    member,
+    span: settingOf(member.start, 'cluster-enabled')?.span,
+    changes: isCertain && !isReachable ? [changeSetting(member, BUS_PROTECTION, ['no'])] : [],
+    advice: isCertain
+      ? text('Use TLS, or keep other machines from port {0} and set “{1}”.', busPort, ALLOW_PLAIN_BUS)
+      : text('Name a version in the tag. From 8.12 on, also set “{0}”.', ALLOW_PLAIN_BUS),
+    causes: ['exited', 'restarting'],
+  };
+}
+
+function networkProblems(context: CheckContext, addressing: Addressing): Problem[] {
+  // Nodes with the same networks reach the same others.
+  const alike = groupBy(context.data, ({ service }) => {
+    const { networkMode, networks } = networkOwner(context, service);
+    return JSON.stringify([networkMode === 'host', networks.map(({ name }) => name)]);
+  });
+  const counts = alike.map(([one]) =>
+    alike.reduce((sum, others) => sum + (areApart(context, one, others[0]) ? 0 : others.length), 0),
+  );
+  const center = alike[counts.indexOf(Math.max(...counts))]?.[0];
+  return context.data.flatMap((member) =>
+    center && areApart(context, member, center)
+      ? {
+          rule: 'no-shared-network' as const,
+          what: (names: string) => text('{0} would share no network with {1}', names, nameOf(center)),
+          member,
+          changes: addressing.joinNetwork(member, center) ?? [],
+          causes: ['joinNetwork'] as const,
+        }
+      : [],
+  );
+}
+
+/** Nodes save each other's addresses, and never look for a node that has moved. */
+function addressProblem(context: CheckContext, addressing: Addressing, member: ServerMember): Problem[] {
+  const peer = context.data.find((one) => one !== member);
+  const { variables } = member.start;
+  // Bitnami's script corrects the addresses at each start.
+  const isCorrected =
+    variables &&
+    variables.value('NODES') !== '' &&
+    !/^(no|false|0)$/i.test(variables.value('CLUSTER_DYNAMIC_IPS'));
+  const [network] = peer && !isOnHost(context, member) ? sharedNetworks(context, peer, member) : [];
+  const self = member.node && selfPeer(member.node);
+  const announced = settingText(member, 'cluster-announce-ip');
+  const isAnnounced = context.isLive
+    ? peer && self && announced === self.ip && reach(context, peer, self.ip, self.port).kind !== 'assigned'
+    : announced !== undefined;
+  if (!network || network.address || isCorrected || isAnnounced) return [];
+  const isForUser =
+    !context.isLive && context.data.some((one) => mayHaveSavedState(one, context))
+      ? text(
+          'Nodes that have formed their cluster already would not find each other at new addresses. After “down” and “up”, use {0} once.',
+          userAction('repair'),
+        )
+      : undefined;
+  const changes = addressing.assignFixedAddress(member, network.name)?.changes ?? [];
+  return [
+    {
+      rule: 'unstable-address',
+      isUncertain: true,
+      what: (names) =>
+        text(
+          '{0} may get other addresses than those in nodes.conf, where the nodes would not find each other',
+          names,
+        ),
+      member,
+      changes: isForUser ? changes.map((one) => ({ ...one, isForUser })) : changes,
+      advice: text('Give each node a fixed address (“ipv4_address” in Compose).'),
+      causes: ['drifted-address'],
+    },
+  ];
+}
+
+/** Only an engine could look into a volume. */
+function mayHaveSavedState(member: ServerMember, { setup: { machine } }: CheckContext): boolean {
+  const path = statePath(member);
+  const mount = mountAt(member.service, path);
+  if (!mount || mount.kind === 'fresh') return false;
+  return mount.kind === 'volume' || machine.kindOf?.(sourceOf(mount, path, machine)) !== 'absent';
+}
+
+const forgetful = (member: ServerMember): Problem => ({
+  rule: 'cluster-state-lost',
+  isUncertain: member.node === undefined,
+  what: (names) => text('{0} would start as a new node, which is not part of the cluster', names),
+  member,
+  losesData: member.node !== undefined && observedRole(member.node) === 'master' && keysOf(member.node) > 0,
+  changes: [],
+  advice: text('Mount a volume at {0}.', dataFolder(member)),
+});
+
+const emptyMaster =
+  (context: CheckContext) =>
+  (member: ServerMember): Problem[] =>
+    member.node &&
+    observedRole(member.node) === 'master' &&
+    keysOf(member.node) > 0 &&
+    !keepsData(member) &&
+    context.data.some(keepsData)
+      ? [
+          {
+            rule: 'data-loss',
+            what: (names) => text('{0} would start as master without any keys', names),
+            member,
+            losesData: true,
+            changes: [],
+          },
+        ]
+      : [];

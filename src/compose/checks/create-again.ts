@@ -1,0 +1,86 @@
+/** A service that creates a cluster runs again at each start, also when the nodes have saved theirs. */
+
+import { text } from '../../core/model/text';
+import { isKnown, type Word } from '../../core/startup/traced';
+import type { Change } from '../change';
+import { forShell } from '../edit/edit-candidates';
+import { atEnd } from '../edit/text-edit';
+import { hasCluster } from './add-creator';
+import { type CheckContext, namesOf, type Problem } from './check-context';
+import { addressIn, type Creator, isInScript, nodeWords, spanOfCommand, WITH_VALUE } from './create-command';
+
+/** A failure at a later start does no harm, unless something waits for its success or it is restarted without end. */
+export function secondStart(context: CheckContext, member: Creator): Problem[] {
+  const { service, start } = member;
+  const waiting = context.setup.members.filter(
+    (one) => one.service.dependsOn.get(service.name)?.condition === 'service_completed_successfully',
+  );
+  const loops = /^"(?:always|unless-stopped|on-failure)"$/.test(service.meaning.get('restart') ?? '');
+  if (!start.failsIfCreated || (waiting.length === 0 && !loops)) return [];
+  return [
+    {
+      rule: 'cluster-create-again',
+      isUncertain: waiting.length === 0,
+      what: (names) =>
+        waiting.length > 0
+          ? text(
+              '{0} would fail once the nodes have saved their cluster, so {1} would not start',
+              names,
+              namesOf(waiting),
+            )
+          : text(
+              '{0} would fail once the nodes have saved their cluster, and be restarted without end',
+              names,
+            ),
+      member,
+      span: spanOfCommand(member),
+      changes: acceptExistingCluster(context, member),
+      advice: text('Let it succeed if “redis-cli cluster info” shows that the cluster exists.'),
+    },
+  ];
+}
+
+/** Lets the command succeed if it has failed only because the cluster exists. */
+function acceptExistingCluster({ setup }: CheckContext, member: Creator): Change[] {
+  const {
+    service,
+    start: { launch },
+  } = member;
+  const { words } = launch;
+  const program = words[0];
+  const last = words.at(-1)?.outer;
+  const first = nodeWords(launch)[0];
+  if (!program || !last || !first || !words.every(isKnown)) return [];
+  const read = (file: string) => setup.machine.read(file) ?? '';
+  const { host, port } = addressIn(first);
+  const options = words.filter(
+    ({ value }, i) =>
+      WITH_VALUE.test(value) ||
+      /^--(?:tls|insecure)$/.test(value) ||
+      WITH_VALUE.test(words[i - 1]?.value ?? ''),
+  );
+  const clusterTest = (spell: (word: Word) => string) =>
+    hasCluster(program.value, [...options.map(spell), '-h', host, '-p', port].join(' '));
+  if (isInScript(member)) {
+    const written = options.map(({ outer }) =>
+      outer ? read(outer.file).slice(outer.start, outer.end) : '\\',
+    );
+    // Quotes and escapes would have to be written as the YAML around them needs.
+    if (written.some((one) => /['\\]/.test(one))) return [];
+    const added = ` || ${clusterTest((word) => written[options.indexOf(word)] ?? '')}`;
+    const said = text('let the command succeed if the cluster exists');
+    return [{ kind: 'rewrite', service, span: atEnd(last), text: added, said, replacesStart: true }];
+  }
+  if (service.entrypoint && service.command) return [];
+  const spell = (word: Word) => forShell(word, read);
+  const value = ['sh', '-c', `${words.map(spell).join(' ')} || ${clusterTest(spell)}`];
+  return [
+    {
+      kind: 'key',
+      service,
+      path: [service.entrypoint ? 'entrypoint' : 'command'],
+      value,
+      replacesStart: true,
+    },
+  ];
+}

@@ -1,0 +1,166 @@
+/**
+ * On Linux, a mounted folder keeps its owner, so a server that is not root cannot write there. Docker Desktop lets it. A
+ * running server shows which it is, so these are only for files that are judged by themselves.
+ */
+import { isBelow } from '../../core/model/observed/evidence';
+import { type Text, text } from '../../core/model/text';
+import { baseName } from '../../core/startup/container';
+import { imageNamed } from '../../core/startup/images';
+import { containerPath, mountAt, sourceOf } from '../read/container-files';
+import type { ServerMember } from '../setup';
+import { type CheckContext, dataFolder, isScaled, type Problem, settingText } from './check-context';
+
+export const permissionProblems = (context: CheckContext): Problem[] =>
+  context.nodes.flatMap((member) => [
+    ...[member.start.isSentinel ? sentinelFolder(context, member) : bitnamiFolder(context, member)].filter(
+      (one) => one !== undefined,
+    ),
+    ...foreignFolders(context, member),
+  ]);
+
+const isRedis8 = (context: CheckContext, member: ServerMember): boolean =>
+  imageNamed(member.baseImage)?.product === 'redis' && context.isAtLeast(member, 8, 0);
+
+/** Whether the official entry point gives up root for it. Before Redis 8, it does not for `redis-sentinel`. */
+function dropsRoot(context: CheckContext, member: ServerMember): boolean {
+  const { service, baseImage } = member;
+  if (imageNamed(baseImage)?.family !== 'official') return false;
+  if (service.entrypoint || service.build || service.meaning.has('user')) return false;
+  const server = `${imageNamed(baseImage)?.product}-server`;
+  const program = service.command?.[0]?.value ?? server;
+  return (
+    program === server ||
+    /^(?:-.*|.*\.conf)$/.test(program) ||
+    (isRedis8(context, member) && /redis-(?:server|sentinel)$/.test(program))
+  );
+}
+
+/** Whether a sentinel is left with a mounted file that it may not write. */
+export function mayBeDenied(context: CheckContext, member: ServerMember): boolean {
+  const { file, folder } = member.start;
+  const { machine } = context.setup;
+  if (context.isLive || file?.mount?.kind !== 'bind' || !dropsRoot(context, member)) return false;
+  const source = sourceOf(file.mount, file.path, machine);
+  if (machine.isOpenToAll?.(source) !== false) return false;
+  if (!isRedis8(context, member)) return !isBelow(file.path, folder);
+  // The image's entry point takes ownership of the folder of a sentinel's file, unless that has other files.
+  return file.mount.target === file.path
+    ? ['/', '/etc'].includes(containerPath(file.path, '..'))
+    : machine.kindOf?.(machine.resolve(source, '..')) !== 'folderOfOne';
+}
+
+/** From Redis 8 on, the entry point leaves the working folder alone if that has anything but data in it. */
+function takesWorkingFolder(context: CheckContext, member: ServerMember): boolean {
+  const {
+    service,
+    start: { folder },
+  } = member;
+  const { machine } = context.setup;
+  const mount = mountAt(service, folder);
+  if (mount?.kind !== 'bind' || !isRedis8(context, member)) return true;
+  const mounted = service.mounts
+    .filter(({ target }) => target !== folder && isBelow(target, folder))
+    .map(({ target }) => baseName(target));
+  return [...mounted, ...(machine.namesIn?.(sourceOf(mount, folder, machine)) ?? [])].every(
+    (name) => name.endsWith('.rdb') || name === 'appendonlydir',
+  );
+}
+
+/** The entry point makes its user the owner of the working folder, but of no other. */
+function foreignFolders(context: CheckContext, member: ServerMember): Problem[] {
+  const { service, start } = member;
+  const { machine } = context.setup;
+  if (!dropsRoot(context, member)) return [];
+  const log = settingText(member, 'logfile');
+  const folders = [
+    ...(log ? [containerPath(dataFolder(member), `${log}/..`)] : []),
+    ...(start.isSentinel ? [] : [dataFolder(member)]),
+  ];
+  const mounts = folders.flatMap((folder) =>
+    isBelow(folder, start.folder) && takesWorkingFolder(context, member)
+      ? []
+      : (mountAt(service, folder) ?? []),
+  );
+  return [...new Set(mounts)]
+    .filter(({ kind, source }) => kind === 'bind' && machine.isOpenToAll?.(source) === false)
+    .map((mount) => ({
+      rule: 'file-permissions',
+      setting: mount.target,
+      isUncertain: true,
+      what: (names) =>
+        text(
+          '{0} would be unable to write to {1} on Linux, where the image’s user does not own that folder',
+          names,
+          mount.target,
+        ),
+      member,
+      span: mount.span,
+      changes: [],
+      advice: isBelow(mount.target, start.folder)
+        ? text('Keep only data in that folder, use a named volume, or make the user 999 its owner.')
+        : text(
+            'Keep the data and the log in {0}, or make the user 999 the owner of the folder.',
+            start.folder,
+          ),
+    }));
+}
+
+export const deniedFile = (names: string): Text =>
+  text('{0} would exit on Linux, where the image’s user may not write the mounted file', names);
+
+function sentinelFolder(context: CheckContext, member: ServerMember): Problem | undefined {
+  const { file, command } = member.start;
+  const { machine } = context.setup;
+  if (!command || !file?.isSaved || file.mount?.kind !== 'bind') return undefined;
+  const sourceFor = ({ start }: ServerMember) =>
+    start.file?.mount && sourceOf(start.file.mount, start.file.path, machine);
+  const source = sourceFor(member) ?? '';
+  const isShared =
+    isScaled(member, context.setup) ||
+    context.sentinels.some((one) => one !== member && sourceFor(one) === source);
+  const isDenied = mayBeDenied(context, member);
+  if (!isShared && !isDenied) return undefined;
+  // Servers that save their roles need sentinels that remember them too.
+  const mayCopy = !context.data.some((one) => one.start.file?.isSaved && !isUnwritable(context, one));
+  return {
+    rule: isDenied ? 'file-permissions' : 'shared-data',
+    isUncertain: true,
+    what: (names) =>
+      isDenied
+        ? deniedFile(names)
+        : text('{0} would save to the same file as other sentinels, and so get their id at a restart', names),
+    member,
+    span: file.mount.span,
+    changes: mayCopy ? [{ kind: 'copyFile', service: member.service }] : [],
+    advice: text('Give each sentinel a folder of its own, which the image’s user can write.'),
+  };
+}
+
+const isUnwritable = (
+  { setup: { machine } }: CheckContext,
+  { start: { file, folder } }: ServerMember,
+): boolean =>
+  file?.mount?.kind === 'bind' &&
+  !isBelow(file.path, folder) &&
+  machine.isOpenToAll?.(sourceOf(file.mount, file.path, machine)) === false;
+
+/** The official images make their user the owner of the data folder. Bitnami's never run as root. */
+function bitnamiFolder({ setup: { machine } }: CheckContext, member: ServerMember): Problem | undefined {
+  const { service, start } = member;
+  const folder = dataFolder(member);
+  const mount = mountAt(service, folder);
+  const writesAtStart = ['appendonly', 'cluster-enabled'].some((name) => settingText(member, name) === 'yes');
+  if (!start.variables || mount?.kind !== 'bind' || service.meaning.has('user') || !writesAtStart)
+    return undefined;
+  if (machine.isOpenToAll?.(mount.source) !== false) return undefined;
+  return {
+    rule: 'file-permissions',
+    isUncertain: true,
+    what: (names) =>
+      text('{0} would exit on Linux, where the image’s user may not write the mounted folder', names),
+    member,
+    span: mount.span,
+    changes: [],
+    advice: text('Use a named volume, or make the user 1001 the owner of the folder.'),
+  };
+}

@@ -1,0 +1,185 @@
+/** Compares a line with the settings that real servers take. Nothing that is said here quotes a value: any may be a password. */
+import {
+  isModuleSetting,
+  KNOWN_SETTINGS,
+  laterWords,
+  MANY,
+  TABLE_END,
+} from '../../core/model/config/known-settings';
+import { atLeast } from '../../core/model/images/server-version';
+import { versionInTag } from '../../core/model/images/version-in-tag';
+import { isSecretName } from '../../core/model/mask';
+import { type Text, text } from '../../core/model/text';
+import { closestWord } from '../../core/model/util/closest-word';
+import { spanOf } from '../../core/startup/traced';
+import { BUS_PROTECTION } from '../../topologies/create/cluster-bus';
+import { type Directive, directivesNamed } from '../read/service-start';
+import type { ServerMember } from '../setup';
+import type { Problem } from './check-context';
+
+/** The name of a line's setting in lower case, such as `sentinel monitor`, and the values after it. */
+export function partsOf({ words }: Pick<Directive, 'words'>): {
+  readonly name: string;
+  readonly values: string[];
+} {
+  const all = words.map(({ value }) => value);
+  const length = all[0]?.toLowerCase() === 'sentinel' ? 2 : 1;
+  return { name: all.slice(0, length).join(' ').toLowerCase(), values: all.slice(length) };
+}
+
+/** The known setting that an unknown name probably stands for. */
+export const meantSetting = (name: string): string | undefined =>
+  KNOWN_SETTINGS.has(name) ? name : closestWord(name, [...KNOWN_SETTINGS.keys()]);
+
+/** The table begins with Redis 6.2. Older servers have other names, and take any text for some numbers. */
+const isOlderThanTable = ({ baseImage }: ServerMember): boolean => (versionInTag(baseImage)?.major ?? 6) < 6;
+
+/** Where the table ends, such as `Redis 8.8`, if the image may be newer than that. */
+function passedTableEnd({ baseImage }: ServerMember): string | undefined {
+  const version = versionInTag(baseImage);
+  const product = version?.product ?? (/valkey[^/]*$/.test(baseImage) ? 'valkey' : 'redis');
+  const [major, minor] = TABLE_END[product];
+  if (version && !atLeast(version, major, minor + 1)) return undefined;
+  return `${product === 'redis' ? 'Redis' : 'Valkey'} ${major}.${minor}`;
+}
+
+export const mayExit = (names: string, why: Text, tableEnd: string): Text =>
+  text(
+    '{0} may exit, because {1}. Settings are known only up to {2}, and the image may be newer',
+    names,
+    why,
+    tableEnd,
+  );
+
+export interface WrongValues {
+  /** Set if a server after this one, which the image may have, could take the values. */
+  readonly tableEnd?: string | undefined;
+  /** Completes “because …”. */
+  readonly why: Text;
+  readonly advice: Text;
+}
+
+/** Undefined if some version takes these values, or if the name is unknown. */
+export function wrongValues(member: ServerMember, line: Directive): WrongValues | undefined {
+  const { name, values } = partsOf(line);
+  const { counts, words: listed, isNumber, range } = KNOWN_SETTINGS.get(name) ?? {};
+  const words = listed && [...listed, ...laterWords(name, versionInTag(member.baseImage))];
+  const tableEnd = passedTableEnd(member);
+  const [first = ''] = values;
+  // Since Redis 7, several values may be quoted as one.
+  const isQuoted =
+    values.length === 1 && first.includes(' ') && counts?.join() !== '1' && !name.includes(' ');
+  if (!counts || isQuoted) return undefined;
+  if (values.length > Math.max(...counts) && !counts.includes(MANY))
+    return {
+      tableEnd,
+      why: text('“{0}” has too many values', name),
+      advice: text('Put each setting on a line of its own, and quote a value that has spaces.'),
+    };
+  // The checks of links report a master's missing address, with the one that is meant.
+  const isLink = /^(?:replicaof|slaveof|sentinel monitor)$/.test(name);
+  if (values.length < Math.min(...counts) && !isLink)
+    return {
+      tableEnd: values.length > 0 ? tableEnd : undefined,
+      why: text('“{0}” has too few values', name),
+      advice:
+        name.includes(' ') && Math.min(...counts) > 1
+          ? text('It takes {0}, and the first is the name of the master.', Math.min(...counts))
+          : text('Give the option a value. A variable may be empty.'),
+    };
+  if (isOlderThanTable(member)) return undefined;
+  const why = text('“{0}” does not take this value', name);
+  if (words && !words.some((word) => word.toLowerCase() === first.toLowerCase()))
+    return { tableEnd, why, advice: text('Use one of these: {0}.', words.join(', ')) };
+  // An empty value counts as 0 where a unit is allowed, and so does a unit alone.
+  if (isNumber && !/^[-+]?\d*(?:[kmg]?b?|%)$/i.test(first))
+    return {
+      tableEnd,
+      why,
+      advice: text('Use a whole number. An amount of memory may have a unit, as in 100mb.'),
+    };
+  const [lowest = 0, highest = 0] = range ?? [];
+  if (
+    range &&
+    /^-?\d+$/.test(first) &&
+    (Number(first) < lowest || Math.min(Number(first), Number.MAX_SAFE_INTEGER) > highest)
+  )
+    return { tableEnd, why, advice: text('Use a number from {0} to {1}.', String(lowest), String(highest)) };
+  const advice = OWN_FORMS[name]?.(values, member);
+  return advice && { why, advice };
+}
+
+const fileName = ([value = '']: readonly string[]): Text | undefined =>
+  value.includes('/') ? text('Give only the name of the file. Its folder belongs in “dir”.') : undefined;
+
+const sentinelTime = ([, value = '']: readonly string[]): Text | undefined =>
+  Number.parseInt(value, 10) > 0 ? undefined : text('Use a number of milliseconds above 0.');
+
+/** Common settings whose form a server's errors do not spell out. Each returns its advice if the values are wrong. */
+const OWN_FORMS: Readonly<
+  Record<string, (values: readonly string[], member: ServerMember) => Text | undefined>
+> = {
+  dbfilename: fileName,
+  appendfilename: fileName,
+  'sentinel down-after-milliseconds': sentinelTime,
+  'sentinel failover-timeout': sentinelTime,
+  // Before Redis 7, a server skips such a line.
+  save: (values, { baseImage }) =>
+    values.join('') !== '' &&
+    (versionInTag(baseImage)?.major ?? 0) >= 7 &&
+    (values.length % 2 === 1 || values.some((one) => !/^\d+$/.test(one)))
+      ? text('Give pairs of seconds and changes, as in “save 900 1”.')
+      : undefined,
+};
+
+/** A warning, because an image of that tag may have been built with more. */
+export function newerSetting(member: ServerMember, line: Directive): Problem | undefined {
+  const { name } = partsOf(line);
+  const [major = 0, minor = 0] = KNOWN_SETTINGS.get(name)?.after?.split('.').map(Number) ?? [];
+  const version = versionInTag(member.baseImage);
+  if (version?.product !== 'redis' || atLeast(version, major, minor + 1) || major === 0) return undefined;
+  return {
+    rule: 'unknown-setting',
+    setting: name,
+    what: (names) =>
+      text(
+        '{0} would probably exit, because {1} does not have the setting “{2}”',
+        names,
+        member.baseImage,
+        name,
+      ),
+    member,
+    span: spanOf(line.words[0]?.chars ?? []),
+    changes: [],
+    advice: text('Remove it, or use the image for which the file was written.'),
+  };
+}
+
+/** Only a warning, because a newer server or a module may have the setting. */
+export function unknownSetting(member: ServerMember, line: Directive): Problem | undefined {
+  const { name, values } = partsOf(line);
+  const isKnown = KNOWN_SETTINGS.has(name) || name === 'sentinel' || name === BUS_PROTECTION;
+  if (isKnown || (isModuleSetting(name) && values.length > 0) || isOlderThanTable(member)) return undefined;
+  const meant = meantSetting(name);
+  if (!meant && directivesNamed(member.start, 'loadmodule').length > 0) return undefined;
+  // A name that resembles none, or that of a password, may be or contain a password.
+  const isShown = meant !== undefined && !isSecretName(meant.replace(/^sentinel /, ''));
+  const tableEnd = passedTableEnd(member);
+  const why = isShown ? text('the setting “{0}” is unknown', name) : text('this setting is unknown');
+  return {
+    rule: 'unknown-setting',
+    setting: meant,
+    what: (names) =>
+      tableEnd
+        ? mayExit(names, why, tableEnd)
+        : isShown
+          ? text('{0} would probably exit, because no known version has the setting “{1}”', names, name)
+          : text('{0} would probably exit, because no known version has this setting', names),
+    member,
+    span: spanOf(line.words[name.includes(' ') ? 1 : 0]?.chars ?? []),
+    changes: [],
+    advice: meant
+      ? text('Did you mean “{0}”?', meant)
+      : text('Remove it, unless a newer server or a module has it.'),
+  };
+}

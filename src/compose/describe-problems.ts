@@ -1,0 +1,101 @@
+/** Problems and their cures in words, for running projects and for files alike. */
+
+import type { Patch } from '../core/model/observed/next-start';
+import { render, type Text, text } from '../core/model/text';
+import { groupBy } from '../core/model/util/group-by';
+import type { Span } from '../core/startup/traced';
+import { afterEditOf } from './built-files';
+import type { Change } from './change';
+import type { Problem } from './checks/check-context';
+import { describeChange } from './describe-change';
+import { type Draft, stepsFor } from './edit/apply-changes';
+import { shownDiff } from './edit/shown-diff';
+import type { Machine } from './read/project';
+import { memberOf, type Setup } from './setup';
+
+/** What is known about the user's files, besides their content. */
+export interface FileFacts {
+  /** Whether a file belongs to the project, and can be written. */
+  readonly mayWrite: (file: string) => boolean;
+  /** ms since 1970. */
+  readonly modifiedAt: (file: string) => number;
+  /** Its path from the project's folder. */
+  readonly nameOf: (file: string) => string;
+}
+
+/** Where the user can see a problem. */
+export const shownSpan = ({ span, member }: Problem, machine: Machine): Span =>
+  span && !span.file.startsWith('container:') && machine.read(span.file) ? span : member.service.span;
+
+/** What the user has to do about alike problems. @param harm what their patch would have done */
+export function byHand(
+  alike: readonly [Problem, ...Problem[]],
+  setup: Setup,
+  facts: FileFacts,
+  harm?: Text,
+): Text[] {
+  const changes = alike.flatMap((one) => one.changes);
+  const caveat =
+    changes.find(({ isForUser }) => isForUser)?.isForUser ??
+    (harm && text('This is not patched, because then {0}.', harm));
+  return [describeAll(changes, setup, facts), (changes.length > 0 ? caveat : alike[0].advice) ?? []].flat();
+}
+
+/** Says once what holds for several services. */
+export const joinedByService = (texts: readonly Text[]): Text[] =>
+  groupBy(texts, (one) =>
+    render(typeof one.args[0] === 'string' ? { ...one, args: one.args.with(0, '') } : one),
+  ).map((same) => {
+    const [first] = same;
+    if (typeof first.args[0] !== 'string') return first;
+    const names = new Set(same.flatMap(({ args }) => String(args[0]).split(', ')));
+    return { ...first, args: first.args.with(0, [...names].join(', ')) };
+  });
+
+export function describeAll(changes: readonly Change[], setup: Setup, { nameOf }: FileFacts): Text[] {
+  const steps = changes.flatMap((change) => stepsFor(change, setup));
+  const edits = steps.map((change) => {
+    // The file that the description names is the one that the user will edit.
+    const files = new Set<string>();
+    const edit = describeChange(change, steps, setup, (file) => {
+      files.add(file);
+      return nameOf(file);
+    });
+    return { change, edit, files };
+  });
+  const sequels = edits.flatMap(({ change, files }) => {
+    const member = memberOf(setup, change.service);
+    return [...files]
+      .filter((file) => file !== change.service.span.file)
+      .flatMap((file) => (member ? afterEditOf(file, member, setup.machine) : []))
+      .map((edit) => ({ change, edit }));
+  });
+  const described = [...edits, ...sequels];
+  return groupBy(described, ({ edit }) => render(edit)).map((same) => {
+    const names = same.map(({ change }) =>
+      'isTop' in change ? change.service.project : change.service.name,
+    );
+    return text('{0}: {1}', [...new Set(names)].join(', '), same[0].edit);
+  });
+}
+
+export function patchOf(
+  original: Draft,
+  draft: Draft,
+  { nameOf }: FileFacts,
+): Omit<Patch, 'result' | 'dataKeeping'> | undefined {
+  const files = [...draft.files]
+    .map(([path, after]) => ({
+      path,
+      name: nameOf(path),
+      before: original.setup.machine.read(path) ?? '',
+      after,
+    }))
+    .filter(({ before, after }) => before !== after);
+  if (files.length === 0) return undefined;
+  return {
+    folder: original.setup.projects[0]?.folder ?? '',
+    files,
+    diff: files.flatMap((file) => shownDiff(file, [original.setup, draft.setup])).join('\n'),
+  };
+}

@@ -1,0 +1,91 @@
+/** The next start in words, for every front end. */
+import { namesOf } from '../core/model/node-names';
+import type { NextStart, NextStep, Patch, StartProblem } from '../core/model/observed/next-start';
+import { joinTexts, type Text, text } from '../core/model/text';
+
+export const BACKED_UP_FIRST = text('Topology Lab backs that data up before it changes the files.');
+
+/** What qualifies “healthy” and “repaired”; undefined if the next start has no known problem. */
+export function startCaveat(next: NextStart | undefined): Text | undefined {
+  if (!next || next.problems.length === 0) return undefined;
+  return next.problems.some(({ losesData }) => losesData)
+    ? text('the next start would lose data')
+    : text('the next start would have problems');
+}
+
+export const placesOf = ({ places }: StartProblem): string =>
+  places.map(({ name, line }) => `${name}:${line}`).join(', ');
+
+export const fileNames = ({ files }: Patch): string => namesOf(files);
+
+export const WITHOUT_COMPOSE: Text = text(
+  'whether Compose reads the files the same way (it is not installed)',
+);
+
+export function startGaps({ notChecked }: Pick<NextStart, 'notChecked'>): Text | undefined {
+  const joined = joinTexts(notChecked, '; ');
+  return joined && text('Not checked: {0}', joined);
+}
+
+/** Why nothing is known about the next start, or why files are left alone. */
+export const startObstacle = ({
+  obstacle,
+  isRead,
+}: Pick<NextStart, 'obstacle' | 'isRead'>): Text | undefined =>
+  obstacle &&
+  (isRead
+    ? text('{0}, so it is left as it is.', obstacle)
+    : text('The next start was not checked, and no file is changed. {0}.', obstacle));
+
+/** Set if Compose has not checked a patch. */
+export const patchCaveat = ({ review }: Patch): Text | undefined =>
+  review?.isConfirmed
+    ? undefined
+    : text('Compose is not installed here, so it has not checked the patched files.');
+
+/** What is left to do once a patch is applied. @param commands `below` if the caller lists them afterwards */
+export function afterPatch(patch: Patch, commands: 'inline' | 'below' = 'inline'): Text {
+  const steps = patch.review?.steps ?? [];
+  const isUnsafe = patch.result.problems.some(({ losesData }) => losesData);
+  const sentences = [
+    patchCaveat(patch) ?? [],
+    steps.length > 0 && isUnsafe ? text('First solve the remaining problems that would lose data.') : [],
+    ...steps.map((step) => stepSentences(step, isUnsafe, commands === 'below')),
+  ].flat();
+  const effect = joinTexts(sentences, ' ') ?? text('It takes effect at the next start.');
+  const deletes = steps.some(({ emptied, atRisk }) => emptied.length + atRisk.length > 0);
+  const promise = deletes ? [BACKED_UP_FIRST] : [];
+  return joinTexts([effect, ...(patch.backups ?? promise)], ' ') ?? effect;
+}
+
+function stepSentences(
+  { folder, commands, emptied, isCopied, atRisk, interrupted, keepsKeys }: NextStep,
+  isUnsafe: boolean,
+  areListedBelow: boolean,
+): Text[] {
+  const inOrder = commands
+    .map((command) => text('“{0}”', command))
+    .reduce((first, later) => text('{0}, then {1}', first, later));
+  const sentences = [
+    areListedBelow
+      ? text('It takes effect when you run the following in {0}.', folder)
+      : text('It takes effect with {0}, run in {1}.', inOrder, folder),
+  ];
+  if (emptied.length > 0)
+    sentences.push(
+      isCopied
+        ? text(
+            'That deletes the present keys: {0} would come back empty, and the replicas would copy that.',
+            emptied.join(', '),
+          )
+        : text('That deletes the present keys: {0} would come back empty.', emptied.join(', ')),
+    );
+  else if (keepsKeys && !isUnsafe) sentences.push(text('That keeps the keys.'));
+  if (atRisk.length > 0)
+    sentences.push(text('That deletes any data that {0} has saved in its container.', atRisk.join(', ')));
+  if (interrupted.length > 0)
+    sentences.push(
+      text('{0} would be down for a moment, which can start a failover.', interrupted.join(', ')),
+    );
+  return sentences;
+}

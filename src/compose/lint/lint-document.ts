@@ -1,0 +1,44 @@
+import { type Document, note, type Section } from '../../core/document';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { isPartial, type LintResult } from './lint-result';
+
+/** The check of a project as a report, with what a list of problems leaves out. */
+export function lintDocument(
+  name: string,
+  result: LintResult,
+  nameOf: (file: string) => string,
+  upCommand: string,
+): Document {
+  const { problems, notChecked, ignored, services } = result;
+  const lead: Text[] = [];
+  if (services.length > 0) lead.push(text('Checked from the files alone: {0}.', services.join(', ')));
+  else if (notChecked.length === 0)
+    lead.push(text('No replication, Sentinel or Cluster was found in this project.'));
+  if (services.length > 0 && problems.length === 0)
+    lead.push(
+      text('No problem was found.'),
+      text('Only what concerns the servers was checked; “docker compose config” checks the rest.'),
+    );
+  if (ignored > 0) lead.push(text('Problems ignored by comments: {0}.', ignored));
+  const rows = problems.map(({ place, rule, what, cure, withheld }) => [
+    `${nameOf(place.file)}:${place.line}`,
+    rule,
+    what,
+    joinTexts([withheld ?? [], joinTexts(cure, '; ') ?? []].flat(), ' ') ?? '',
+  ]);
+  const head = [text('Line'), text('Rule'), text('Problem'), text('Cure')];
+  const sections: Section[] = [
+    { title: text('Problems'), parts: rows.length > 0 ? [{ kind: 'grid', head, rows }] : [] },
+    { title: text('Not checked'), parts: notChecked.map(note) },
+    {
+      title: text('Check the rest on real servers'),
+      parts: isPartial(result)
+        ? [
+            note(text('Run these commands in the project’s folder:')),
+            { kind: 'commands', lines: [upCommand, 'redis-topology-lab status'] },
+          ]
+        : [],
+    },
+  ];
+  return { heading: name, lead, sections: sections.filter(({ parts }) => parts.length > 0) };
+}

@@ -1,0 +1,107 @@
+/** Has Compose check a patch before it is offered. */
+
+import { Failure, withCause } from '../../core/model/failure';
+import type { PatchedFile } from '../../core/model/observed/next-start';
+import { type Text, text } from '../../core/model/text';
+import { allServices, type BeforeAndAfter, changedKeys, unintendedChanges } from '../read/compare-readings';
+import { isEnabled, type Project } from '../read/project';
+import { type Compose, namedProfiles, Rejection } from './compose-config';
+import type { ProjectFiles } from './project-files';
+import { type ScratchProject, withScratchProject } from './scratch-project';
+
+/** The profiles to pass to Compose; undefined leaves the choice to `COMPOSE_PROFILES`. */
+type Profiles = readonly string[] | undefined;
+
+/**
+ * Why a patch must not be applied to a project; undefined if Compose accepts it with each choice of profiles with which it
+ * accepts the present files, and sees the same changes as we do.
+ * @param resolved the present project as Compose resolves it with the active profiles
+ */
+export async function objectionTo(
+  patched: readonly PatchedFile[],
+  ours: BeforeAndAfter,
+  resolved: Project,
+  compose: Compose,
+  machine: ProjectFiles,
+): Promise<Text | undefined> {
+  const { inputFiles, folder, shellFolder = folder } = ours.after;
+  if (!patched.some(({ path }) => inputFiles.includes(path))) return undefined;
+  const files = new Map<string, Buffer>();
+  for (const file of new Set([...ours.before.inputFiles, ...inputFiles])) {
+    const content = patched.find(({ path }) => path === file)?.after ?? machine.read(file);
+    if (content !== undefined) files.set(file, machine.encode(file, content));
+  }
+  // Compose 1 checks that the folder in `build: ./app` exists, so the copy needs those folders too.
+  const folders = [
+    folder,
+    shellFolder,
+    ...allServices(ours.after).flatMap(({ build }) => build?.context ?? []),
+  ];
+  const check = async (
+    copy: ScratchProject,
+    profiles: Profiles,
+    isActive: boolean,
+  ): Promise<Text | undefined> => {
+    const before = isActive
+      ? resolved
+      : await compose.resolve({ ...ours.before, profiles }, machine).catch(unlessRejected);
+    if (!before) return undefined;
+    const request = {
+      name: ours.after.name,
+      folder: copy.pathOf(folder),
+      shellFolder: copy.pathOf(shellFolder),
+      files: ours.after.files.map(copy.pathOf),
+      envFiles: ours.after.envFiles.map((file) => (files.has(file) ? copy.pathOf(file) : file)),
+      profiles,
+    };
+    const after = await compose.resolve(request, machine, copy.inPlace);
+    if (!after) throw new Failure(text('Compose can no longer be started'));
+    const active = new Set(profiles ?? ours.after.defaultProfiles);
+    const paths = unintendedChanges(ours, { before, after }, (service) =>
+      isEnabled(service.profiles, active),
+    );
+    return paths.length > 0
+      ? text('Compose would not read the patched project as intended ({0})', paths.join(', '))
+      : undefined;
+  };
+  try {
+    return await withScratchProject(files, folders, machine.log, async (copy) => {
+      for (const [i, profiles] of choicesOfProfiles(ours).entries()) {
+        const objection = await check(copy, profiles, i === 0);
+        if (objection) return objection;
+      }
+      return undefined;
+    });
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return error instanceof Rejection
+      ? text('Compose would reject the patched project ({0})', error.why ?? '')
+      : text('Compose could not check the patched project ({0})', withCause(error));
+  }
+}
+
+function unlessRejected(error: unknown): undefined {
+  if (!(error instanceof Rejection)) throw error;
+  return undefined;
+}
+
+/** The active profiles first; then the default ones, none, all and those of changed services, as far as they start other services. */
+function choicesOfProfiles({ before, after: project }: BeforeAndAfter): Profiles[] {
+  const changed = project.inactive.filter((service) => {
+    const old = before.inactive.find(({ name }) => name === service.name);
+    return !old || changedKeys(old, service).length > 0;
+  });
+  const services = allServices(project);
+  const choices = [
+    namedProfiles(project),
+    undefined,
+    [],
+    [...new Set(services.flatMap(({ profiles }) => profiles))],
+    ...changed.map(({ profiles }) => profiles.slice(0, 1)),
+  ];
+  const started = choices.map((profiles) => {
+    const active = new Set(profiles ?? project.defaultProfiles);
+    return services.map((service) => isEnabled(service.profiles, active)).join();
+  });
+  return choices.filter((_, i) => started.indexOf(started[i] ?? '') === i);
+}

@@ -1,0 +1,20 @@
+import { networkInterfaces } from 'node:os';
+import type { Engine } from '../../core/docker/engine';
+import { listGateways } from '../../core/docker/networks/networks';
+import { distinctBy } from '../../core/model/util/group-by';
+import type { HostInterface } from '../checks/check-context';
+
+export const ownInterfaces = (): HostInterface[] =>
+  Object.values(networkInterfaces()).flatMap(
+    (all) => all?.map(({ address, cidr }) => ({ address, subnet: cidr ?? `${address}/32` })) ?? [],
+  );
+
+/**
+ * The addresses at which containers reach this machine. Node leaves out a bridge that has no containers, such as
+ * 172.17.0.1, and sees none of those in Docker Desktop's virtual machine.
+ * @throws Failure
+ */
+export async function hostInterfacesOf(engine: Engine): Promise<HostInterface[]> {
+  const all = [...ownInterfaces(), ...(await listGateways(engine))];
+  return distinctBy(all, (one) => one.address);
+}

@@ -1,0 +1,35 @@
+import type { Application } from '../../core/application';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { containersOf } from '../../diagnosis/discovery/name-members';
+import { withoutServers } from '../checks/check-context';
+import { groupsIn } from '../checks/groups';
+import { readSetup } from '../setup';
+import { projectsOnEngine } from './project-containers';
+import { ProjectFiles } from './project-files';
+
+/**
+ * A project whose links are broken falls into several topologies, such as `shop (a)` and `shop (b)`. If its files mean them
+ * to be one, this puts them together under the project's name, for as long as this process runs.
+ * @returns whether it has done so
+ * @throws Failure if the files cannot be read
+ */
+export async function rejoinProject(
+  { monitor, log }: Application,
+  name: string,
+  parts: readonly [TopologySnapshot, ...TopologySnapshot[]],
+): Promise<boolean> {
+  const engine = await monitor.connect();
+  if (!engine.local) return false;
+  const nodes = parts.flatMap((part) => part.nodes);
+  const { projects, containers } = await projectsOnEngine(engine, { ...parts[0], nodes });
+  if (projects.length !== 1 || projects[0]?.name !== name) return false;
+  const machine = new ProjectFiles(projects, log);
+  const setup = readSetup({ projects, containers, machine, nodes, resolved: [] });
+  const isOne = groupsIn(setup, withoutServers([])).some(
+    ({ shape, members }) =>
+      shape !== 'none' &&
+      parts.every((part) => members.some(({ node }) => node && part.nodes.includes(node))),
+  );
+  if (isOne) monitor.discovery.nameMembers(name, parts.flatMap(containersOf));
+  return isOne;
+}

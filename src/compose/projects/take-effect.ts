@@ -1,0 +1,95 @@
+/** Works out the commands that make a patch take effect. */
+
+import type { Engine } from '../../core/docker/engine';
+import { request } from '../../core/docker/engine';
+import { inspectImage } from '../../core/docker/images/images';
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import type { NextStep, Patch } from '../../core/model/observed/next-start';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { getOrCreate } from '../../core/model/util/cache';
+import { engineOf } from '../../diagnosis/repair/plans/by-hand';
+import { type ProjectState, planNextStep } from '../next-step';
+import type { Project } from '../read/project';
+import type { Setup } from '../setup';
+import { commandLine } from './compose-command';
+import { type Compose, namedProfiles } from './compose-config';
+import { CONFIG_HASH, type LabeledContainer, type Projects } from './project-containers';
+
+export interface StepSources {
+  readonly engine: Engine;
+  readonly compose: Compose;
+  readonly found: Projects;
+  readonly topology: TopologySnapshot;
+  readonly log: Log;
+}
+
+/** The commands to run after a patch: one step for each project that it changes. */
+export async function nextSteps(
+  patch: Patch,
+  setups: { readonly before: Setup; readonly after: Setup },
+  sources: StepSources,
+): Promise<NextStep[]> {
+  const steps: NextStep[] = [];
+  for (const [i, project] of setups.before.projects.entries()) {
+    const planned = planNextStep(project.name, setups, patch, await stateOf(project, sources));
+    if (!planned) continue;
+    const { invocations, ...effect } = planned;
+    const patched = setups.after.projects[i] ?? project;
+    steps.push({
+      ...effect,
+      folder: sources.found.startedIn.get(project.name) ?? project.shellFolder ?? project.folder,
+      commands: invocations.map((one) =>
+        commandLine(
+          one,
+          sources.compose.program,
+          patched,
+          setups.after.machine,
+          engineOf(sources.topology).docker?.slice(1),
+        ),
+      ),
+    });
+  }
+  return steps;
+}
+
+async function stateOf(
+  project: Project,
+  { engine, compose, found, topology, log }: StepSources,
+): Promise<ProjectState> {
+  /** Without an answer, the commands name their services, and remove a network themselves. */
+  const orUnknown = (error: unknown): undefined => {
+    if (!(error instanceof Failure)) throw error;
+    log.debug(errorMessage(error));
+    return undefined;
+  };
+  const containers = found.containers.filter((one) => one.project === project.name);
+  const hashes = await compose.hashes({ ...project, profiles: namedProfiles(project) }).catch(orUnknown);
+  const imageIds = new Map<string, Promise<string | undefined>>();
+  // Image ids are compared too: after a pull or a build, `redis:8` may be another image than the container runs.
+  const isUpToDate = async ({ service, configHash, imageName, imageId }: LabeledContainer) =>
+    configHash !== undefined &&
+    hashes?.get(service) === configHash &&
+    imageId ===
+      (await getOrCreate(imageIds, imageName, () =>
+        inspectImage(engine, imageName).then(({ id }) => id, orUnknown),
+      ));
+  const upToDate = new Set(containers.map(({ service }) => service));
+  for (const container of containers) if (!(await isUpToDate(container))) upToDate.delete(container.service);
+  const replaceable = new Set<string>();
+  for (const { name } of project.networks) {
+    const what = text('Network {0} could not be inspected', name);
+    const network = await request(engine, what, () => engine.docker.getNetwork(name).inspect()).catch(
+      orUnknown,
+    );
+    if (network?.Labels?.[CONFIG_HASH]) replaceable.add(name);
+  }
+  const { shape } = topology;
+  return {
+    containers,
+    upToDate,
+    replaceable,
+    shape: shape === 'cluster' || shape === 'sentinel' ? shape : 'other',
+  };
+}

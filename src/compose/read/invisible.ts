@@ -1,0 +1,65 @@
+/** Characters that come with text from a web page or a Chinese input method, and that look like a space or like nothing. */
+import type { Range } from '../../core/startup/traced';
+
+const SPACES: Readonly<Record<string, string>> = {
+  '\u00a0': 'NO-BREAK SPACE',
+  '\u1680': 'OGHAM SPACE MARK',
+  '\u2000': 'EN QUAD',
+  '\u2001': 'EM QUAD',
+  '\u2002': 'EN SPACE',
+  '\u2003': 'EM SPACE',
+  '\u2004': 'THREE-PER-EM SPACE',
+  '\u2005': 'FOUR-PER-EM SPACE',
+  '\u2006': 'SIX-PER-EM SPACE',
+  '\u2007': 'FIGURE SPACE',
+  '\u2008': 'PUNCTUATION SPACE',
+  '\u2009': 'THIN SPACE',
+  '\u200a': 'HAIR SPACE',
+  '\u202f': 'NARROW NO-BREAK SPACE',
+  '\u205f': 'MEDIUM MATHEMATICAL SPACE',
+  '\u3000': 'IDEOGRAPHIC SPACE',
+};
+
+const NAMES: Readonly<Record<string, string>> = {
+  ...SPACES,
+  '\u00ad': 'SOFT HYPHEN',
+  '\u200b': 'ZERO WIDTH SPACE',
+  '\u200c': 'ZERO WIDTH NON-JOINER',
+  '\u200e': 'LEFT-TO-RIGHT MARK',
+  '\u200f': 'RIGHT-TO-LEFT MARK',
+  '\u202a': 'LEFT-TO-RIGHT EMBEDDING',
+  '\u202c': 'POP DIRECTIONAL FORMATTING',
+  '\u2060': 'WORD JOINER',
+  '\ufeff': 'BYTE ORDER MARK',
+  '\u200d': 'ZERO WIDTH JOINER',
+};
+
+/** For the brackets of a regular expression. */
+export const INVISIBLE = Object.keys(NAMES).join('');
+
+const ALL = new RegExp(`[${INVISIBLE}]`, 'g');
+
+export const hasInvisible = (written: string): boolean => written.search(ALL) >= 0;
+
+export const isInvisibleSpace = (char: string): boolean => char in SPACES;
+
+/** Such as `U+00A0 NO-BREAK SPACE`. */
+export const nameOfInvisible = (char: string): string =>
+  `U+${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')} ${NAMES[char]}`;
+
+/** Text as it looks. */
+export const asSeen = (written: string): string =>
+  written.replace(ALL, (char) => (isInvisibleSpace(char) ? ' ' : ''));
+
+/** An invisible character, and what is meant in its place: a space or nothing. */
+export interface Slip extends Range {
+  readonly text: string;
+}
+
+/** Each invisible character in a part of a file, as it looks. @param from the offset of that part */
+export const slipsIn = (part: string, from: number): Slip[] =>
+  [...part.matchAll(ALL)].map(({ 0: char, index }) => ({
+    start: from + index,
+    end: from + index + 1,
+    text: asSeen(char),
+  }));

@@ -1,0 +1,108 @@
+/** How much of a project is read. Reading is synchronous, so a file of a few lines must not expand without end. */
+import { Failure } from '../../core/model/failure';
+import { type Text, text } from '../../core/model/text';
+import { type Place, placeOf, type Span } from '../../core/startup/traced';
+
+const MB = 1024 * 1024;
+
+/** The largest file that is read. Labels and mounts may name anything, such as a database. */
+export const MAX_FILE_BYTES = MB;
+
+/**
+ * The largest size of a project with its aliases, variables, `extends`, `include` and port ranges written out, in
+ * characters.
+ */
+export const MAX_EXPANDED = 4 * MB;
+
+/** What a value counts besides its text: about what indentation and punctuation would take. */
+export const VALUE_SIZE = 16;
+
+/** What a Compose file counts besides its values, each time that it is included or extended. */
+export const FILE_SIZE = 2048;
+
+/** The deepest nesting of collections in YAML, defaults in defaults, `extends`, `include` and `volumes_from`. */
+export const MAX_DEPTH = 64;
+
+/** The most services of a project that is linted. */
+export const MAX_SERVICES = 2000;
+
+export const tooLarge = (file: string): Text =>
+  text('{0} is larger than the limit of {1} MB', file, MAX_FILE_BYTES / MB);
+
+export const expandsTooFar = (file: string): Text =>
+  text(
+    'With the aliases, variables and includes of {0} written out, the project exceeds the limit of {1} MB',
+    file,
+    MAX_EXPANDED / MB,
+  );
+
+export const tooDeep = (file: string): Text =>
+  text('{0} refers to itself, or is nested deeper than the limit of {1} levels', file, MAX_DEPTH);
+
+export const tooManyServices = (file: string): Text =>
+  text('The project of {0} has more services than the limit of {1}', file, MAX_SERVICES);
+
+/** Whether reading stopped at a limit, so that it is unknown what the project has. */
+export const isBeyondLimit = ({ what }: Failure): boolean =>
+  [expandsTooFar, tooDeep, tooManyServices].some((limit) => limit('').key === what.key);
+
+/** Says where a file cannot be read. It never quotes the line, which may have a password. */
+export class UnreadableFile extends Failure {
+  readonly place: Place;
+
+  constructor(what: Text, span: Span, content: string, reason?: string) {
+    const place = placeOf(span, content);
+    super(what, { why: `line ${place.line}, column ${place.column}${reason ? `: ${reason}` : ''}` });
+    this.place = place;
+  }
+}
+
+/** Counts the work of reading one project. */
+export class Budget {
+  #spent = 0;
+
+  constructor(private readonly read: (file: string) => string | undefined) {}
+
+  get spent(): number {
+    return this.#spent;
+  }
+
+  get isSpent(): boolean {
+    return this.#spent > MAX_EXPANDED;
+  }
+
+  /** @throws UnreadableFile once the project has become too large */
+  spend(size: number, at: Span): void {
+    this.#spent += size;
+    if (this.isSpent) this.refuse(expandsTooFar(at.file), at);
+  }
+
+  refuse(what: Text, at: Span, reason?: string): never {
+    throw new UnreadableFile(what, at, this.read(at.file) ?? '', reason);
+  }
+}
+
+/**
+ * Remembers what was parsed last, by file and content: each attempted edit reads the whole project again, although
+ * it changes one file.
+ */
+export function cachedByContent<T>(
+  parse: (file: string, content: string) => T,
+): (file: string, content: string) => T {
+  const maxEntries = 64;
+  let recent: { readonly file: string; readonly content: string; readonly parsed: T }[] = [];
+  return (file, content) => {
+    const known = recent.find((one) => one.file === file && one.content === content);
+    const entry = known ?? { file, content, parsed: parse(file, content) };
+
+    let size = 0;
+    let versions = 0;
+    recent = [entry, ...recent.filter((one) => one !== entry)].filter((one, i) => {
+      size += one.content.length;
+      // A fix goes through many versions of one file, and returns only to the latest.
+      if (one.file === file && ++versions > 2) return false;
+      return i === 0 || (i < maxEntries && size <= MAX_FILE_BYTES);
+    });
+    return entry.parsed;
+  };
+}

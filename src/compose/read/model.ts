@@ -1,0 +1,192 @@
+/** What a Compose project is made of, once its files are merged. */
+
+import type { Failure } from '../../core/model/failure';
+import type { Span, Traced, Word } from '../../core/startup/traced';
+import type { YamlMap, YamlNode } from './yaml-tree';
+
+/** What Compose writes on a container about its project. Anyone else can write the same. */
+export interface ProjectLabels {
+  readonly name: string;
+  readonly folder: string;
+  readonly files: readonly string[];
+  readonly envFiles: readonly string[];
+  /** The services that have containers. No label names the profiles, so these tell which were active. */
+  readonly existing?: readonly string[];
+  /** The profiles given with `--profile`, where that is known. */
+  readonly chosenProfiles?: readonly string[] | undefined;
+  /** Where Compose was run, and so the value of `PWD`. By default, the project's folder. */
+  readonly shellFolder?: string;
+  /**
+   * Set if the files are read as a new checkout, which lacks what its owner supplies later. Variables that are not set are
+   * then unknown, and a service that cannot be read does not keep the others from being read.
+   */
+  readonly isCheckout?: boolean | undefined;
+}
+
+export type PathKind = 'file' | 'absent' | 'emptyFolder' | 'folderOfOne' | 'folder';
+
+/** The machine on which Compose runs. */
+export interface Machine {
+  /** Undefined if there is no such file, or if it cannot be read. */
+  readonly read: (file: string) => string | undefined;
+  /** What is special about a file that exists. One in UTF-16 can be read all the same. */
+  readonly troubleWith?: (file: string) => 'tooLarge' | 'unreadable' | 'utf16' | undefined;
+  /** The offset of a file's first byte that is not UTF-8. Undefined if there is none, or if the file is in UTF-16. */
+  readonly invalidUtf8At?: (file: string) => number | undefined;
+  /** Undefined if that cannot be told. Docker leaves an empty folder where a mount has named a file that was not there. */
+  readonly kindOf?: (path: string) => PathKind | undefined;
+  /** Whether the user of an image could write there. False if it does not exist, since Docker then creates it for root. */
+  readonly isOpenToAll?: (path: string) => boolean;
+  /** Undefined where files have no such permission, as on Windows. */
+  readonly isExecutable?: (file: string) => boolean | undefined;
+  /** What a folder contains. */
+  readonly namesIn?: (folder: string) => readonly string[];
+  readonly relative?: (folder: string, path: string) => string;
+  /** The project's files that have a name, in whichever of its folders. */
+  readonly filesNamed?: (name: string) => readonly string[];
+  readonly resolve: (folder: string, path: string) => string;
+  readonly variables: Readonly<Record<string, string | undefined>>;
+}
+
+export interface Project extends ProjectLabels {
+  /** What its variables or files call it, which `--project-name` overrides. */
+  readonly writtenName: string | undefined;
+  readonly roots: readonly YamlMap[];
+  /** The services that `up` starts with the active profiles. */
+  readonly services: readonly Service[];
+  /** The services of the other profiles. */
+  readonly inactive: readonly Service[];
+  /** The active profiles: those of `COMPOSE_PROFILES`, and as few more as the existing services need. */
+  readonly profiles: readonly string[];
+  /** The profiles in `COMPOSE_PROFILES`, which `--profile` replaces. */
+  readonly defaultProfiles: readonly string[];
+  readonly networks: readonly Network[];
+  /** Its YAML files, with those that it includes or extends. */
+  readonly composeFiles: readonly string[];
+  /** Its `.env` files, and those of its services. */
+  readonly variableFiles: readonly string[];
+  /** All that Compose opens to resolve it, if they exist. */
+  readonly inputFiles: readonly string[];
+  /** The value of a variable in its own files. */
+  readonly variable: (name: string) => string | undefined;
+  /** What each key at the top means, but for `services`. Networks and the like are apart, as in `networks.default`. */
+  readonly meaning: () => ReadonlyMap<string, string>;
+}
+
+export interface Network {
+  readonly key: string;
+  /** The network's name on the engine, such as `shop_default`. */
+  readonly name: string;
+  readonly isExternal: boolean;
+  readonly subnet: string | undefined;
+  readonly gateway: string | undefined;
+  /** The part of the subnet from which the engine assigns addresses. */
+  readonly range: string | undefined;
+  /** The position of that subnet in `ipam.config`. */
+  readonly pool: number;
+  readonly hasOnePool: boolean;
+}
+
+export interface ServiceMount {
+  /** `fresh`: an anonymous volume or a tmpfs, which is empty after `down` and `up`. */
+  readonly kind: 'bind' | 'volume' | 'fresh';
+  /** A path on the machine, or the volume's name on the engine. */
+  readonly source: string;
+  readonly target: string;
+  readonly isReadOnly: boolean;
+  /** Set for a config or a secret that is written in the Compose file, or comes from a variable. */
+  readonly content?: Traced | undefined;
+  /** The name of that variable. */
+  readonly variable?: string | undefined;
+  /** Set if it comes from `secrets`. */
+  readonly isSecret?: boolean;
+  /** Where the source of a bind mount is written, and the folder from which that path starts. */
+  readonly written?: { readonly span: Span; readonly folder: string } | undefined;
+  readonly span: Span;
+}
+
+export interface ServiceNetwork extends Pick<Network, 'key' | 'name'> {
+  readonly address: string | undefined;
+  readonly aliases: readonly string[];
+}
+
+export interface ServicePort {
+  /** Empty for all addresses. IPv6 addresses, such as `::` and `::1`, have no brackets. */
+  readonly hostIp: string;
+  /** Undefined if the engine chooses one. */
+  readonly published: number | undefined;
+  readonly target: number;
+  readonly node: YamlNode;
+}
+
+export interface Dependency {
+  readonly condition: string;
+  readonly span: Span;
+  /** Whether it follows from `links`, `volumes_from` or a `service:` mode, rather than from `depends_on`. */
+  readonly isImplied: boolean;
+  /** Whether Compose restarts the service together with the one that it depends on. */
+  readonly restarts: boolean;
+}
+
+export interface Build {
+  readonly context: string;
+  readonly dockerfile: string;
+  readonly args: ReadonlyMap<string, string>;
+  /** False with `target` or `dockerfile_inline`, where the image is not the last stage of that file. */
+  readonly isLastStage: boolean;
+}
+
+/** A variable that is used without a default, and that neither a file nor this shell sets. */
+export interface UnsetVariable {
+  readonly name: string;
+  /** The key of the service, such as `command`, or the name of the container's variable in which it is used. */
+  readonly usedIn: string;
+  readonly isInEnvironment: boolean;
+  /** The whole value that contains it. */
+  readonly within: string;
+  readonly span: Span;
+}
+
+export interface Service {
+  readonly project: string;
+  readonly name: string;
+  /** Its definitions in the project's files. Later ones override earlier ones. */
+  readonly definitions: readonly YamlMap[];
+  /** Where each of those definitions is, including the service's name. */
+  readonly extents: readonly Span[];
+  /** Where the service's name is in its first definition. */
+  readonly span: Span;
+  readonly image: string;
+  readonly imageChars: Traced;
+  readonly build: Build | undefined;
+  readonly entrypoint: readonly Word[] | undefined;
+  readonly command: readonly Word[] | undefined;
+  readonly environment: ReadonlyMap<string, Traced>;
+  /** What Compose drops from its command: all from the first operator of a shell on. */
+  readonly dropped: { readonly key: 'entrypoint' | 'command'; readonly chars: Traced } | undefined;
+  readonly unsetVariables: readonly UnsetVariable[];
+  /** The first of its env files that a checkout lacks. */
+  readonly missingEnvFile: { readonly path: string; readonly span: Span } | undefined;
+  /** Why a part of it could not be read in a checkout. That matters only if it belongs to a topology. */
+  readonly failure: Failure | undefined;
+  readonly workingDir: string | undefined;
+  readonly mounts: readonly ServiceMount[];
+  /** Its `network_mode`, such as `host`; empty if it has networks of its own. */
+  readonly networkMode: string;
+  readonly networks: readonly ServiceNetwork[];
+  /** The names by which the others on its networks find it. */
+  readonly hostnames: readonly string[];
+  /** The services that it knows through `links`, by the names that it has for them. */
+  readonly links: ReadonlyMap<string, string>;
+  readonly extraHosts: ReadonlyMap<string, string>;
+  readonly ports: readonly ServicePort[];
+  /** Empty if it starts whichever profiles are active. */
+  readonly profiles: readonly string[];
+  readonly dependsOn: ReadonlyMap<string, Dependency>;
+  /** How many containers a plain `up` starts. */
+  readonly scale: number;
+  /** As written: services, whose mounts are among its own, and `container:NAME`, whose mounts no file tells. */
+  readonly volumesFrom: readonly string[];
+  /** What each of its keys means, to tell whether an edit has changed it. */
+  readonly meaning: ReadonlyMap<string, string>;
+}

@@ -1,0 +1,142 @@
+/** What a service mounts: `volumes`, `tmpfs`, `configs`, `secrets` and `volumes_from`. */
+
+import { distinctBy } from '../../core/model/util/group-by';
+import { spanOf, withoutEmptyMarks } from '../../core/startup/traced';
+import { hasGap } from './interpolate';
+import { type Budget, MAX_DEPTH, tooDeep, VALUE_SIZE } from './limits';
+import type { Machine, Service, ServiceMount } from './model';
+import { booleanOf, charsOf, fieldAt, itemsOf, stringAt, stringOf, type Value } from './values';
+
+/** What the definition of a service refers to. */
+export interface ProjectContext {
+  readonly project: string;
+  /** The merged files. */
+  readonly model: Value | undefined;
+  readonly machine: Machine;
+}
+
+/** A network or a volume, as the engine knows it. */
+export function resourceOf(
+  { project, model }: ProjectContext,
+  section: 'networks' | 'volumes',
+  key: string,
+): { name: string; isExternal: boolean } {
+  const external = fieldAt(model, section, key, 'external');
+  const isExternal = external?.node.kind === 'map' || booleanOf(external) === true;
+  const name = stringAt(model, section, key, 'name') ?? stringAt(external, 'name');
+  return { name: name ?? (isExternal ? key : `${project}_${key}`), isExternal };
+}
+
+const lastByTarget = (mounts: readonly ServiceMount[]): ServiceMount[] =>
+  distinctBy(mounts, (mount) => mount.target);
+
+export function mountsOf(service: Value, projectContext: ProjectContext): ServiceMount[] {
+  const each = (key: string) => itemsOf(fieldAt(service, key));
+  const mounts = [
+    ...each('volumes').map((one) => volumeMount(one, projectContext)),
+    ...each('tmpfs').map(tmpfsMount),
+    ...each('configs').map((one) => providedMount('configs', one, projectContext)),
+    ...each('secrets').map((one) => providedMount('secrets', one, projectContext)),
+  ];
+  return lastByTarget(mounts.map((mount) => ({ ...mount, target: cleanPath(mount.target) })));
+}
+
+function cleanPath(path: string): string {
+  const parts: string[] = [];
+  for (const part of path.split('/'))
+    if (part === '..') parts.pop();
+    else if (part !== '' && part !== '.') parts.push(part);
+  return `${path.startsWith('/') ? '/' : ''}${parts.join('/')}`;
+}
+
+const tmpfsMount = (value: Value): ServiceMount => ({
+  kind: 'fresh',
+  source: '',
+  target: stringOf(value)?.split(':', 1)[0] ?? '',
+  isReadOnly: false,
+  span: value.node.span,
+});
+
+/** `source:target:mode`. A single letter before a colon is a drive, on every system. */
+export const shortVolumeParts = (value: Value): string[] | undefined =>
+  stringOf(value)?.match(/\p{L}:[^:]*|[^:]+/gu) ?? undefined;
+
+/** Nobody can look into it, as with a volume. Its place keeps it apart from other unknown sources. */
+const unknownSource = ({ node }: Value): Pick<ServiceMount, 'kind' | 'source'> => ({
+  kind: 'volume',
+  source: `?${node.span.start}`,
+});
+
+function volumeMount(value: Value, projectContext: ProjectContext): ServiceMount {
+  const parts = shortVolumeParts(value);
+  const source = parts ? parts.length > 1 && parts[0] : stringAt(value, 'source');
+  const mode = parts?.[2]?.split(',').findLast((option) => option === 'ro' || option === 'rw');
+  const common = {
+    target: (parts ? (parts[1] ?? parts[0]) : stringAt(value, 'target')) ?? '',
+    isReadOnly: parts ? mode === 'ro' : booleanOf(fieldAt(value, 'read_only')) === true,
+    span: value.node.span,
+  };
+  const type = stringAt(value, 'type') ?? (/^([./~]|\\\\|\p{L}:)/u.test(source || '') ? 'bind' : 'volume');
+  if (!source || type === 'tmpfs') return { ...common, kind: 'fresh', source: '' };
+  if (hasGap(source)) return { ...common, ...unknownSource(value) };
+  if (type === 'bind') {
+    const { folder } = value.scope;
+    const span = spanOf(
+      withoutEmptyMarks(charsOf(parts ? value : fieldAt(value, 'source')) ?? []).slice(0, source.length),
+    );
+    return {
+      ...common,
+      kind: 'bind',
+      source: projectContext.machine.resolve(folder, source),
+      written: span && { span, folder },
+    };
+  }
+  if (type === 'volume')
+    return { ...common, kind: 'volume', source: resourceOf(projectContext, 'volumes', source).name };
+  return { ...common, kind: 'volume', source, isReadOnly: true };
+}
+
+function providedMount(
+  section: 'configs' | 'secrets',
+  value: Value,
+  { model, machine }: ProjectContext,
+): ServiceMount {
+  const key = stringAt(value, 'source') ?? stringOf(value) ?? '';
+  const target = stringAt(value, 'target') ?? key;
+  const definition = fieldAt(model, section, key);
+  const file = fieldAt(definition, 'file');
+  const variable = fieldAt(definition, 'environment');
+  const content = variable
+    ? variable.scope.variables(stringOf(variable) ?? '')
+    : charsOf(fieldAt(definition, 'content'));
+  value.scope.budget.spend(content?.length ?? 0, value.whole);
+  return {
+    kind: file ? 'bind' : 'fresh',
+    source: file ? machine.resolve(file.scope.folder, stringOf(file) ?? '') : '',
+    target: target.startsWith('/') ? target : `${section === 'secrets' ? '/run/secrets' : ''}/${target}`,
+    isReadOnly: file !== undefined,
+    content,
+    variable: stringOf(variable),
+    isSecret: section === 'secrets',
+    span: value.node.span,
+    ...(hasGap(stringOf(file)) && unknownSource(value)),
+  };
+}
+
+/** The services with the mounts that `volumes_from` gives them. Compose drops a mode such as `:ro` there. */
+export function withInheritedMounts(services: readonly Service[], budget: Budget): Service[] {
+  const byName = new Map(services.map((service) => [service.name, service]));
+  const allMounts = (service: Service, depth: number): readonly ServiceMount[] => {
+    if (depth > MAX_DEPTH) budget.refuse(tooDeep(service.span.file), service.span);
+    const inherited = service.volumesFrom.flatMap((from) => {
+      const other = byName.get(from.split(':', 1)[0] ?? '');
+      const mounts = other ? allMounts(other, depth + 1) : [];
+      budget.spend(VALUE_SIZE * (1 + mounts.length), service.span);
+      return mounts.filter(({ kind }) => kind !== 'fresh');
+    });
+    return lastByTarget([...inherited, ...service.mounts]);
+  };
+  return services.map((service) =>
+    service.volumesFrom.length > 0 ? { ...service, mounts: allMounts(service, 0) } : service,
+  );
+}

@@ -1,0 +1,129 @@
+/** A topology's Compose projects, with what each service would start. */
+import type { NodeSnapshot } from '../core/model/snapshot';
+import { getOrCreate, oncePer } from '../core/model/util/cache';
+import { groupBy } from '../core/model/util/group-by';
+import type { ImageDefaults } from '../core/startup/images';
+import { imageInFiles } from './read/dockerfile';
+import { type Machine, type Project, type ProjectLabels, readProject, type Service } from './read/project';
+import { readServiceStart, type ServerStart, type ServiceStart } from './read/service-start';
+import { unlessUndecided } from './read/undecided-start';
+
+/** A container of one of the projects, as the engine describes it. */
+export interface ProjectContainer {
+  readonly id: string;
+  readonly project: string;
+  readonly service: string;
+  readonly imageName: string;
+  readonly image: ImageDefaults;
+  /** The entry point, command and environment with which the container was created. */
+  readonly created: Pick<ImageDefaults, 'entrypoint' | 'cmd' | 'env'>;
+  /** When it last read its mounted files, ms since 1970. */
+  readonly startedAt: number;
+  /** When the image that its next container would get was built, ms since 1970. Read only for services with `build`. */
+  readonly builtAt?: number | undefined;
+  /** Undefined unless it has exited. */
+  readonly exitCode: number | undefined;
+}
+
+export interface SetupSources {
+  readonly projects: readonly ProjectLabels[];
+  readonly containers: readonly ProjectContainer[];
+  readonly nodes: readonly NodeSnapshot[];
+  readonly machine: Machine;
+  /** By project: what Compose has made of the services that it reads differently than we do. */
+  readonly resolved: readonly Service[];
+}
+
+/** A service, with one of its containers. */
+export interface Member {
+  readonly service: Service;
+  readonly start: ServiceStart;
+  /** Its image, or the one on which that is built. */
+  readonly baseImage: string;
+  readonly container: ProjectContainer | undefined;
+  /** Undefined if it is no node of the topology. */
+  readonly node: NodeSnapshot | undefined;
+}
+
+export interface ServerMember extends Member {
+  readonly start: ServerStart;
+}
+
+export interface Setup {
+  readonly projects: readonly Project[];
+  /** The members of its services; in a checkout, of every profile. A service that is scaled, or runs several servers, has several. */
+  readonly members: readonly Member[];
+  /** Those that a choice of profiles leaves out, but that another may start beside them. */
+  readonly idle?: readonly Member[];
+  readonly machine: Machine;
+}
+
+/** @throws Failure if a file cannot be read */
+export function readSetup({ projects: labels, containers, nodes, machine, resolved }: SetupSources): Setup {
+  const projects = labels.map((one) => readProject(one, machine));
+  const emptyVolumes = containers.length === 0 ? projects.flatMap(ownVolumes) : [];
+  const members = projects
+    .flatMap(({ services, inactive, isCheckout }) => (isCheckout ? [...services, ...inactive] : services))
+    .map((service) => resolved.find((one) => isSame(one, service)) ?? service)
+    .flatMap((service) => {
+      const own = containers.filter((one) => one.project === service.project && one.service === service.name);
+      const sameImage = containers.find(({ imageName }) => imageName === service.image);
+      const { base: baseImage, defaults } = imageInFiles(service, machine);
+      const image = (own[0] ?? sameImage)?.image ?? defaults;
+      return (own.length > 0 ? own : [undefined]).flatMap((container) => {
+        const inside = nodes.filter((node) => container && node.container?.id === container.id);
+        const masterName = inside[0] && masterNames(inside[0])[0];
+        const facts = { image, containerId: container?.id, masterName, emptyVolumes };
+        const start = unlessUndecided(service, readServiceStart(service, facts, machine));
+        return (inside.length > 0 ? inside : [undefined]).map((node) => ({
+          service,
+          start,
+          baseImage,
+          container,
+          node,
+        }));
+      });
+    });
+  return { projects, members, machine };
+}
+
+/** The volumes that only one service uses. In a new checkout, they are empty when that service starts. */
+function ownVolumes({ name, services, inactive }: Project): string[] {
+  const used = [...services, ...inactive].flatMap(({ mounts }) =>
+    mounts.filter(({ kind }) => kind === 'volume'),
+  );
+  return groupBy(used, ({ source }) => source)
+    .filter(([{ source }, other]) => !other && source.startsWith(`${name}_`))
+    .map(([{ source }]) => source);
+}
+
+export const isSame = (a: Service, b: Service): boolean => a.project === b.project && a.name === b.name;
+
+export const isServer = (member: Member): member is ServerMember => member.start.kind === 'server';
+
+/** The names under which a sentinel monitors its topology's master. */
+export const masterNames = ({ monitors, answer }: NodeSnapshot): readonly string[] =>
+  monitors?.length || answer.kind !== 'sentinel'
+    ? (monitors ?? [])
+    : answer.views.map((view) => view.masterName);
+
+/** The member of a service in a setup that was read again. */
+/** Looks members up by keys, in the order of the files. Searching them all for each service would take quadratic time. */
+export function membersBy(
+  keysOf: (member: Member, setup: Setup) => readonly string[],
+): (setup: Setup, key: string) => readonly Member[] {
+  const indexOf = oncePer((setup: Setup) => {
+    const index = new Map<string, Member[]>();
+    for (const member of setup.members)
+      for (const key of new Set(keysOf(member, setup))) getOrCreate(index, key, () => []).push(member);
+    return index;
+  });
+  return (setup, key) => indexOf(setup).get(key) ?? [];
+}
+
+const membersNamed = membersBy(({ service }) => [service.name]);
+
+export const memberOf = (
+  setup: Setup,
+  { project, name }: Pick<Service, 'project' | 'name'>,
+): Member | undefined => membersNamed(setup, name).find(({ service }) => service.project === project);

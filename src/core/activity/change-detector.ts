@@ -1,0 +1,182 @@
+import { isSlow } from '../model/answers/slow-nodes';
+import { describeRoles } from '../model/describe-roles';
+import { isBeingWired } from '../model/exercise-steps';
+import { type SlotRange, slotsWithout, uniteSlots } from '../model/slot-ranges';
+import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import { eventWords } from '../stored/event-texts';
+import {
+  clusterViewEvents,
+  NEVER_SEEN,
+  type NodeChange,
+  type NodeState,
+  nodeEvent,
+  replicationEvents,
+  shardOf,
+  sightingOf,
+  slotEvents,
+} from './node-changes';
+import type { TimelineEvent } from './timeline-event';
+
+/** After a longer gap between two answers, it is unknown when changes in between happened. ms */
+const PAUSE_MS = 10_000;
+
+/** Remembers the last state of a topology's nodes and turns differences in new answers into timeline events. */
+export class ChangeDetector {
+  readonly #since: number;
+  readonly #nodes = new Map<string, NodeState>();
+  /** The slots each node was last known to own. A node stays listed as the last owner until another one takes them. */
+  readonly #owned = new Map<string, readonly SlotRange[]>();
+  /** Whether each machine of a Swarm was away when it was last listed. */
+  readonly #away = new Map<string, boolean>();
+
+  /** @param since answers that were asked for until then are ignored, ms since 1970 */
+  constructor(since = Number.NEGATIVE_INFINITY) {
+    this.#since = since;
+  }
+
+  /** The role in a node's last answer. */
+  roleOf(nodeId: string): NodeState['role'] {
+    return this.#nodes.get(nodeId)?.role;
+  }
+
+  /**
+   * Compares nodes' answers with their previous ones.
+   * @param nodeIds the nodes with new answers
+   * @param isDown whether another source already reported that a node cannot answer
+   */
+  see(
+    snapshot: TopologySnapshot,
+    nodeIds: readonly string[],
+    at: number,
+    isDown: (nodeId: string) => boolean,
+  ): TimelineEvent[] {
+    return nodeIds.flatMap((id) => {
+      const node = snapshot.nodes.find((n) => n.id === id);
+      return node
+        ? [
+            ...this.#seeMachine(node.container ?? {}, snapshot, at),
+            ...this.#seeNode(node, snapshot, at, isDown),
+          ]
+        : [];
+    });
+  }
+
+  /** Forgets all other nodes. */
+  keepOnly(nodeIds: ReadonlySet<string>): void {
+    for (const id of this.#nodes.keys()) if (!nodeIds.has(id)) this.#nodes.delete(id);
+    for (const id of this.#owned.keys()) if (!nodeIds.has(id)) this.#owned.delete(id);
+  }
+
+  /** What happens to a machine happens to all of its nodes. Their own events become steps of this one. */
+  #seeMachine(
+    { machine, machineIsAway = false }: Partial<ContainerFacts>,
+    { nodes }: TopologySnapshot,
+    at: number,
+  ): TimelineEvent[] {
+    if (machine === undefined) return [];
+    const wasAway = this.#away.get(machine) ?? machineIsAway;
+    this.#away.set(machine, machineIsAway);
+    if (wasAway === machineIsAway) return [];
+    const there = nodes.filter(({ container }) => container?.machine === machine);
+    const event = {
+      at,
+      kind: 'engine',
+      nodes: there.map(({ id }) => id),
+      about: `machine ${machine}`,
+    } as const;
+    if (!machineIsAway) {
+      const what = eventWords('responds', machine);
+      return [{ ...event, state: 'answers', severity: 'good', what, gathers: ['start'] }];
+    }
+    const roles = describeRoles(there.map(({ id, intended }) => this.roleOf(id) ?? intended));
+    const what = eventWords('silentBecause', machine, roles);
+    return [{ ...event, state: 'silent', severity: 'error', what, gathers: ['silence'] }];
+  }
+
+  #seeNode(
+    node: NodeSnapshot,
+    snapshot: TopologySnapshot,
+    at: number,
+    isDown: NodeChange['isDown'],
+  ): TimelineEvent[] {
+    const before = this.#nodes.get(node.id) ?? NEVER_SEEN;
+    const { answer } = node;
+    // Already compared: a new container list repeats the last answers.
+    if (answer === before.answer || (answer.kind === 'data' && answer.at - answer.tookMs <= this.#since))
+      return [];
+    const now = sightingOf(node, snapshot, before, at);
+    const pause = answer.kind === 'data' && before.at > 0 && at - before.at > PAUSE_MS;
+    const change: NodeChange = {
+      node,
+      snapshot,
+      before,
+      now,
+      at,
+      afterPause: pause && before.reach === 'answers',
+      isDown,
+    };
+    if (answer.kind === 'data') {
+      this.#nodes.set(node.id, now);
+      const events = [
+        ...(before.reach === 'silent' ? [this.#answersAgain(change)] : []),
+        ...replicationEvents(change),
+        ...(snapshot.shape === 'cluster' ? this.#clusterNotes(change) : []),
+      ];
+      // While a learner connects the nodes, changing roles and a cluster that is down are no failures.
+      if (isBeingWired(snapshot))
+        return events.map(({ part: _, ...event }) => ({ ...event, severity: 'info' }));
+      return events.map((event) => ({ ...event, happening: 'settling' }));
+    }
+    // The engine reports both a container that stops and one that is disconnected from its network.
+    const isKnown =
+      answer.kind === 'notRunning' || node.container?.cutOffFrom !== undefined || isDown(node.id);
+    if (answer.kind === 'unreachable' && before.reach === 'answers' && !isKnown && !isSlow(node, snapshot)) {
+      this.#nodes.set(node.id, { ...before, answer, reach: 'silent' });
+      return [this.#silent(change, answer.cause, answer.reason === 'loading')];
+    }
+    // A silence that was reported ends only with an answer.
+    if (isKnown && before.reach !== 'silent')
+      this.#nodes.set(node.id, { ...before, answer, reach: 'unknown' });
+    return [];
+  }
+
+  #clusterNotes(change: NodeChange): TimelineEvent[] {
+    const { node, before, now } = change;
+    const sameView = before.slots === now.slots && before.failing === now.failing;
+    if (sameView && before.role === now.role && before.clusterState === now.clusterState) return [];
+    const events = [
+      ...slotEvents(change, this.#owned),
+      ...clusterViewEvents(change, (id) => this.roleOf(id)),
+    ];
+    if (now.role === 'master') {
+      for (const [id, slots] of this.#owned) {
+        if (id !== node.id) this.#owned.set(id, slotsWithout(slots, now.slots));
+      }
+      this.#owned.set(node.id, uniteSlots(this.#owned.get(node.id) ?? [], now.slots));
+    }
+    return events;
+  }
+
+  #silent(change: NodeChange, cause: string, loading: boolean): TimelineEvent {
+    const { node, snapshot, before } = change;
+    const what = loading ? eventWords('loading', node.name) : eventWords('silentBecause', node.name, cause);
+    const words = { about: `answers ${node.id}`, state: 'silent', what } as const;
+    const master = before.role === 'master';
+    const part = { role: 'cause', shard: shardOf(snapshot, node.id), node: node.id } as const;
+    // A node that was slow at first has been silent since then.
+    const at = node.answer.kind === 'unreachable' && node.answer.unanswered ? node.answer.since : change.at;
+    return nodeEvent(
+      { ...change, at },
+      { ...words, severity: loading ? 'info' : 'error' },
+      master ? part : undefined,
+    );
+  }
+
+  #answersAgain(change: NodeChange): TimelineEvent {
+    const { node, snapshot, before } = change;
+    const words = { about: `answers ${node.id}`, state: 'answers', severity: 'good' } as const;
+    const part = { role: 'recovery', shard: shardOf(snapshot, node.id), node: node.id } as const;
+    const what = eventWords('responds', node.name);
+    return nodeEvent(change, { ...words, what }, before.role === 'master' ? part : undefined);
+  }
+}

@@ -1,0 +1,68 @@
+import type { DrillReport } from '../model/observed/drill-report';
+import type { ProgramsReport } from '../model/observed/program-impact';
+import type { Move } from '../model/slots/move';
+import type { Text } from '../model/text';
+
+export const TIMELINE_KINDS = ['engine', 'sentinel', 'role', 'cluster', 'operation', 'failover'] as const;
+
+/** The source of an entry. A `failover` combines events from all the others. */
+export type TimelineKind = (typeof TIMELINE_KINDS)[number];
+
+export const SEVERITIES = ['info', 'good', 'warning', 'error'] as const;
+
+/** `good`: something succeeded or recovered. */
+export type Severity = (typeof SEVERITIES)[number];
+
+/** What an operation did, which decides its icon. */
+export type Topic = 'add' | 'remove' | 'start' | 'stop' | 'restart' | 'pause' | 'slots' | 'data';
+
+/** One step within an entry. */
+export interface TimelineStep {
+  /** Unique within its entry. */
+  readonly id: string;
+  /** ms after the start of the entry. */
+  readonly offsetMs: number;
+  readonly kind: TimelineKind;
+  readonly severity: Severity;
+  readonly what: Text;
+  /** Ids of the nodes it is about. */
+  readonly nodes: readonly string[];
+}
+
+/** Something that happened to a topology. */
+export interface TimelineEntry {
+  /** Unique within its topology, even across window reloads. */
+  readonly id: string;
+  /** When it began, ms since 1970; for a failover, the time of its cause. */
+  readonly at: number;
+  /** When an operation ended, or a failover came as far as the entry says. */
+  readonly resultAt?: number;
+  readonly kind: TimelineKind;
+  readonly severity: Severity;
+  readonly what: Text;
+  /** Ids of the nodes it is about. */
+  readonly nodes: readonly string[];
+  /** A stored entry may have a topic that is unknown here. */
+  readonly topic?: Topic;
+  /** Ids of a failed master and of the node that replaced it, if the entry is about that. */
+  readonly takeover?: { readonly from: string; readonly to: string };
+  /** Details to expand, in chronological order. */
+  readonly steps?: readonly TimelineStep[];
+  /** What a failure drill measured, if the entry is about one. */
+  readonly drill?: DrillReport;
+  /** What an event meant for the user's programs, if the entry is about that. */
+  readonly programs?: ProgramsReport;
+  /** The slots that a migration has moved, so that they can be moved back. */
+  readonly moves?: readonly Move[];
+}
+
+/** The time under which an entry is listed, ms since 1970. A result would be buried under its beginning. */
+export const filedAt = ({ at, resultAt }: TimelineEntry): number => resultAt ?? at;
+
+/** An incremental update for a view of a timeline. */
+export interface TimelineChange {
+  /** New entries, and existing ones (by id) whose content changed. */
+  readonly changed: readonly TimelineEntry[];
+  /** Ids of entries that were merged into others or have expired. */
+  readonly removed: readonly string[];
+}

@@ -1,0 +1,55 @@
+import { isMajority } from '../model/sizes';
+import type { TimelineEntry } from './entry';
+
+/** An entry as it is kept for other windows, each of which adds what it knows. */
+export interface KeptEntry {
+  readonly entry: TimelineEntry;
+  /** Increases when the window that made the entry changes it. */
+  readonly revision: number;
+  /** What other windows could observe as well: a subject with its new state, and when, ms since 1970. */
+  readonly observed: readonly (readonly [what: string, at: number, isExact?: boolean])[];
+  /** Whether it also says what only its own process knows, such as the result of an operation. */
+  readonly unique: boolean;
+}
+
+/** Two windows may observe the same thing this far apart, ms. */
+const APART_MS = 15_000;
+
+/** The same for exact times, which differ only by how well each window knows the servers' clock. ms */
+const EXACT_APART_MS = 2500;
+
+const PROMOTION = /^role .* master$/;
+
+/**
+ * Adds entries to a list so that it tells everything once. What several windows have observed stays as the list has it,
+ * unless the new entry says more: that it was part of a failover or an operation.
+ * @returns the remaining entries of the list, followed by those of the others that were added
+ */
+export function uniteEntries(present: readonly KeptEntry[], others: readonly KeptEntry[]): KeptEntry[] {
+  const known = new Map(present.map((one) => [one.entry.id, one]));
+  const added = others.filter((one) => {
+    const same = known.get(one.entry.id);
+    return same ? same.revision < one.revision : !present.some((other) => isPartOf(one, other));
+  });
+  const changed = new Set(added.map((one) => one.entry.id));
+  const left = present.filter(
+    (one) => !changed.has(one.entry.id) && !added.some((other) => isPartOf(one, other)),
+  );
+  return [...left, ...added];
+}
+
+/** Whether an entry consists mostly of what another one tells too. No two windows observe exactly the same. */
+export function isPartOf({ entry, observed, unique }: KeptEntry, other: KeptEntry): boolean {
+  if (unique) return false;
+  const told = observed.filter(([what, at, isExact]) =>
+    other.observed.some(
+      ([same, then, isToo]) =>
+        same === what && Math.abs(at - then) <= (isExact && isToo ? EXACT_APART_MS : APART_MS),
+    ),
+  );
+  // The process that ran a failover may have observed little of it, and so has a window that was not viewing it.
+  const saysMore = other.unique || (!entry.takeover && other.observed.length > observed.length);
+  const isItsFailover = entry.kind === 'failover' && other.entry.kind === 'failover' && saysMore;
+  if (isItsFailover && told.some(([what]) => PROMOTION.test(what))) return true;
+  return isMajority(told.length, observed.length);
+}

@@ -1,0 +1,109 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { LogEntry } from '../model/observed/evidence';
+import { getOrCreate } from '../model/util/cache';
+import type { TimelineEvent } from './timeline-event';
+
+/** The pauses before a log is read again: an engine stores a line a moment after the server has written it. ms */
+const RETRIES_MS = [100, 400] as const;
+
+/** Reads the end of a node's log, with times on our clock. Undefined if it has none that we can read. Never rejects. */
+type ReadLog = (nodeId: string) => Promise<readonly LogEntry[] | undefined>;
+
+/**
+ * Gives events the times at which their servers logged them. Messages and answers carry no such time, and arrive late and
+ * in any order on a busy machine. Events wait here until their logs have been read.
+ */
+export class LogTimes {
+  readonly #read: ReadLog;
+  readonly #onDated: (topologyId: string, events: readonly TimelineEvent[]) => void;
+  readonly #waiting = new Map<string, TimelineEvent[]>();
+  readonly #running = new Map<string, Promise<void>>();
+  /** When each sentinel logged the last of its messages, which arrive in the order of its log. */
+  readonly #heardUntil = new Map<string, number>();
+
+  /** @param onDated gets events in the order in which they happened */
+  constructor(read: ReadLog, onDated: (topologyId: string, events: readonly TimelineEvent[]) => void) {
+    this.#read = read;
+    this.#onDated = onDated;
+  }
+
+  add(topologyId: string, events: readonly TimelineEvent[]): void {
+    getOrCreate(this.#waiting, topologyId, () => []).push(...events);
+    getOrCreate(this.#running, topologyId, () => this.#run(topologyId));
+  }
+
+  isBusy(topologyId: string): boolean {
+    return this.#running.has(topologyId);
+  }
+
+  /** Resolves when no event waits any more. */
+  async idle(): Promise<void> {
+    await Promise.all(this.#running.values());
+  }
+
+  async #run(topologyId: string): Promise<void> {
+    try {
+      for (;;) {
+        // What has arrived together is sorted together.
+        await sleep(0);
+        const events = this.#waiting.get(topologyId);
+        if (!events) return;
+        this.#waiting.delete(topologyId);
+        const nodes = new Set(events.map(({ logged }) => logged?.node));
+        const dated = [...nodes].map((id) =>
+          this.#date(
+            id,
+            events.filter(({ logged }) => logged?.node === id),
+          ),
+        );
+        this.#onDated(
+          topologyId,
+          (await Promise.all(dated)).flat().sort((a, b) => a.at - b.at),
+        );
+      }
+    } finally {
+      this.#running.delete(topologyId);
+    }
+  }
+
+  async #date(
+    nodeId: string | undefined,
+    events: readonly TimelineEvent[],
+  ): Promise<readonly TimelineEvent[]> {
+    if (nodeId === undefined) return events;
+    for (let attempt = 0; ; attempt++) {
+      const log = await this.#read(nodeId);
+      if (!log) return events;
+      let heardUntil = this.#heardUntil.get(nodeId) ?? 0;
+      const dated = events.map((event) => {
+        const at = loggedAt(event, log, heardUntil);
+        if (at === undefined) return event;
+        if (event.kind === 'sentinel') heardUntil = at - DRIFT_MS;
+        return { ...event, at, isExact: true };
+      });
+      const pause = RETRIES_MS[attempt];
+      if (pause === undefined || dated.every(({ isExact }) => isExact)) {
+        if (heardUntil > 0) this.#heardUntil.set(nodeId, heardUntil);
+        return dated;
+      }
+      await sleep(pause);
+    }
+  }
+}
+
+/** By how much our idea of a server's clock may change between two readings of its log, ms. */
+const DRIFT_MS = 100;
+
+/** A node's answer is put together from several replies, so a line may be later than the time in the first. ms */
+const LATER_MS = 1000;
+
+function loggedAt({ logged, at }: TimelineEvent, log: readonly LogEntry[], from: number): number | undefined {
+  if (!logged) return undefined;
+  const { line, since } = logged;
+  return log.find(
+    ({ at: time = 0, message }) =>
+      time >= Math.max(since, from) &&
+      time <= at + LATER_MS &&
+      (typeof line === 'string' ? message === line : line.test(message)),
+  )?.at;
+}

@@ -1,0 +1,381 @@
+import { fullSyncOf } from '../model/health/full-sync';
+import { type SlotRange, slotsInBoth, slotsWithout } from '../model/slot-ranges';
+import type { Answer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import { type Text, text } from '../model/text';
+import { masterOf, nodeAt, observedRole, ownSlots, peersOf } from '../model/topology';
+import { eventWords } from '../stored/event-texts';
+import type { Severity } from './entry';
+import { type FailoverPart, nameOf, type TimelineEvent } from './timeline-event';
+
+/** The state of a node with which its next answer is compared. */
+export interface NodeState {
+  /** The answer this state was derived from. */
+  readonly answer: Answer | undefined;
+  /** `silent`: it did not answer, and that was reported. `unknown`: it was not asked, or is not expected to answer. */
+  readonly reach: 'answers' | 'silent' | 'unknown';
+  /** When it gave its last answer, ms since 1970; 0: never. */
+  readonly at: number;
+  readonly role: 'master' | 'replica' | undefined;
+  /** Id of the last master to which it had a working link, since it last was a master itself. */
+  readonly following: string | undefined;
+  readonly linkUp: boolean;
+  readonly syncing: boolean;
+  /** In how many answers it has asked for a synchronization that its master knew nothing of. */
+  readonly unlisted: number;
+  readonly replicationId: string | undefined;
+  /** Whether it has had a replica under this replication id. */
+  readonly hadReplicas: boolean;
+  readonly clusterState: 'ok' | 'fail' | undefined;
+  readonly slots: readonly SlotRange[];
+  /** Nodes that it considers failing, by node id. */
+  readonly failing: ReadonlyMap<string, Failing>;
+}
+
+interface Failing {
+  /** In the node's own opinion (`fail?`) or by agreement (`fail`). */
+  readonly flag: 'fail?' | 'fail';
+  /** The failing node's id in the cluster, in hexadecimal digits. */
+  readonly peer: string;
+}
+
+export const NEVER_SEEN: NodeState = {
+  answer: undefined,
+  reach: 'unknown',
+  at: 0,
+  role: undefined,
+  following: undefined,
+  linkUp: false,
+  syncing: false,
+  unlisted: 0,
+  replicationId: undefined,
+  hadReplicas: false,
+  clusterState: undefined,
+  slots: [],
+  failing: new Map(),
+};
+
+/** The state shown by a node's answer. What the answer does not say is taken from the previous state. */
+export function sightingOf(
+  node: NodeSnapshot,
+  snapshot: TopologySnapshot,
+  before: NodeState,
+  at: number,
+): NodeState {
+  const { answer } = node;
+  if (answer.kind !== 'data') return before;
+  const { replication, cluster } = answer;
+  const linkUp = replication.role === 'replica' && replication.link === 'up';
+  const followed = replication.role === 'master' ? undefined : before.following;
+  const sync = fullSyncOf(node, snapshot);
+  // A view stays the same object while its content is unchanged, so there is nothing new in it.
+  const sameView = before.answer?.kind === 'data' && before.answer.cluster === cluster;
+  return {
+    answer,
+    reach: 'answers',
+    at,
+    role: replication.role,
+    following: linkUp ? (masterOf(node, snapshot)?.id ?? followed) : followed,
+    linkUp,
+    syncing: sync === 'accepted',
+    unlisted: linkUp || sync === 'accepted' ? 0 : before.unlisted + Number(sync === 'unlisted'),
+    replicationId: replication.replicationId,
+    hadReplicas:
+      Boolean(replication.replicas?.length) ||
+      (before.hadReplicas && before.replicationId === replication.replicationId),
+    clusterState: cluster?.state,
+    slots: sameView ? before.slots : ownSlots(node),
+    failing: sameView ? before.failing : failingPeers(node, snapshot),
+  };
+}
+
+function failingPeers(node: NodeSnapshot, snapshot: TopologySnapshot): Map<string, Failing> {
+  const failing = new Map<string, Failing>();
+  const peers = peersOf(node);
+  for (const { id, ip, port, flags } of peers) {
+    const flag = flags.includes('fail') ? 'fail' : flags.includes('fail?') ? 'fail?' : undefined;
+    if (!flag) continue;
+    const peer = snapshot.nodes.find((n) =>
+      n.answer.kind === 'data' ? n.answer.cluster?.myId === id : n === nodeAt(snapshot, ip, port),
+    );
+    if (peer) failing.set(peer.id, { flag, peer: id.replace(/\W/g, '') });
+  }
+  return failing;
+}
+
+/** A node's previous and current state. */
+export interface NodeChange {
+  readonly node: NodeSnapshot;
+  readonly snapshot: TopologySnapshot;
+  readonly before: NodeState;
+  readonly now: NodeState;
+  /** ms since 1970. */
+  readonly at: number;
+  /** Whether the node was not polled for a while, so that changes in between have no known time. */
+  readonly afterPause: boolean;
+  /** Whether another source already reported that a node cannot answer. */
+  readonly isDown: (nodeId: string) => boolean;
+}
+
+type Words = Pick<TimelineEvent, 'about' | 'state' | 'what' | 'severity'>;
+
+/** What Redis and Valkey log when a node changes. */
+const LINES = {
+  promoted: /^Setting secondary replication ID/,
+  demoted: /^Before turning into a replica/,
+  linked: /^Successful partial resynchronization|sync: Finished with success/,
+  unlinked: /^Connection with (master|primary) lost/,
+  clusterDown: /^Cluster state changed: fail/,
+  clusterUp: /^Cluster state changed: ok/,
+} as const;
+
+/** A change lies between two answers, and the node's log tells where. */
+const loggedAs = ({ node, before }: NodeChange, line: RegExp | undefined): Pick<TimelineEvent, 'logged'> =>
+  line ? { logged: { node: node.id, line, since: before.at } } : {};
+
+export function nodeEvent(
+  change: NodeChange,
+  words: Words,
+  part?: FailoverPart,
+  line?: RegExp,
+): TimelineEvent {
+  const { node, at } = change;
+  return { at, kind: 'role', nodes: [node.id], ...words, ...(part && { part }), ...loggedAs(change, line) };
+}
+
+const words = (about: string, state: string, severity: Severity, what: Text): Words => ({
+  about,
+  state,
+  severity,
+  what,
+});
+
+/** The shard of the first of these nodes that has one. */
+export function shardOf(snapshot: TopologySnapshot, ...ids: readonly (string | undefined)[]): number {
+  const found = ids.map((id) => snapshot.nodes.find((n) => n.id === id)?.shard);
+  return found.find((shard) => shard !== undefined) ?? 0;
+}
+
+/** Changes in a node's replication: role, master, link, full syncs, replication history. */
+export function replicationEvents(change: NodeChange): TimelineEvent[] {
+  const { before } = change;
+  if (before.role === undefined) return [];
+  return [...roleEvents(change), ...linkEvents(change), ...copyNotes(change)];
+}
+
+function roleEvents(change: NodeChange): TimelineEvent[] {
+  const { node, snapshot, before, now, afterPause } = change;
+  if (now.role === before.role) return [];
+  const about = `role ${node.id}`;
+  if (now.role === 'master') {
+    const old = before.following;
+    const promotion: FailoverPart = {
+      role: 'promotion',
+      shard: shardOf(snapshot, old, node.id),
+      node: node.id,
+      old,
+      afterPause,
+      oldIsMaster: snapshot.nodes.some((n) => n.id === old && observedRole(n) === 'master'),
+    };
+    const epoch = ownEpoch(node);
+    const what =
+      epoch === undefined
+        ? eventWords('isMaster', node.name)
+        : eventWords('isMasterInEpoch', node.name, epoch);
+    return [nodeEvent(change, words(about, 'master', 'good', what), promotion, LINES.promoted)];
+  }
+  // If the link is up, the event that it follows its new master says more.
+  if (now.linkUp) return [];
+  const part: FailoverPart = { role: 'follows', shard: shardOf(snapshot, node.id), node: node.id };
+  return [
+    nodeEvent(
+      change,
+      words(about, 'replica', 'info', eventWords('isReplica', node.name)),
+      part,
+      LINES.demoted,
+    ),
+  ];
+}
+
+function linkEvents(change: NodeChange): TimelineEvent[] {
+  const { node, snapshot, before, now } = change;
+  if (now.role !== 'replica') return [];
+  const about = `follows ${node.id}`;
+  const part: FailoverPart = {
+    role: 'follows',
+    shard: shardOf(snapshot, now.following, node.id),
+    node: node.id,
+  };
+  if (now.linkUp) {
+    const master = now.following;
+    const isNew = master !== before.following;
+    if (master === undefined || (before.linkUp && !isNew)) return [];
+    const what = isNew
+      ? eventWords('follows', node.name, nameOf(master))
+      : eventWords('linkUp', node.name, nameOf(master));
+    return [nodeEvent(change, words(about, isNew ? 'new' : 'again', 'good', what), part, LINES.linked)];
+  }
+  if (!before.linkUp || before.following === undefined) return [];
+  // A replica that has just started, or was given another master, has lost nothing.
+  const named = masterOf(node, snapshot)?.id ?? before.following;
+  if (before.reach !== 'answers' || runIdIn(before) !== runIdIn(now) || named !== before.following) return [];
+  const master = snapshot.nodes.find((n) => n.id === before.following);
+  // If the master is down, so is the link: no need to mention it.
+  if (master?.answer.kind !== 'data' || change.isDown(master.id)) return [];
+  const what = eventWords('linkDown', node.name, master.name);
+  // The master answers, so this is no sign of an outage: links also break when a master hands over.
+  return [nodeEvent(change, words(about, 'lost', 'warning', what), part, LINES.unlinked)];
+}
+
+const runIdIn = ({ answer }: NodeState): string | undefined =>
+  answer?.kind === 'data' ? answer.server.runId : undefined;
+
+/** After fewer answers, that of the master may just be older than the request. */
+const REFUSED_AFTER = 3;
+
+function copyNotes(change: NodeChange): TimelineEvent[] {
+  const { node, snapshot, before, now } = change;
+  const shard = shardOf(snapshot, now.following, node.id);
+  if (now.syncing && !before.syncing) {
+    const what = eventWords('fullSync', node.name);
+    return [
+      nodeEvent(change, words(`copy ${node.id}`, 'begun', 'info', what), {
+        role: 'follows',
+        shard,
+        node: node.id,
+      }),
+    ];
+  }
+  if (now.unlisted === REFUSED_AFTER && before.unlisted < REFUSED_AFTER) {
+    // It reports a full one as soon as it has asked, also if it asked for a partial one.
+    const what = eventWords('syncRefused', node.name);
+    return [nodeEvent(change, words(`copy ${node.id}`, 'refused', 'warning', what))];
+  }
+  const anew =
+    now.role === 'master' && before.role === 'master' && now.replicationId !== before.replicationId;
+  // A master also takes a new id when its first replica connects.
+  if (!anew || !before.hadReplicas) return [];
+  const what = eventWords('newReplicationId', node.name);
+  return [nodeEvent(change, words(`history ${node.id}`, 'anew', 'info', what))];
+}
+
+function ownEpoch(node: NodeSnapshot): number | undefined {
+  const cluster = node.answer.kind === 'data' ? node.answer.cluster : undefined;
+  return cluster?.peers.find((p) => p.id === cluster.myId)?.configEpoch;
+}
+
+/** Changes in what a cluster node reports about the other nodes and the state of the cluster. */
+export function clusterViewEvents(
+  change: NodeChange,
+  roleOf: (nodeId: string) => NodeState['role'],
+): TimelineEvent[] {
+  const { node, snapshot, before, now, at } = change;
+  if (before.clusterState === undefined) return [];
+  const events: TimelineEvent[] = [];
+  const add = (nodes: readonly string[], note: Omit<TimelineEvent, 'at' | 'kind' | 'nodes'>) =>
+    events.push({ at, kind: 'cluster', nodes, ...note });
+  for (const id of new Set([...before.failing.keys(), ...now.failing.keys()])) {
+    const was = before.failing.get(id)?.flag;
+    const is = now.failing.get(id)?.flag;
+    if (was === is) continue;
+    const name = nameOf(id);
+    const peer = before.failing.get(id)?.peer ?? now.failing.get(id)?.peer;
+    const about = is === 'fail' || was === 'fail' ? `agreed ${id}` : `seen ${id}`;
+    const by = is === 'fail' || was === 'fail' ? {} : { by: node.name };
+    const partly = (role: 'suspicion' | 'recovery'): { part?: FailoverPart } =>
+      roleOf(id) === 'master' ? { part: { role, shard: shardOf(snapshot, id), node: id } } : {};
+    if (is === 'fail?')
+      add([id], {
+        about,
+        state: 'down',
+        ...by,
+        severity: 'warning',
+        what: eventWords('silent', name),
+        ...partly('suspicion'),
+      });
+    else if (is === 'fail')
+      add([id], {
+        about,
+        state: 'down',
+        severity: 'error',
+        what: eventWords('mastersAgree', name),
+        ...partly('suspicion'),
+        ...loggedAs(change, new RegExp(`^(Marking node|FAIL message received from .* about) ${peer}`)),
+      });
+    else
+      add([id], {
+        about,
+        state: 'up',
+        ...by,
+        severity: 'good',
+        what: eventWords('backInCluster', name),
+        ...partly('recovery'),
+        ...loggedAs(change, was === 'fail' ? new RegExp(`^Clear FAIL state for node ${peer}`) : undefined),
+      });
+  }
+  if (now.clusterState !== before.clusterState) {
+    const fails = now.clusterState === 'fail';
+    const failed = [...now.failing.keys(), ...before.failing.keys()].find((id) => roleOf(id) === 'master');
+    const shard = failed === undefined ? undefined : shardOf(snapshot, failed);
+    const part: FailoverPart | undefined =
+      failed === undefined || shard === undefined
+        ? undefined
+        : fails
+          ? { role: 'suspicion', shard, node: failed }
+          : { role: 'step', shard };
+    const what = fails ? eventWords('clusterDown') : eventWords('clusterUp');
+    const severity = fails ? 'error' : 'good';
+    add([node.id], {
+      about: 'cluster',
+      state: fails ? 'fail' : 'ok',
+      by: node.name,
+      severity,
+      what,
+      ...(part && { part }),
+      ...loggedAs(change, fails ? LINES.clusterDown : LINES.clusterUp),
+    });
+  }
+  return events;
+}
+
+/**
+ * Slots that a node has started to serve, grouped by their previous owner.
+ * @param owned the slots each node was last known to own
+ */
+export function slotEvents(
+  change: NodeChange,
+  owned: ReadonlyMap<string, readonly SlotRange[]>,
+): TimelineEvent[] {
+  const { node, snapshot, before, now, at } = change;
+  const logged = loggedAs(change, before.role === 'replica' ? LINES.promoted : undefined);
+  if (before.clusterState === undefined || now.role !== 'master') return [];
+  let gained = slotsWithout(now.slots, before.slots);
+  const events: TimelineEvent[] = [];
+  const add = (from: string | undefined, moved: readonly SlotRange[]) => {
+    if (moved.length === 0) return;
+    const what =
+      from === undefined ? eventWords('moreSlots', node.name) : text('{0} → {1}', nameOf(from), node.name);
+    const about = `slots ${from} ${node.id}`;
+    const nodes = from === undefined ? [node.id] : [from, node.id];
+    const part: FailoverPart = { role: 'step', shard: shardOf(snapshot, node.id) };
+    events.push({
+      at,
+      kind: 'cluster',
+      severity: 'info',
+      what,
+      nodes,
+      about,
+      state: 'moved',
+      moved,
+      part,
+      ...logged,
+    });
+  };
+  for (const [from, slots] of owned) {
+    if (from === node.id) continue;
+    const taken = slotsInBoth(gained, slots);
+    gained = slotsWithout(gained, taken);
+    add(from, taken);
+  }
+  add(undefined, gained);
+  return events;
+}

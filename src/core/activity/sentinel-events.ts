@@ -1,0 +1,333 @@
+import { formatBytes } from '../model/format';
+import { monitoredName } from '../model/health/node-health';
+import { maskSecrets } from '../model/mask';
+import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import { type Text, text } from '../model/text';
+import { nodeAt, topologyStructure } from '../model/topology';
+import { eventWords } from '../stored/event-texts';
+import type { Severity } from './entry';
+import type { FailoverPart, TimelineEvent } from './timeline-event';
+
+/**
+ * Messages left out because other sources say it better: roles and links come from the nodes, epochs from the switch, and known
+ * peers from the snapshot.
+ */
+const NOT_TOLD = new Set([
+  '+new-epoch',
+  '+config-update-from',
+  '+role-change',
+  '-role-change',
+  '-odown',
+  '+set',
+  '+slave-reconf-inprog',
+]);
+
+/** Turns a sentinel's message into a timeline event; undefined if another source covers it better. */
+export function sentinelTimelineEvent(
+  snapshot: TopologySnapshot,
+  sentinel: NodeSnapshot,
+  channel: string,
+  payload: string,
+  at: number,
+): TimelineEvent | undefined {
+  if (NOT_TOLD.has(channel) || channel === '__sentinel__:hello') return undefined;
+  const heard = { message: parseSentinelMessage(channel, payload), snapshot, sentinel, at };
+  const { masterName, instance } = heard.message;
+  // A sentinel may also monitor masters of other topologies. A name that is just being added or removed is in no view.
+  const isNamingOurs = /^[+-]monitor$/.test(channel) && instance && nodeNameAt(snapshot, instance).node;
+  if (masterName !== undefined && masterName !== watchedName(heard) && !isNamingOurs) return verbatim(heard);
+  if (isFoundAnew(heard)) return undefined;
+  return sentinelFailoverEvent(heard) ?? instanceEvent(heard) ?? ownEvent(heard);
+}
+
+/** Sentinels rediscover all known nodes after each switch. Only an unknown one is worth an event. */
+function isFoundAnew({ message: { event, instance }, snapshot }: MessageContext): boolean {
+  if (event !== '+slave' && event !== '+sentinel') return false;
+  return instance !== undefined && nodeNameAt(snapshot, instance).node !== undefined;
+}
+
+function watchedName({ sentinel, snapshot }: MessageContext): string {
+  const view = sentinel.answer.kind === 'sentinel' ? sentinel.answer.views[0] : undefined;
+  return view?.masterName ?? monitoredName(snapshot);
+}
+
+function instanceEvent(heard: MessageContext): TimelineEvent | undefined {
+  const { message, snapshot, sentinel } = heard;
+  const { instance, event } = message;
+  if (!instance) return undefined;
+  const { node, name } = nodeNameAt(snapshot, instance);
+  const nodes = node ? [node.id] : [];
+  const by = sentinel.name;
+  const about = `seen ${name}`;
+  const watched = instance.kind !== 'sentinel' && node;
+  const part = (role: 'suspicion' | 'recovery') =>
+    watched ? { part: { role, shard: SENTINEL_SHARD, node: node.id } as const } : {};
+  switch (event) {
+    case '+sdown':
+      return says(heard, about, 'down', isDown(heard, name), {
+        by,
+        nodes,
+        severity: 'warning',
+        ...part('suspicion'),
+      });
+    case '-sdown':
+      return says(heard, about, 'up', eventWords('responds', name), {
+        by,
+        nodes,
+        severity: 'good',
+        ...part('recovery'),
+      });
+    case '+convert-to-slave':
+      return says(heard, `made replica ${name}`, 'told', eventWords('converted', name), {
+        nodes,
+      });
+    case '+fix-slave-config':
+      return says(heard, `made replica ${name}`, 'fixed', eventWords('repointed', name), { by, nodes });
+    case '+reboot':
+      return says(heard, `rebooted ${name}`, 'restarted', eventWords('rebooted', name), {
+        by,
+        nodes,
+        severity: 'warning',
+      });
+    case '+reset-master':
+      return says(heard, 'watch', 'reset', eventWords('reset', name), { by, nodes });
+    case '+monitor':
+      return says(heard, 'watch', 'begun', eventWords('monitored', name), { by, nodes });
+    case '-monitor':
+      return says(heard, 'watch', 'ended', eventWords('unmonitored', name), { by, nodes });
+    case '+slave':
+    case '+sentinel':
+      return says(heard, `found ${name}`, event, eventWords('found', name), { by, nodes });
+    default:
+      return undefined;
+  }
+}
+
+function isDown({ sentinel }: MessageContext, name: string) {
+  const view = sentinel.answer.kind === 'sentinel' ? sentinel.answer.views[0] : undefined;
+  return view ? eventWords('downAfter', name, view.downAfterMs / 1000) : eventWords('down', name);
+}
+
+function ownEvent(heard: MessageContext): TimelineEvent {
+  const by = heard.sentinel.name;
+  const told = (state: string, what: TimelineEvent['what'], severity: Severity) =>
+    says(heard, `tilt ${by}`, state, what, { by, severity });
+  switch (heard.message.event) {
+    case '+tilt':
+      return told('on', eventWords('tilt'), 'warning');
+    case '-tilt':
+      return told('off', eventWords('tiltEnded'), 'good');
+    default:
+      return verbatim(heard);
+  }
+}
+
+/** A message that we have no text for, quoted. */
+function verbatim(heard: MessageContext): TimelineEvent {
+  const { event } = heard.message;
+  const payload = maskSecrets(heard.message.payload);
+  return says(heard, `said ${event}`, payload, text('{0} {1}', event, payload), { by: heard.sentinel.name });
+}
+
+/** The shard that sentinels monitor: a Sentinel topology has only one. */
+const SENTINEL_SHARD = 0;
+
+const step: FailoverPart = { role: 'step', shard: SENTINEL_SHARD };
+
+/** Turns a message about a step of a failover into a timeline event; undefined for all others. */
+function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined {
+  const { message, snapshot, sentinel } = heard;
+  const { event, instance, payload, rest } = message;
+  const by = sentinel.name;
+  if (event === '+switch-master') return switched(heard);
+  if (event === '+vote-for-leader') return voted(heard, payload);
+  if (!instance) return undefined;
+  const { node, name } = nodeNameAt(snapshot, instance);
+  const nodes = node ? [node.id] : [];
+  const begin: FailoverPart = { role: 'begin', shard: SENTINEL_SHARD, old: node?.id };
+  switch (event) {
+    case '+odown': {
+      const [, agree, needed] = /#quorum (\d+)\/(\d+)/.exec(rest) ?? [];
+      const what = eventWords('sentinelsAgree', name, Number(agree), Number(needed));
+      const part = node && ({ role: 'suspicion', shard: SENTINEL_SHARD, node: node.id } as const);
+      return says(heard, `agreed ${name}`, 'down', what, { nodes, severity: 'error', ...(part && { part }) });
+    }
+    case '+try-failover':
+      return says(heard, 'try', by, eventWords('failoverRequested', name), { by, nodes, part: begin });
+    case '+elected-leader':
+      return says(heard, 'leader', by, eventWords('leads'), { by, part: begin });
+    case '+failover-state-wait-start':
+      return says(heard, 'state', event, eventWords('failoverStarts'), { part: step });
+    case '+failover-state-select-slave':
+      return says(heard, 'state', event, eventWords('choosing'), { part: step });
+    case '+selected-slave':
+      return says(heard, 'chosen', name, chosen(node, name, snapshot), { nodes, part: step });
+    case '+failover-state-send-slaveof-noone':
+      return says(heard, 'state', event, eventWords('promoting', name), { nodes, part: step });
+    case '+failover-state-wait-promotion':
+      return says(heard, 'state', event, eventWords('awaitingPromotion', name), {
+        nodes,
+        part: step,
+      });
+    case '+promoted-slave': {
+      const promotion: FailoverPart = {
+        role: 'promotion',
+        shard: SENTINEL_SHARD,
+        node: node?.id ?? name,
+        old: undefined,
+      };
+      const said = says(heard, `role ${node?.id ?? name}`, 'master', eventWords('isMaster', name), { nodes });
+      return { ...said, severity: 'good', part: promotion };
+    }
+    case '+failover-state-reconf-slaves':
+      return says(heard, 'state', event, eventWords('replicasTold'), {
+        part: step,
+      });
+    case '+slave-reconf-sent':
+      return says(heard, `reconf ${name}`, 'sent', eventWords('replicaTold', name), {
+        nodes,
+        part: step,
+      });
+    case '+slave-reconf-done': {
+      const part: FailoverPart = { role: 'follows', shard: SENTINEL_SHARD, node: node?.id ?? name };
+      return says(heard, `follows ${node?.id ?? name}`, 'new', eventWords('replicaFollows', name), {
+        nodes,
+        severity: 'good',
+        part,
+      });
+    }
+    case '+failover-state-update-config':
+      return says(heard, 'state', event, eventWords('masterSaved'), {
+        part: step,
+      });
+    case '+failover-end':
+    case '+failover-end-for-timeout':
+      return says(
+        heard,
+        'end',
+        event,
+        event === '+failover-end' ? eventWords('failoverComplete') : eventWords('failoverTimedOut'),
+        {
+          part: { role: 'end', shard: SENTINEL_SHARD },
+        },
+      );
+    default:
+      return event.startsWith('-failover-abort') ? aborted(heard, name) : undefined;
+  }
+}
+
+function aborted(heard: MessageContext, name: string): TimelineEvent {
+  const reasons: Readonly<Record<string, Text>> = {
+    '-failover-abort-not-elected': eventWords('notElected'),
+    '-failover-abort-no-good-slave': eventWords('noGoodReplica'),
+    '-failover-abort-slave-timeout': eventWords('promotionTimedOut'),
+    '-failover-abort-master-is-back': eventWords('masterBack'),
+  };
+  const { event } = heard.message;
+  const what = eventWords('aborts', name, reasons[event] ?? event);
+  const part: FailoverPart = { role: 'abort', shard: SENTINEL_SHARD };
+  return says(heard, 'end', event, what, { by: heard.sentinel.name, severity: 'error', part });
+}
+
+function voted(heard: MessageContext, payload: string): TimelineEvent {
+  const [runId = '', epoch = ''] = payload.split(' ');
+  const leader = heard.snapshot.nodes.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === runId);
+  const what = eventWords('voted', leader?.name ?? runId.slice(0, 8), epoch);
+  return says(heard, 'vote', payload, what, { by: heard.sentinel.name, part: step });
+}
+
+function switched(heard: MessageContext): TimelineEvent | undefined {
+  const change = parseSwitch(heard.message.payload);
+  if (!change) return undefined;
+  const { node, name } = nodeNameAt(heard.snapshot, change.now);
+  const nodes = node ? [node.id] : [];
+  const what = eventWords('clientsNotified', name);
+  return says(heard, 'told', name, what, { by: heard.sentinel.name, nodes, part: step });
+}
+
+/** Includes how far the chosen replica is behind the most up-to-date one. */
+function chosen(node: NodeSnapshot | undefined, name: string, snapshot: TopologySnapshot): Text {
+  const offset = (n: NodeSnapshot | undefined) =>
+    n?.answer.kind === 'data' && n.answer.replication.role === 'replica'
+      ? n.answer.replication.offset
+      : undefined;
+  const mine = offset(node);
+  if (mine === undefined) return eventWords('chosen', name);
+  const most = Math.max(...snapshot.nodes.map((n) => offset(n) ?? 0));
+  return eventWords('chosenBehind', name, formatBytes(most - mine));
+}
+
+/** A message with everything needed to describe it. */
+interface MessageContext {
+  readonly message: SentinelMessage;
+  readonly snapshot: TopologySnapshot;
+  /** The sentinel that published it. */
+  readonly sentinel: NodeSnapshot;
+  /** ms since 1970. */
+  readonly at: number;
+}
+
+/** Creates a timeline event from a sentinel's message. */
+function says(
+  { snapshot, sentinel, at }: MessageContext,
+  about: string,
+  state: string,
+  what: TimelineEvent['what'],
+  more: Partial<TimelineEvent> = {},
+): TimelineEvent {
+  const nodes = more.nodes ?? [sentinel.id];
+  const sentinelCount = topologyStructure(snapshot).sentinels.length;
+  return { at, kind: 'sentinel', severity: 'info', what, about, state, sentinelCount, ...more, nodes };
+}
+
+/** The node at an address, and its name or, if there is no such node, the address. */
+function nodeNameAt(snapshot: TopologySnapshot, { ip, port }: { ip: string; port: number }) {
+  const node = nodeAt(snapshot, ip, port);
+  return { node, name: node?.name ?? `${ip}:${port}` };
+}
+
+/** A server as named in a sentinel's message. */
+interface Instance {
+  readonly kind: 'master' | 'slave' | 'sentinel';
+  /** For masters, the name under which they are monitored; for replicas, ip:port; for sentinels, the run id. */
+  readonly name: string;
+  readonly ip: string;
+  readonly port: number;
+}
+
+/** A parsed sentinel message (sentinel.c, sentinelEvent). */
+interface SentinelMessage {
+  /** `+sdown`, `-odown`, `+switch-master` … */
+  readonly event: string;
+  readonly payload: string;
+  /** The server it is about; undefined for messages in another format. */
+  readonly instance: Instance | undefined;
+  /** Name of the master it relates to; undefined if none is given. */
+  readonly masterName: string | undefined;
+  /** Text after the instance, such as "#quorum 2/2". */
+  readonly rest: string;
+}
+
+const INSTANCE = /^(master|slave|sentinel) (\S+) (\S+) (\d+)(?: @ (\S+) \S+ \d+)?(?: (.*))?$/;
+
+/** Parses a message. Never fails: an unknown format is kept as is in `payload`. */
+export function parseSentinelMessage(event: string, payload: string): SentinelMessage {
+  const [, kind, name, ip, port, master, rest] = INSTANCE.exec(payload) ?? [];
+  if (kind === undefined || name === undefined || ip === undefined)
+    return { event, payload, instance: undefined, masterName: undefined, rest: '' };
+  const instance = { kind: kind as Instance['kind'], name, ip, port: Number(port) };
+  return {
+    event,
+    payload,
+    instance,
+    masterName: master ?? (kind === 'master' ? name : undefined),
+    rest: rest ?? '',
+  };
+}
+
+/** Parses `+switch-master NAME oldip oldport newip newport`; undefined if the format differs. */
+export function parseSwitch(payload: string) {
+  const [, name, oldIp, oldPort, newIp, newPort] = /^(\S+) (\S+) (\d+) (\S+) (\d+)$/.exec(payload) ?? [];
+  if (name === undefined || oldIp === undefined || newIp === undefined) return undefined;
+  return { name, old: { ip: oldIp, port: Number(oldPort) }, now: { ip: newIp, port: Number(newPort) } };
+}

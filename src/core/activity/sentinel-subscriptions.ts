@@ -1,0 +1,61 @@
+import { errorMessage } from '../model/failure';
+import type { Log } from '../model/log';
+import type { Store } from '../monitor/store';
+import type { Target } from '../redis/dial';
+import { watchSentinel } from '../redis/sentinel-events';
+
+export interface SentinelSource {
+  readonly now: () => number;
+  readonly store: Store;
+  readonly log: Log;
+  isLookedAt(topologyId: string): boolean;
+  targetTo(nodeId: string): Target | undefined;
+}
+
+/** @param since when the subscription began, ms since 1970 */
+type OnSentinelMessage = (nodeId: string, channel: string, payload: string, since: number) => void;
+
+/** Subscribes to the sentinels of the topologies being viewed, with one connection each. */
+export class SentinelSubscriptions {
+  readonly #source: SentinelSource;
+  readonly #onMessage: OnSentinelMessage;
+  readonly #watches = new Map<string, { readonly key: string; readonly watch: { dispose(): void } }>();
+
+  constructor(source: SentinelSource, onMessage: OnSentinelMessage) {
+    this.#source = source;
+    this.#onMessage = onMessage;
+  }
+
+  /** Starts and stops subscriptions to match the existing sentinels and what is being viewed. */
+  fit(): void {
+    const wanted = new Map<string, Target>();
+    for (const topology of this.#source.store.topologies) {
+      if (topology.shape !== 'sentinel' || !this.#source.isLookedAt(topology.id)) continue;
+      for (const { id, intended, container, answer } of topology.nodes) {
+        const isUp = container ? container.state === 'running' : answer.kind === 'sentinel';
+        if (intended !== 'sentinel' || !isUp) continue;
+        const target = this.#source.targetTo(id);
+        if (target) wanted.set(id, target);
+      }
+    }
+    for (const [id, { key, watch }] of this.#watches) {
+      if (wanted.get(id)?.key === key) continue;
+      watch.dispose();
+      this.#watches.delete(id);
+    }
+    for (const [id, target] of wanted) {
+      if (this.#watches.has(id)) continue;
+      const since = this.#source.now();
+      const watch = watchSentinel(target, {
+        onMessage: (channel, payload) => this.#onMessage(id, channel, payload, since),
+        onTrouble: (error) => this.#source.log.debug(`events of ${target.name}: ${errorMessage(error)}`),
+      });
+      this.#watches.set(id, { key: target.key, watch });
+    }
+  }
+
+  dispose(): void {
+    for (const { watch } of this.#watches.values()) watch.dispose();
+    this.#watches.clear();
+  }
+}

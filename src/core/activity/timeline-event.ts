@@ -1,0 +1,139 @@
+import type { DrillReport } from '../model/observed/drill-report';
+import type { ProgramsReport } from '../model/observed/program-impact';
+import { countSlots, formatSlots, type SlotRange, uniteSlots } from '../model/slot-ranges';
+import type { Move } from '../model/slots/move';
+import { nameList, type Text, text } from '../model/text';
+import { eventWords } from '../stored/event-texts';
+import type { Severity, TimelineKind, Topic } from './entry';
+
+/**
+ * The role an event plays in a shard's failover. Failovers are assembled from all sources: the cause from the engine,
+ * the rest from sentinels and nodes.
+ */
+export type FailoverPart = { readonly shard: number } & (
+  | { readonly role: 'cause' | 'suspicion' | 'recovery'; readonly node: string }
+  /** The failover begins. `old`: the master being replaced. `isPlanned`: it works, and hands over on request. */
+  | { readonly role: 'begin'; readonly old: string | undefined; readonly isPlanned?: boolean }
+  | { readonly role: 'step' | 'end' | 'abort' }
+  | {
+      readonly role: 'promotion';
+      readonly node: string;
+      readonly old: string | undefined;
+      /** The old master still answered as master. */
+      readonly oldIsMaster?: boolean;
+      /** The node was not polled for a while, so only its log can tell when this happened. */
+      readonly afterPause?: boolean;
+    }
+  | { readonly role: 'follows'; readonly node: string }
+  /** The outcome, as worded by the operation that ran the failover. */
+  | { readonly role: 'result' }
+);
+
+/** Whether an event shows that a node is out of service. */
+export const isTrouble = ({ part }: TimelineEvent): boolean =>
+  part?.role === 'cause' || part?.role === 'suspicion';
+
+/** Changes seen in the same polling round count as simultaneous. ms */
+export const ROUND_MS = 2000;
+
+/** What can happen to a container. */
+export type EngineAction =
+  | 'making'
+  | 'removal'
+  | 'start'
+  | 'end'
+  | 'pause'
+  | 'unpause'
+  | 'cut'
+  | 'connection';
+
+/** One observation from one source, before it is merged with equal ones. */
+export interface TimelineEvent {
+  /** ms since 1970. Unless it is exact, this is when it was noticed, and it may have happened earlier. */
+  readonly at: number;
+  /** Whether `at` comes from the engine or from a server's log. */
+  readonly isExact?: boolean;
+  /** The log line that tells when it happened: the first of that node's that matches, from `since` on. */
+  readonly logged?: { readonly node: string; readonly line: RegExp | string; readonly since: number };
+  readonly kind: Exclude<TimelineKind, 'failover'>;
+  readonly severity: Severity;
+  readonly what: Text;
+  /** Ids of the nodes it is about. */
+  readonly nodes: readonly string[];
+  /** The subject, followed by its new state. Events with the same subject and state are merged. */
+  readonly about: string;
+  readonly state: string;
+  /** Name of the node that reports it. If several report the same, all are named. */
+  readonly by?: string;
+  /** How many sentinels the topology has, if one of them reports it. */
+  readonly sentinelCount?: number;
+  /** Earlier states of the same subject that this event replaces because it is more precise. */
+  readonly insteadOf?: readonly string[];
+  /** Slots that moved between two nodes. Merged events add them up. */
+  readonly moved?: readonly SlotRange[];
+  readonly part?: FailoverPart;
+  /**
+   * Events with the same action on several nodes at about the same time are combined. `settling`: something that nodes
+   * also report after every start, such as that their replicas are connected.
+   */
+  readonly happening?: EngineAction | 'settling';
+  /**
+   * Set for operations: while one runs, these actions on its nodes become its steps. Also set for what happens to a
+   * machine, where `silence` stands for reports that its nodes do not respond.
+   */
+  readonly gathers?: readonly (EngineAction | 'silence')[];
+  /** Only needed if it does not follow from `gathers`. With `slots`, slots that change owner become steps. */
+  readonly topic?: Topic;
+  readonly drill?: DrillReport;
+  readonly programs?: ProgramsReport;
+  /** The slots that a migration has moved, so that they can be moved back. */
+  readonly moves?: readonly Move[];
+}
+
+/** Extracts the node's name from its id (`<topology id>/<node name>`). */
+export function nameOf(nodeId: string): string {
+  return nodeId.slice(nodeId.indexOf('/') + 1);
+}
+
+/** A subject with its new state, as other windows would observe it too. */
+export const observationOf = ({ about, state }: TimelineEvent): string => `${about} ${state}`;
+
+/** An event with the names of all nodes that reported it. */
+export interface ReportedEvent {
+  readonly id: string;
+  readonly note: TimelineEvent;
+  readonly by: readonly string[];
+  /** When it was last reported, ms since 1970. */
+  readonly lastSaid: number;
+}
+
+export function reportEvent(id: string, event: TimelineEvent): ReportedEvent {
+  return { id, note: event, by: event.by === undefined ? [] : [event.by], lastSaid: event.at };
+}
+
+/** Merges a repeated report, from another node or about more slots. */
+export function toldAgain(before: ReportedEvent, event: TimelineEvent): ReportedEvent {
+  const by = event.by === undefined || before.by.includes(event.by) ? before.by : [...before.by, event.by];
+  const { at, isExact = false } = event;
+  // Who reports first is not always heard first.
+  const isEarlier = at < before.note.at;
+  const moved = event.moved && uniteSlots(before.note.moved ?? [], event.moved);
+  const known = { ...before.note, ...(moved && { moved }), ...(isEarlier && { at, isExact }) };
+  return { ...before, note: known, by, lastSaid: Math.max(before.lastSaid, event.at) };
+}
+
+/** Replaces an event with a more precise one. Keeps the original time if it started a failover or an operation. */
+export function toldBetter(before: ReportedEvent, event: TimelineEvent): ReportedEvent {
+  const { part, gathers } = before.note;
+  const at = part || gathers ? before.note.at : event.at;
+  return { ...before, note: { ...event, at, ...(gathers && { gathers }) }, lastSaid: event.at };
+}
+
+export function eventText({ note: event, by }: ReportedEvent): Text {
+  const what = event.moved
+    ? eventWords('slotsMoved', event.what, countSlots(event.moved), formatSlots(event.moved))
+    : event.what;
+  if (by.length === 0) return what;
+  const isByAll = by.length > 1 && by.length === event.sentinelCount;
+  return text('{0}: {1}', isByAll ? eventWords('allSentinels') : nameList(by), what);
+}

@@ -1,0 +1,77 @@
+import type { Migrations } from './activity/running-migrations';
+import type { Timelines } from './activity/timelines';
+import type { TopologyLocks } from './locks/topology-locks';
+import type { Log } from './model/log';
+import type { NextStart } from './model/observed/next-start';
+import type { OperationContext } from './model/operation-context';
+import type { Examination } from './model/rules/examination';
+import type { Finding } from './model/rules/rule';
+import type { NodeSnapshot, TopologySnapshot } from './model/snapshot';
+import type { Text } from './model/text';
+import type { Diagnoser } from './monitor/diagnoser';
+import type { EngineMonitor } from './monitor/engine-monitor';
+import type { EngineSessions } from './monitor/engine-sessions';
+
+/** What use cases need of folders that they may not import. src/features.ts hands it in. */
+export interface Features {
+  /** Runs an operation that may interrupt the user's programs, and adds what it meant for them to the timeline. */
+  observePrograms<T>(
+    app: Application,
+    topology: TopologySnapshot,
+    cause: Text,
+    operation: OperationContext,
+    act: () => Promise<T>,
+    options?: { readonly slotsMove?: boolean },
+  ): Promise<T>;
+  /** The names of the user's programs that are connected to these nodes. */
+  programNames(monitor: EngineMonitor, nodes: readonly NodeSnapshot[]): Promise<(Text | string)[]>;
+  /** Undoes the faults of the drills on a topology whose processes died. @returns sentences for the user */
+  undoInterruptedDrills(app: Application, topologyId: string, operation: OperationContext): Promise<Text[]>;
+  /** Runs Docker's `verb` through `act`, and records it for the nodes that belong to an exercise. */
+  recordAction<T>(
+    monitor: EngineMonitor,
+    verb: string,
+    chosen: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
+    act: () => Promise<T>,
+  ): Promise<T>;
+  /** What `docker compose down` and `up` would make of a topology; undefined unless Compose has started it. */
+  nextStartOf(
+    app: Application,
+    examination: Examination,
+    repaired: readonly Finding[],
+    ignoredRules?: readonly string[],
+  ): Promise<NextStart | undefined>;
+}
+
+/** Everything the use cases need on one engine. The editor, the API and the assistant tools share it. */
+export interface Application {
+  readonly monitor: EngineMonitor;
+  /** All engines of this process. */
+  readonly sessions: EngineSessions;
+  /**
+   * The application for the engine that hosts the row, topology or node with this id; this one if the id is unknown.
+   */
+  at(id: unknown): Application;
+  readonly features: Features;
+  readonly log: Log;
+  /** Records what operations did. */
+  readonly timeline: Timelines;
+  /** Slot migrations running in this process. */
+  readonly migrations: Migrations;
+  /** Findings of the topologies being watched. */
+  readonly diagnostics: Diagnoser;
+  readonly locks: TopologyLocks;
+  /** The extension's version. */
+  readonly version: string;
+  /** The longest that a single call that moves keys may block a server, ms. */
+  blockBudgetMs(): number;
+  /** Tells the user of a side effect that no result mentions. */
+  notify(what: Text): void;
+  /** Whether the files that containers name in their labels may be read. By default, they may. */
+  isTrusted?(): boolean;
+}
+
+/** An application that must be closed, or the process would not exit. */
+export interface ClosableApplication extends Application {
+  close(): Promise<void>;
+}

@@ -1,0 +1,166 @@
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { errorMessage, Failure } from '../../model/failure';
+import { text } from '../../model/text';
+import { isMissingFile } from '../engine-errors';
+
+/** A context as `docker context ls` shows it. */
+export interface ContextEntry {
+  readonly name: string;
+  readonly host: string;
+  readonly description: string;
+  /** Whether `docker` uses this context by default in the current environment. */
+  readonly current: boolean;
+}
+
+interface StoredContext {
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+  readonly description: string;
+  readonly skipVerify: boolean;
+}
+
+/**
+ * The stored contexts, sorted by name. "default" is not stored and therefore not included. Contexts with invalid
+ * metadata are skipped, so that a broken one does not hide the others.
+ */
+export async function listContexts(env: NodeJS.ProcessEnv, home: string): Promise<ContextEntry[]> {
+  const current = env.DOCKER_HOST
+    ? undefined
+    : env.DOCKER_CONTEXT || (await readConfiguredContext(env, home));
+  const stored = await readStore(env, home);
+  return stored.map(({ name, host, description }) => ({
+    name,
+    host,
+    description,
+    current: name === current,
+  }));
+}
+
+/** A context with its TLS files. @throws Failure if it does not exist. */
+export async function findContext(
+  name: string,
+  env: NodeJS.ProcessEnv,
+  home: string,
+): Promise<ContextEntry & { readonly tls?: TlsFiles }> {
+  const stored = (await readStore(env, home)).find((context) => context.name === name);
+  if (!stored) {
+    throw new Failure(text('There is no Docker context "{0}"', name), {
+      next: text('Choose one of the contexts that "docker context ls" shows.'),
+      remedies: ['chooseContext'],
+    });
+  }
+  const { host, description, skipVerify } = stored;
+  const entry = { name, host, description, current: false };
+  if (!host.startsWith('tcp://')) return entry;
+  const files = await readTlsFolder(
+    join(dockerConfigFolder(env, home), 'contexts', 'tls', stored.id, 'docker'),
+  );
+  const tls = { ...files, ...(skipVerify ? { skipVerify } : {}) };
+  return Object.keys(tls).length > 0 ? { ...entry, tls } : entry;
+}
+
+/** `currentContext` from config.json, if set. @throws Failure if the file exists but is not valid JSON. */
+export async function readConfiguredContext(
+  env: NodeJS.ProcessEnv,
+  home: string,
+): Promise<string | undefined> {
+  return stringAt(await readDockerConfig(env, home), 'currentContext') || undefined;
+}
+
+/** The docker CLI's config.json, if it exists. @throws Failure if it is not valid JSON. */
+export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Promise<unknown> {
+  const path = join(dockerConfigFolder(env, home), 'config.json');
+  try {
+    // The docker CLI accepts an empty file.
+    return JSON.parse((await readFile(path, 'utf8')).trim() || '{}');
+  } catch (error) {
+    if (isMissingFile(error)) return undefined;
+    throw new Failure(text('{0} cannot be read', path), {
+      why: errorMessage(error),
+      next: text('Correct the file, or choose a Docker context here.'),
+      remedies: ['chooseContext'],
+      cause: error,
+    });
+  }
+}
+
+async function readStore(env: NodeJS.ProcessEnv, home: string): Promise<StoredContext[]> {
+  const folder = join(dockerConfigFolder(env, home), 'contexts', 'meta');
+  let ids: string[];
+  try {
+    ids = await readdir(folder);
+  } catch (error) {
+    if (isMissingFile(error)) return [];
+    throw error;
+  }
+  const contexts = await Promise.all(ids.map((id) => readStored(folder, id)));
+  return contexts.filter((c) => c !== undefined).sort((a, b) => a.name.localeCompare(b.name));
+}
+
+async function readStored(folder: string, id: string): Promise<StoredContext | undefined> {
+  let meta: unknown;
+  try {
+    meta = JSON.parse(await readFile(join(folder, id, 'meta.json'), 'utf8'));
+  } catch {
+    // Not a context, or only partly written. Callers show only usable ones.
+    return undefined;
+  }
+  const name = stringAt(meta, 'Name');
+  const docker = valueAt(valueAt(meta, 'Endpoints'), 'docker');
+  const host = stringAt(docker, 'Host');
+  if (!name || !host) return undefined;
+  const description = stringAt(valueAt(meta, 'Metadata'), 'Description') ?? '';
+  return { id, name, host, description, skipVerify: valueAt(docker, 'SkipTLSVerify') === true };
+}
+
+export function valueAt(from: unknown, key: string): unknown {
+  return typeof from === 'object' && from !== null ? (from as Record<string, unknown>)[key] : undefined;
+}
+
+export function stringAt(from: unknown, key: string): string | undefined {
+  const value = valueAt(from, key);
+  return typeof value === 'string' ? value : undefined;
+}
+
+/** The docker CLI's configuration folder: DOCKER_CONFIG, or `.docker` in the home folder. */
+export function dockerConfigFolder(env: NodeJS.ProcessEnv, home: string): string {
+  return env.DOCKER_CONFIG || join(home, '.docker');
+}
+
+/** The TLS options for connecting to an engine. */
+export interface TlsFiles {
+  readonly ca?: Buffer;
+  readonly cert?: Buffer;
+  readonly key?: Buffer;
+  /** Skips verification of the engine's certificate. */
+  readonly skipVerify?: boolean;
+}
+
+/** The TLS options set by DOCKER_TLS_VERIFY, DOCKER_TLS, and DOCKER_CERT_PATH; undefined if TLS is not enabled. */
+export async function readEnvironmentTls(
+  env: NodeJS.ProcessEnv,
+  home: string,
+): Promise<TlsFiles | undefined> {
+  if (!env.DOCKER_TLS_VERIFY && !env.DOCKER_TLS) return undefined;
+  const files = await readTlsFolder(env.DOCKER_CERT_PATH || dockerConfigFolder(env, home));
+  return { ...files, ...(env.DOCKER_TLS_VERIFY ? {} : { skipVerify: true }) };
+}
+
+/** The folder's ca.pem, cert.pem, and key.pem, if they exist. @throws if one exists but cannot be read */
+async function readTlsFolder(folder: string): Promise<TlsFiles> {
+  const [ca, cert, key] = await Promise.all(
+    ['ca.pem', 'cert.pem', 'key.pem'].map((name) => readIfThere(join(folder, name))),
+  );
+  return { ...(ca ? { ca } : {}), ...(cert ? { cert } : {}), ...(key ? { key } : {}) };
+}
+
+async function readIfThere(path: string): Promise<Buffer | undefined> {
+  try {
+    return await readFile(path);
+  } catch (error) {
+    if (isMissingFile(error)) return undefined;
+    throw error;
+  }
+}

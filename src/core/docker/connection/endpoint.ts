@@ -1,0 +1,238 @@
+import { readdirSync, statSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Failure } from '../../model/failure';
+import { text } from '../../model/text';
+import { builtInFolder, builtInSocket } from './built-in-engine';
+import {
+  type ContextEntry,
+  findContext,
+  listContexts,
+  readConfiguredContext,
+  readEnvironmentTls,
+  type TlsFiles,
+} from './contexts';
+
+/** Where a Docker engine listens, and how it was chosen. */
+export interface Endpoint {
+  /** The normalized host, so an engine has the same id in every window. */
+  readonly id: string;
+  /** The name shown to users, such as the context's name. */
+  readonly name: string;
+  /** `unix:///…`, `npipe://…`, `tcp://…` or `ssh://…`. */
+  readonly host: string;
+  readonly tls?: TlsFiles;
+  /** `built-in`: the user's own built-in engine, which may have to be started first. */
+  readonly source: EndpointSource;
+  /** For a Swarm: the engines that may belong to it. The first one certainly does. */
+  readonly members?: readonly [Endpoint, ...Endpoint[]];
+}
+
+/** The value of the extension's setting that selects the built-in engine. */
+export const BUILT_IN = 'built-in';
+
+/**
+ * In front of a context's name or an engine's address, in the same setting: all machines of that engine's Swarm. Their
+ * engines are found among the contexts.
+ */
+export const SWARM = 'swarm:';
+
+type EndpointSource =
+  | typeof BUILT_IN
+  | 'setting'
+  | 'DOCKER_HOST'
+  | 'DOCKER_CONTEXT'
+  | 'currentContext'
+  | 'default';
+
+export interface EndpointInput {
+  /** From the extension's setting: a context name, a host URL or {@link BUILT_IN}; empty means unset. */
+  readonly setting?: string;
+  readonly env: NodeJS.ProcessEnv;
+  readonly home: string;
+  /** For tests only: the socket to try before the well-known ones. */
+  readonly defaultSocket?: string;
+}
+
+/**
+ * Chooses the engine with the docker CLI's precedence: the extension's setting, DOCKER_HOST, DOCKER_CONTEXT,
+ * `currentContext` in config.json, the default socket (or the first well-known one that exists).
+ * @throws Failure if the named context does not exist or cannot be read, or if the host is invalid.
+ */
+export async function resolveEndpoint(input: EndpointInput): Promise<Endpoint> {
+  const { env, home } = input;
+  const setting = input.setting?.trim() ?? '';
+  if (setting.startsWith(SWARM)) return swarmOf(setting.slice(SWARM.length), input);
+  if (/^[a-z]+:\/\//i.test(setting)) return fromHost(setting, 'setting', env, home);
+  if (setting === BUILT_IN) return fromHost(builtInHost(env, home), BUILT_IN, env, home);
+  // As in the CLI, the context "default" is not stored. It stands for DOCKER_HOST or the default socket.
+  if (setting !== '' && setting !== 'default') return fromContext(setting, 'setting', env, home);
+
+  if (env.DOCKER_HOST) return fromHost(env.DOCKER_HOST, 'DOCKER_HOST', env, home);
+  if (setting === 'default') return fromDefault(input);
+
+  if (env.DOCKER_CONTEXT === 'default') return fromDefault(input);
+  if (env.DOCKER_CONTEXT) return fromContext(env.DOCKER_CONTEXT, 'DOCKER_CONTEXT', env, home);
+
+  const current = await readConfiguredContext(env, home);
+  if (current && current !== 'default') return fromContext(current, 'currentContext', env, home);
+  return fromDefault(input);
+}
+
+async function swarmOf(setting: string, input: EndpointInput): Promise<Endpoint> {
+  const first = await resolveEndpoint({ ...input, setting });
+  const contexts = await listContexts(input.env, input.home);
+  const names = ['default', ...contexts.map(({ name }) => name)];
+  const all = await Promise.all(names.map((name) => resolveEndpoint({ ...input, setting: name })));
+  const others = all.filter((one) => one.id !== first.id);
+  const id = `${SWARM}${first.id}`;
+  const name = `${SWARM}${first.name}`;
+  return { id, name, host: first.host, source: 'setting', members: [first, ...others] };
+}
+
+const builtInHost = (env: NodeJS.ProcessEnv, home: string): string =>
+  `unix://${builtInSocket(builtInFolder(env, home))}`;
+
+async function fromHost(
+  given: string,
+  source: EndpointSource,
+  env: NodeJS.ProcessEnv,
+  home: string,
+): Promise<Endpoint> {
+  const host = normaliseHost(given);
+  const tls = host.startsWith('tcp://') ? await readEnvironmentTls(env, home) : undefined;
+  const known = wellKnownSockets(env, home).find(({ path }) => host === `unix://${path}`);
+  return { id: host, name: known?.name ?? host, host, source, ...(tls ? { tls } : {}) };
+}
+
+async function fromContext(
+  name: string,
+  source: EndpointSource,
+  env: NodeJS.ProcessEnv,
+  home: string,
+): Promise<Endpoint> {
+  const context: ContextEntry & { tls?: TlsFiles } = await findContext(name, env, home);
+  const host = normaliseHost(context.host);
+  return { id: host, name, host, source, ...(context.tls ? { tls: context.tls } : {}) };
+}
+
+async function fromDefault(input: EndpointInput): Promise<Endpoint> {
+  const { name, host } = await findDefaultSocket(input.env, input.home, input.defaultSocket);
+  const source = host === builtInHost(input.env, input.home) ? BUILT_IN : 'default';
+  return { id: host, name, host, source };
+}
+
+/** `1.2.3.4:2375` becomes `tcp://1.2.3.4:2375`; `unix://` becomes the standard socket. */
+function normaliseHost(given: string): string {
+  const host = given.includes('://') ? given.trim() : `tcp://${given.trim()}`;
+  if (host === 'unix://') return 'unix:///var/run/docker.sock';
+  if (host === 'npipe://') return 'npipe:////./pipe/docker_engine';
+  if (/^(unix|npipe):\/\/.+$/.test(host)) return host;
+  if (/^(tcp|ssh|http|https):\/\/[^/]+/.test(host)) return host.replace(/\/+$/, '');
+  throw new Failure(text('"{0}" is not an address of a Docker engine', given), {
+    next: text('Use the name of a Docker context, or unix://, npipe://, tcp:// or ssh:// and an address.'),
+    remedies: ['chooseContext'],
+  });
+}
+
+const FILES = ['ca', 'cert', 'key'] as const;
+
+/** Whether both refer to the same engine, reached in the same way. A context's address or keys may have changed. */
+export function isSameEndpoint(a: Endpoint, b: Endpoint): boolean {
+  return (
+    a.id === b.id &&
+    a.name === b.name &&
+    a.tls?.skipVerify === b.tls?.skipVerify &&
+    a.members?.length === b.members?.length &&
+    (a.members ?? []).every((member, i) => isSameEndpoint(member, b.members?.[i] ?? member)) &&
+    FILES.every((file) => (a.tls?.[file]?.toString() ?? '') === (b.tls?.[file]?.toString() ?? ''))
+  );
+}
+
+/**
+ * The engine to use if none is configured: the platform's standard socket, or else the first well-known one that exists
+ * (Docker Desktop, rootless Docker, Colima, OrbStack, Rancher Desktop, Podman). If there is none, returns the standard
+ * socket, and connecting to it reports that no engine is running.
+ */
+async function findDefaultSocket(
+  env: NodeJS.ProcessEnv,
+  home: string,
+  standard = '/var/run/docker.sock',
+): Promise<{ name: string; host: string }> {
+  if (process.platform === 'win32') return { name: 'default', host: 'npipe:////./pipe/docker_engine' };
+  const usual = { name: 'default', path: standard };
+  const [first = usual] = await presentSockets([usual, ...wellKnownSockets(env, home)]);
+  return { name: first.name, host: `unix://${first.path}` };
+}
+
+/** A socket where a known engine listens if it is installed. */
+interface KnownSocket {
+  /** The product that provides the engine. */
+  readonly name: string;
+  readonly path: string;
+}
+
+/** Sockets of engines other than Docker's standard one, in search order. */
+export function wellKnownSockets(env: NodeJS.ProcessEnv, home: string): KnownSocket[] {
+  const runtime = env.XDG_RUNTIME_DIR || `/run/user/${process.getuid?.() ?? 0}`;
+  const machine = join(home, '.local/share/containers/podman/machine');
+  return [
+    { name: 'Docker Desktop', path: join(home, '.docker/run/docker.sock') },
+    { name: 'Docker Desktop', path: join(home, '.docker/desktop/docker.sock') },
+    { name: 'rootless Docker', path: join(runtime, 'docker.sock') },
+    { name: 'Colima', path: join(home, '.colima/default/docker.sock') },
+    { name: 'Colima', path: join(home, '.config/colima/default/docker.sock') },
+    { name: 'OrbStack', path: join(home, '.orbstack/run/docker.sock') },
+    { name: 'Rancher Desktop', path: join(home, '.rd/docker.sock') },
+    { name: 'Podman', path: join(runtime, 'podman/podman.sock') },
+    { name: 'Podman', path: '/run/podman/podman.sock' },
+    { name: 'Podman', path: join(machine, 'podman.sock') },
+    { name: 'Podman', path: join(machine, 'qemu/podman.sock') },
+    ...podmanMachineSockets(env),
+    { name: 'Built-in engine', path: builtInSocket(builtInFolder(env, home)) },
+  ];
+}
+
+/** On macOS, each Podman machine has a socket in the user's temporary folder. The links to it need Podman's Mac helper. */
+function podmanMachineSockets({ TMPDIR }: NodeJS.ProcessEnv): KnownSocket[] {
+  if (!TMPDIR) return [];
+  const folder = join(TMPDIR, 'podman');
+  try {
+    // Where the temporary folder is shared, anyone could put a socket there.
+    if (statSync(folder).uid !== process.getuid?.()) return [];
+    const sockets = readdirSync(folder).filter((name) => name.endsWith('-api.sock'));
+    return sockets.map((name) => ({ name: 'Podman', path: join(folder, name) }));
+  } catch {
+    // Missing, or not ours to read.
+    return [];
+  }
+}
+
+/** The sockets that exist. An engine may no longer be listening on them. */
+export async function presentSockets(known: readonly KnownSocket[]): Promise<KnownSocket[]> {
+  const present = await Promise.all(known.map(({ path }) => isSocket(path)));
+  return known.filter((_, i) => present[i]);
+}
+
+/**
+ * Whether Compose may have run anything there. An engine that is only stopped still has its volumes: it leaves its socket
+ * behind, or at least its context.
+ */
+export async function hasEngineAt({ source, host }: Endpoint): Promise<boolean> {
+  if (source === BUILT_IN) return false;
+  const path = /^(?:unix|npipe):\/\/(.+)/.exec(host)?.[1];
+  if (path === undefined || source === 'currentContext' || source === 'DOCKER_CONTEXT') return true;
+  return stat(path).then(
+    () => true,
+    ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT' && code !== 'ENOTDIR',
+  );
+}
+
+async function isSocket(path: string): Promise<boolean> {
+  try {
+    return (await stat(path)).isSocket();
+  } catch {
+    // Missing, or in a folder we may not read. Either way, it is of no use.
+    return false;
+  }
+}

@@ -1,0 +1,261 @@
+import { isIP } from 'node:net';
+import type Dockerode from 'dockerode';
+import { HOST_NAME } from '../../model/addresses/addresses';
+import { serviceOf } from '../../model/compose-labels';
+import { shortContainerId } from '../../model/format';
+import type { ContainerFacts, ContainerState } from '../../model/snapshot';
+import { holderName, sharesNetwork } from '../../model/spec';
+import { imageProblem } from '../../model/validate-spec';
+import { LABEL, type NodeLabels, readNodeLabels } from '../labels';
+
+/** An entry of the engine's list. */
+export interface ListedContainer extends Dockerode.ContainerInfo {
+  /** Where the container is, if the engine is a Swarm (swarm-router.ts). */
+  readonly Machine?: {
+    readonly Name: string;
+    /** If not, the entry is as it was when the machine last responded. */
+    readonly Responds: boolean;
+  };
+}
+
+/** A container from the engine's list. */
+export interface ContainerRow {
+  readonly facts: ContainerFacts;
+  readonly imageId?: string | undefined;
+  /** Undefined if it is not a node of ours, or if its labels are invalid. */
+  readonly labels: NodeLabels | undefined;
+  readonly rawLabels: Readonly<Record<string, string>>;
+  /** Its address in each of its networks. Empty if it is not running or uses the host's network. */
+  readonly addresses: readonly ContainerAddress[];
+  /** The networks it is connected to, or will be when it runs. */
+  readonly networks: readonly string[];
+  /** TCP ports that it publishes or that its image exposes. */
+  readonly ports: readonly ContainerPort[];
+  /** Has no network of its own: its ports are those of the engine's host. */
+  readonly hostNetwork: boolean;
+  /** The id of the container whose network it shares, if any. */
+  readonly joins?: string | undefined;
+  /** The names of its volumes, and the paths on the engine's host that it mounts. */
+  readonly mountSources?: readonly string[];
+  /** Its command as one line. May contain secrets: inspect it, but never show or store it. */
+  readonly command: string;
+  /** ms since 1970. */
+  readonly createdAt: number;
+}
+
+interface ContainerAddress {
+  readonly network: string;
+  readonly ip: string;
+  /** The engine host's address in that network. */
+  readonly gateway: string | undefined;
+}
+
+interface ContainerPort {
+  readonly inside: number;
+  /** The port on the engine's host; undefined if not published. */
+  readonly outside: number | undefined;
+}
+
+const STATES: readonly string[] = [
+  'created',
+  'running',
+  'paused',
+  'restarting',
+  'exited',
+  'dead',
+  'removing',
+] satisfies ContainerState[];
+
+/**
+ * Podman's own states and their Docker equivalents. A container is `stopped` from its `die` event until Podman has
+ * cleaned up after it, so a list that follows the event may see that state (containers/podman#28359).
+ */
+const PODMAN_STATES: ReadonlyMap<string, ContainerState> = new Map([
+  ['configured', 'created'],
+  ['initialized', 'created'],
+  ['stopping', 'running'],
+  ['stopped', 'exited'],
+]);
+
+/**
+ * Reads an entry from the engine's container list. Missing fields (engines differ) become undefined. Names, images, and
+ * addresses end up in paths and commands, so values that no real engine would return are discarded.
+ */
+export function readContainerRow(info: ListedContainer): ContainerRow {
+  const rawLabels = info.Labels ?? {};
+  const labels = readNodeLabels(rawLabels);
+  const [networkName, network] = chooseNetwork(info);
+  const volumes = (info.Mounts ?? []).filter((mount) => mount.Type === 'volume' && mount.Name);
+  const published = publishedPort(info, labels?.port);
+  const lostNetwork = cutOffFrom(info);
+  const volume = volumes.find((mount) => mount.Destination === '/data') ?? volumes[0];
+  // Our own nodes can have that label only from an image that Compose has built.
+  const service = labels ? undefined : serviceOf({ rawLabels });
+  return {
+    facts: {
+      id: info.Id,
+      name: ownName(info) ?? shortContainerId(info.Id),
+      ...(service && { service }),
+      image: imageProblem(info.Image ?? '') === undefined ? info.Image : (info.ImageID ?? ''),
+      state: isState(info.State) ? info.State : (PODMAN_STATES.get(info.State) ?? 'dead'),
+      status: info.Status,
+      ip: [network?.IPAddress, fixedAddress(network)].find(isAddress),
+      publishedPort: published?.PublicPort,
+      publishedOn: [published?.IP].find(isAddress),
+      networkName,
+      networkId: network?.NetworkID || undefined,
+      gateways: addresses(info).flatMap(({ gateway }) => gateway ?? []),
+      subnets: Object.values(info.NetworkSettings?.Networks ?? {}).flatMap(({ IPAddress, IPPrefixLen }) =>
+        IPAddress && IPPrefixLen ? `${IPAddress}/${IPPrefixLen}` : [],
+      ),
+      cutOffFrom: lostNetwork,
+      volumeName: volume?.Name,
+      ...(info.Machine && { machine: info.Machine.Name, machineIsAway: !info.Machine.Responds }),
+    },
+    imageId: info.ImageID,
+    labels,
+    rawLabels,
+    addresses: addresses(info),
+    // A server that is cut off still belongs with those that it will meet again.
+    networks: lostNetwork ? [lostNetwork] : Object.keys(info.NetworkSettings?.Networks ?? {}),
+    ports: ports(info),
+    // Podman lists no network mode.
+    hostNetwork:
+      info.HostConfig?.NetworkMode === 'host' || info.NetworkSettings?.Networks?.host !== undefined,
+    joins: /^container:([0-9a-f]{64})$/.exec(info.HostConfig?.NetworkMode ?? '')?.[1],
+    mountSources: (info.Mounts ?? []).flatMap(({ Name, Source }) => Name || Source || []),
+    command: info.Command ?? '',
+    createdAt: info.Created * 1000,
+  };
+}
+
+/** The container whose network the nodes of a topology share (shared-network.ts). */
+export const holderIn = (rows: readonly ContainerRow[], topologyId: string): ContainerRow | undefined =>
+  rows.find(
+    ({ labels, rawLabels }) =>
+      !labels && rawLabels[LABEL.topology] === topologyId && LABEL.dataPorts in rawLabels,
+  );
+
+/**
+ * Whether a container was connected to an earlier network of this name: it keeps that one's id, and does not start.
+ * Podman lists the name in place of the id.
+ */
+export const isInFormerNetwork = (
+  { networkName, networkId }: ContainerFacts,
+  { id, name }: { readonly id: string; readonly name: string },
+): boolean => networkName === name && ![undefined, id, name].includes(networkId);
+
+/** Gives a node that shares a network the ports and the network that the engine lists only for the holder. */
+export function withSharedNetwork(row: ContainerRow, rows: readonly ContainerRow[]): ContainerRow {
+  const { labels, facts } = row;
+  if (!labels || !sharesNetwork(labels.spec)) return row;
+  const holder = holderIn(rows, labels.topology);
+  const isUp = facts.state === 'running' || facts.state === 'paused';
+  const published = isUp ? holder?.ports.find(({ inside }) => inside === labels.port) : undefined;
+  return {
+    ...row,
+    facts: {
+      ...facts,
+      ip: HOST_NAME,
+      publishedPort: published?.outside,
+      publishedOn: published && holder?.facts.publishedOn,
+      networkName: holder?.facts.networkName,
+      networkId: holder?.facts.networkId,
+      gateways: holder?.facts.gateways ?? [],
+      sharedNetwork: { holder: holder?.facts.name ?? holderName(labels.name), ip: holder?.facts.ip },
+    },
+  };
+}
+
+const isAddress = (value: string | undefined): value is string => isIP(value ?? '') !== 0;
+
+/** The list also contains the names by which linked containers know this one, such as `/other/alias`. */
+const ownName = ({ Names }: Dockerode.ContainerInfo): string | undefined =>
+  Names?.map((name) => name.replace(/^\//, '')).find((name) => /^[a-z0-9][\w.-]*$/i.test(name));
+
+function isState(state: string): state is ContainerState {
+  return STATES.includes(state);
+}
+
+/** The network it was created in. A fault may have disconnected it from that one or connected it to another. */
+function chooseNetwork(
+  info: Dockerode.ContainerInfo,
+): [string | undefined, Dockerode.NetworkInfo | undefined] {
+  const networks = info.NetworkSettings?.Networks ?? {};
+  const mode = info.HostConfig?.NetworkMode ?? '';
+  const made = networks[mode];
+  if (made) return [mode, made];
+  const [first] = Object.entries(networks);
+  return first ?? [undefined, undefined];
+}
+
+/** Containers that have no network of their own, and so cannot be disconnected from it. */
+const NO_NETWORK = /^(host|none|container:.*)?$/;
+
+function cutOffFrom({ State, HostConfig, NetworkSettings }: Dockerode.ContainerInfo): string | undefined {
+  const mode = HostConfig?.NetworkMode ?? '';
+  const isCutOff =
+    State === 'running' && Object.keys(NetworkSettings?.Networks ?? { unknown: {} }).length === 0;
+  if (!isCutOff || NO_NETWORK.test(mode)) return undefined;
+  return mode === 'default' ? 'bridge' : mode;
+}
+
+function addresses(info: Dockerode.ContainerInfo): ContainerAddress[] {
+  return Object.entries(info.NetworkSettings?.Networks ?? {}).flatMap(([network, { IPAddress, Gateway }]) =>
+    IPAddress ? [{ network, ip: IPAddress, gateway: Gateway || undefined }] : [],
+  );
+}
+
+function ports(info: Dockerode.ContainerInfo): ContainerPort[] {
+  return (info.Ports ?? [])
+    .filter((port) => port.Type === 'tcp')
+    .map((port) => ({ inside: port.PrivatePort, outside: port.PublicPort || undefined }));
+}
+
+function fixedAddress(network: Dockerode.NetworkInfo | undefined): string | undefined {
+  const config: unknown = network?.IPAMConfig;
+  if (typeof config !== 'object' || config === null || !('IPv4Address' in config)) return undefined;
+  return typeof config.IPv4Address === 'string' ? config.IPv4Address : undefined;
+}
+
+/** Without labels, the published port with the lowest container port, which is usually the server's. */
+function publishedPort(info: Dockerode.ContainerInfo, port: number | undefined): Dockerode.Port | undefined {
+  const published = (info.Ports ?? []).filter((p) => p.PublicPort && p.Type === 'tcp');
+  if (port !== undefined) return published.find((p) => p.PrivatePort === port);
+  return published.sort((a, b) => a.PrivatePort - b.PrivatePort)[0];
+}
+
+/** The name a container is kept under while another takes its place. */
+export const setAsideName = (name: string, id: string): string => `${name}-before-${shortContainerId(id)}`;
+
+/** A container's name before it was set aside, or undefined if it was not. */
+export function nameBefore(name: string, id: string): string | undefined {
+  const end = setAsideName('', id);
+  return name.endsWith(end) ? name.slice(0, -end.length) : undefined;
+}
+
+/**
+ * The name of a new container until it has the data of the one that it replaces. Under that one's name, it could be
+ * started empty, and its replicas would copy that.
+ */
+export const replacementName = (name: string, oldId: string): string =>
+  `${name}-new-${shortContainerId(oldId)}`;
+
+/** Whether a container was created to replace another one, but has not got that one's name yet. */
+export const isReplacementFor = ({ name, state }: ContainerFacts, oldId: string): boolean =>
+  state === 'created' && name.endsWith(replacementName('', oldId));
+
+/**
+ * Whether to ignore a container because another one represents it: while a container is being recreated, two exist. The
+ * one that was set aside counts until the new one has started.
+ */
+export function isDouble({ facts }: ContainerRow, rows: readonly ContainerRow[]): boolean {
+  const name = nameBefore(facts.name, facts.id);
+  if (name !== undefined) return rows.some((r) => r.facts.name === name && r.facts.state !== 'created');
+  return (
+    facts.state === 'created' &&
+    rows.some(
+      (r) => nameBefore(r.facts.name, r.facts.id) === facts.name || isReplacementFor(facts, r.facts.id),
+    )
+  );
+}

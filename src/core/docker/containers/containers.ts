@@ -1,0 +1,431 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type Dockerode from 'dockerode';
+import { errorMessage, Failure, throwIfCancelled } from '../../model/failure';
+import { shortContainerId } from '../../model/format';
+import { type Text, text } from '../../model/text';
+import { getOrCreate } from '../../model/util/cache';
+import { timeLimits } from '../../time-limits';
+import { isPodman, removeAtOnce } from '../connection/podman';
+import { recordFixedAddresses, withFixedAddresses } from '../connection/podman-addresses';
+import { type Engine, request } from '../engine';
+import { engineWords, ignoreNotFound, isAlreadyDone, isConflict, isNotFound } from '../engine-errors';
+import { hasOurLabels, LABEL, ownLabels } from '../labels';
+import { withPortHolder } from '../networks/port-holders';
+import { createVolume, removeVolume } from '../volumes/volumes';
+import { type ContainerRow, readContainerRow, withSharedNetwork } from './container-row';
+import { requestContainerList } from './list-containers';
+
+interface ContainerOptions {
+  readonly name: string;
+  readonly image: string;
+  /** Arguments for the image's entry point. */
+  readonly command: readonly string[];
+  readonly entrypoint?: readonly string[];
+  readonly user?: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** A network, optionally with a fixed address in it. */
+  readonly network?: { readonly name: string; readonly ip?: string; readonly aliases: readonly string[] };
+  /** Shares this container's network instead (id or name). */
+  readonly joinNetworkOf?: string;
+  /** TCP ports, by default published under the same number. */
+  readonly publish?: readonly {
+    readonly port: number;
+    readonly hostIp: string;
+    readonly hostPort?: number | undefined;
+  }[];
+  /**
+   * With labels: a new volume, removed again if the container cannot be created. Without: an existing volume, or one
+   * that the engine creates.
+   */
+  readonly volume?: {
+    readonly name: string;
+    readonly target: string;
+    readonly labels?: Readonly<Record<string, string>>;
+  };
+  /** Linux capabilities to keep; none by default. */
+  readonly capabilities?: readonly string[];
+  /** Undefined for no limits. */
+  readonly limits?: ContainerLimits;
+}
+
+interface ContainerLimits {
+  /** Main memory, in bytes. Swap is not available on top of it. */
+  readonly memoryBytes?: number;
+  /** Processes and threads together. */
+  readonly pids?: number;
+}
+
+/**
+ * Creates a container without starting it, and returns its id. The engine never restarts it, it has only the listed
+ * capabilities and cannot gain others, and it gets 5 s to stop. If the signal is aborted meanwhile, nothing is left
+ * behind.
+ * @throws Failure, Cancelled.
+ */
+export async function createContainer(
+  engine: Engine,
+  options: ContainerOptions,
+  signal?: AbortSignal,
+): Promise<string> {
+  throwIfCancelled(signal);
+  const what = text('Container {0} could not be created', options.name);
+  const volume = options.volume?.labels && options.volume;
+  // Podman drops the labels of a volume that it creates along with a container, and the volume is
+  // found again by its labels.
+  if (volume && engine.dockerVersion === undefined)
+    await createVolume(engine, { name: volume.name, labels: volume.labels ?? {} }, signal);
+  // The signal is not passed to the request: an aborted request may still have created the container.
+  const id = await request(
+    engine,
+    what,
+    async (abortSignal) => {
+      const described = await recordFixedAddresses(engine, describe(options), abortSignal);
+      return (await engine.docker.createContainer({ ...described, abortSignal })).id;
+    },
+    { timeoutMs: timeLimits.slowEngine },
+  ).catch(async (error: unknown) => {
+    if (volume) await removeVolume(engine, volume.name);
+    throw error;
+  });
+  if (signal?.aborted) {
+    await removeContainer(engine, id);
+    if (volume) await removeVolume(engine, volume.name);
+  }
+  throwIfCancelled(signal);
+  return id;
+}
+
+function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
+  const { network, volume } = options;
+  const published = options.publish ?? [];
+  const networkMode = options.joinNetworkOf ? `container:${options.joinNetworkOf}` : network?.name;
+  return {
+    name: options.name,
+    Image: options.image,
+    Cmd: [...options.command],
+    ...(options.entrypoint ? { Entrypoint: [...options.entrypoint] } : {}),
+    ...(options.user ? { User: options.user } : {}),
+    Labels: { ...options.labels },
+    StopTimeout: 5,
+    ExposedPorts: Object.fromEntries(published.map(({ port }) => [`${port}/tcp`, {}])),
+    HostConfig: {
+      // The server itself runs as process 1, so that signals affect it as the user expects to see.
+      Init: false,
+      RestartPolicy: { Name: 'no' },
+      SecurityOpt: ['no-new-privileges'],
+      CapDrop: ['ALL'],
+      ...limitsOf(options.limits),
+      PortBindings: Object.fromEntries(
+        published.map(({ port, hostIp, hostPort = port }) => [
+          `${port}/tcp`,
+          [{ HostIp: hostIp, HostPort: String(hostPort) }],
+        ]),
+      ),
+      ...(networkMode ? { NetworkMode: networkMode } : {}),
+      ...(options.capabilities ? { CapAdd: [...options.capabilities] } : {}),
+      ...(volume ? { Mounts: [mount(volume)] } : {}),
+    },
+    ...(network
+      ? {
+          NetworkingConfig: {
+            EndpointsConfig: {
+              [network.name]: {
+                Aliases: [...network.aliases],
+                ...(network.ip ? { IPAMConfig: { IPv4Address: network.ip } } : {}),
+              },
+            },
+          },
+        }
+      : {}),
+  };
+}
+
+function limitsOf({ memoryBytes, pids }: ContainerLimits = {}): Dockerode.HostConfig {
+  return {
+    ...(memoryBytes === undefined ? {} : { Memory: memoryBytes, MemorySwap: memoryBytes }),
+    ...(pids === undefined ? {} : { PidsLimit: pids }),
+  };
+}
+
+function mount({ name, target, labels }: NonNullable<ContainerOptions['volume']>): Dockerode.MountSettings {
+  const options = labels && { NoCopy: false, Labels: { ...labels }, DriverConfig: { Name: '', Options: {} } };
+  return { Type: 'volume', Source: name, Target: target, ...(options && { VolumeOptions: options }) };
+}
+
+/** Starts a container. No error if it is already running. @throws Failure, Cancelled. */
+export async function startContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
+  const what = text('Container {0} could not be started', shortContainerId(id));
+  try {
+    await act(engine, id, what, (c, abortSignal) => c.start({ abortSignal }), signal, 60_000);
+  } catch (error) {
+    throw error instanceof Failure && error.remedies.includes('choosePorts')
+      ? await withPortHolder(engine, id, error)
+      : error;
+  }
+}
+
+/** Seconds the server gets to exit before it is killed. */
+export interface StopOptions {
+  readonly timeoutSeconds?: number;
+}
+
+/** A longer timer would end at once. ms */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/** Stops a container. No error if it is not running. @throws Failure, Cancelled. */
+export function stopContainer(
+  engine: Engine,
+  id: string,
+  { timeoutSeconds = 5 }: StopOptions = {},
+  signal?: AbortSignal,
+): Promise<void> {
+  const what = text('Container {0} could not be stopped', shortContainerId(id));
+  const stop = async (c: Dockerode.Container, abortSignal: AbortSignal): Promise<void> => {
+    try {
+      await c.stop({ t: timeoutSeconds, abortSignal });
+    } catch (error) {
+      // Docker resumes a paused container to stop it, and Podman refuses.
+      if (!isConflict(error) || !(await c.inspect({ abortSignal })).State.Paused) throw error;
+      await c.unpause({ abortSignal });
+      await c.stop({ t: timeoutSeconds, abortSignal });
+    }
+  };
+  const timeoutMs = Math.min(timeLimits.engine + timeoutSeconds * 1000, MAX_TIMER_MS);
+  return act(engine, id, what, stop, signal, timeoutMs);
+}
+
+/** Freezes a container's processes; its connections stay open but silent. @throws Failure, Cancelled. */
+export function pauseContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
+  const what = text('Container {0} could not be paused', shortContainerId(id));
+  return act(engine, id, what, (c, abortSignal) => c.pause({ abortSignal }), signal);
+}
+
+/** Resumes a paused container. No error if it is running already. @throws Failure, Cancelled. */
+export async function unpauseContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
+  const what = text('Container {0} could not be unpaused', shortContainerId(id));
+  try {
+    await act(engine, id, what, (c, abortSignal) => c.unpause({ abortSignal }), signal);
+  } catch (error) {
+    // Engines refuse that with different codes and words.
+    if (!/not paused|must be paused/i.test(errorMessage(error))) throw error;
+    const { State } = await inspectContainer(engine, id, signal);
+    if (!State.Running || State.Paused) throw error;
+  }
+}
+
+/** Sends a signal, such as SIGKILL or SIGSTOP, to a container's main process. @throws Failure, Cancelled. */
+export function killContainer(
+  engine: Engine,
+  id: string,
+  signalName: string,
+  signal?: AbortSignal,
+): Promise<void> {
+  const what = text('{0} could not be sent to container {1}', signalName, shortContainerId(id));
+  const kill = (c: Dockerode.Container, abortSignal: AbortSignal): Promise<unknown> =>
+    c.kill({ signal: signalName, abortSignal });
+  return act(engine, id, what, kill, signal);
+}
+
+/** @throws Failure */
+export function renameContainer(engine: Engine, id: string, name: string): Promise<void> {
+  const what = text('Container {0} could not be renamed to {1}', shortContainerId(id), name);
+  return act(engine, id, what, (c, abortSignal) => c.rename({ name, abortSignal }), undefined);
+}
+
+async function act(
+  engine: Engine,
+  id: string,
+  what: Text,
+  run: (container: Dockerode.Container, abortSignal: AbortSignal) => Promise<unknown>,
+  signal: AbortSignal | undefined,
+  timeoutMs = timeLimits.engine,
+): Promise<void> {
+  const container = engine.docker.getContainer(id);
+  try {
+    await request(engine, what, (abortSignal) => run(container, abortSignal), { signal, timeoutMs });
+  } catch (error) {
+    if (!isAlreadyDone(error)) throw error;
+  }
+}
+
+/** The containers that carry our topology label themselves, running or not. @throws Failure, Cancelled. */
+export async function listTopologyContainers(engine: Engine, signal?: AbortSignal): Promise<ContainerRow[]> {
+  const rows = await list(engine, { label: [LABEL.topology] }, signal);
+  return rows.filter(({ rawLabels }) => LABEL.topology in rawLabels);
+}
+
+/** Every container on the engine, running or not. @throws Failure, Cancelled. */
+export function listAllContainers(engine: Engine, signal?: AbortSignal): Promise<ContainerRow[]> {
+  return list(engine, {}, signal);
+}
+
+/** The helper containers (helper-container.ts) that carry this label themselves. @throws Failure, Cancelled. */
+export async function listHelperContainers(engine: Engine, label: string): Promise<ContainerRow[]> {
+  const rows = await list(engine, { label: [LABEL.held, label] });
+  return rows.filter(({ rawLabels }) => LABEL.held in rawLabels && label in rawLabels);
+}
+
+function list(
+  engine: Engine,
+  filters: Record<string, string[]>,
+  signal?: AbortSignal,
+): Promise<ContainerRow[]> {
+  const what = text('The containers of "{0}" could not be listed', engine.name);
+  const ask = async (abortSignal: AbortSignal): Promise<ContainerRow[]> => {
+    const listed = await requestContainerList(engine, { filters, abortSignal });
+    const rows = await Promise.all(
+      listed.map(async (info) => {
+        const row = readContainerRow(await withOwnLabels(engine, withFixedAddresses(info, info.Labels)));
+        return { ...row, createdAt: engine.onOurClock(row.createdAt) };
+      }),
+    );
+    return rows.map((row) => withSharedNetwork(row, rows));
+  };
+  return request(engine, what, ask, { signal });
+}
+
+type Labels = Readonly<Record<string, string>>;
+
+/** Keyed by image id: an image's labels never change. */
+const labelsOfImages = new Map<string, Promise<Labels>>();
+
+/**
+ * Containers inherit their image's labels. One that has our labels only from its image was created by someone else. It
+ * must be neither shown as a node nor removed as ours.
+ */
+async function withOwnLabels(
+  engine: Engine,
+  info: Dockerode.ContainerInfo,
+): Promise<Dockerode.ContainerInfo> {
+  if (!hasOurLabels(info.Labels ?? {})) return info;
+  const known = getOrCreate(labelsOfImages, info.ImageID, () => labelsOfImage(engine, info.ImageID));
+  return { ...info, Labels: ownLabels(info.Labels, await known) };
+}
+
+async function labelsOfImage(engine: Engine, id: string): Promise<Labels> {
+  try {
+    return (await engine.docker.getImage(id).inspect()).Config.Labels ?? {};
+  } catch (error) {
+    labelsOfImages.delete(id);
+    // The image was removed by force while its container was stopped.
+    if (isNotFound(error)) return {};
+    throw error;
+  }
+}
+
+/** Everything the engine knows about a container. @throws Failure, Cancelled. */
+export function inspectContainer(
+  engine: Engine,
+  id: string,
+  signal?: AbortSignal,
+): Promise<Dockerode.ContainerInspectInfo> {
+  const what = text('Container {0} could not be inspected', shortContainerId(id));
+  const ask = async (abortSignal: AbortSignal): Promise<Dockerode.ContainerInspectInfo> => {
+    const info = await engine.docker.getContainer(id).inspect({ abortSignal });
+    return withFixedAddresses(info, info.Config?.Labels);
+  };
+  return request(engine, what, ask, { signal });
+}
+
+/**
+ * Checks that a container will still be there after it has stopped, so that it can be started again or copied from.
+ * @throws Failure if the engine would delete it then, with its anonymous volumes
+ */
+export function assertOutlivesStop({ Name, HostConfig }: Dockerode.ContainerInspectInfo): void {
+  if (!HostConfig.AutoRemove) return;
+  throw new Failure(
+    text(
+      '{0} was started with --rm: the engine would delete it, with its data, as soon as it stops',
+      Name.replace(/^\//, ''),
+    ),
+    { next: text('Back up its data, then create the container again without --rm.') },
+  );
+}
+
+/** How many processes and threads a container may have; -1: any number. @throws Failure */
+export async function processLimit(engine: Engine, id: string): Promise<number> {
+  return (await inspectContainer(engine, id)).HostConfig.PidsLimit || -1;
+}
+
+/** Changes how many processes and threads a container may have. It keeps those that it already has. @throws Failure */
+export function limitProcesses(engine: Engine, id: string, limit: number): Promise<void> {
+  const what = text('The number of processes in container {0} could not be limited', shortContainerId(id));
+  return act(engine, id, what, (c, abortSignal) => c.update({ PidsLimit: limit, abortSignal }), undefined);
+}
+
+/** Engines occasionally fail to remove files that a process was still writing, and succeed a moment later. */
+const BUSY =
+  /failed to remove root filesystem|device or resource busy|directory not empty|already in progress/;
+
+const BUSY_ATTEMPTS = 6;
+
+/**
+ * Kills a container if it runs, and removes it along with its anonymous volumes unless `keepVolumes` is set. No error if
+ * it does not exist.
+ * @throws Failure, Cancelled.
+ */
+export async function removeContainer(
+  engine: Engine,
+  id: string,
+  signal?: AbortSignal,
+  keepVolumes = false,
+): Promise<void> {
+  const what = text('Container {0} could not be removed', shortContainerId(id));
+  const ask = async (abortSignal: AbortSignal): Promise<void> => {
+    const options = { force: true, v: !keepVolumes, abortSignal };
+    const onPodman = await isPodman(engine, abortSignal);
+    for (let attempt = 1; ; attempt++) {
+      try {
+        if (onPodman) await removeAtOnce(engine, id, options.v, abortSignal);
+        else await engine.docker.getContainer(id).remove(options);
+        return;
+      } catch (error) {
+        if (attempt === BUSY_ATTEMPTS || !BUSY.test(engineWords(error))) throw error;
+      }
+      await sleep(attempt * 150, undefined, { signal: abortSignal });
+    }
+  };
+  await request(engine, what, ask, { signal, timeoutMs: timeLimits.slowEngine }).catch(ignoreNotFound);
+}
+
+/**
+ * A container's CPU usage over the last second, where 1 is one full core. The engine takes that second to answer.
+ * Undefined if the engine does not report it. (Engine API, GET /containers/{id}/stats with stream=false.)
+ * @throws Failure
+ */
+export async function cpuUsage(engine: Engine, id: string): Promise<number | undefined> {
+  const { cpu_stats, precpu_stats, read, preread } = await request(
+    engine,
+    text('The CPU usage of container {0} could not be read', shortContainerId(id)),
+    (abortSignal) => {
+      const asked = { stream: false as const, abortSignal };
+      return engine.docker.getContainer(id).stats(asked);
+    },
+  );
+  const usedNs = cpu_stats.cpu_usage.total_usage - precpu_stats.cpu_usage.total_usage;
+  const ms = Date.parse(read) - Date.parse(preread);
+  // If there was no previous reading, its time is in the year 1.
+  return usedNs >= 0 && ms > 0 && ms < 60_000 ? usedNs / 1e6 / ms : undefined;
+}
+
+/** User settings that apply to every container created. */
+export interface ContainerSettings {
+  /** Memory limit in MB (2^20 bytes); 0 for none. */
+  readonly memoryMb: number;
+  /** Limit on processes and threads; 0 for none. */
+  readonly pidsLimit: number;
+  /** The address on the engine's host where ports are published. */
+  readonly publishOn: string;
+  /** Whether Docker encrypts the traffic between containers on different machines of a Swarm. */
+  readonly encryptNetwork?: boolean | undefined;
+}
+
+/** Defaults: no limits, and ports reachable only from the engine's host. */
+export const USUAL_CONTAINERS: ContainerSettings = { memoryMb: 0, pidsLimit: 0, publishOn: '127.0.0.1' };
+
+/** Converts the settings to the engine's limits. */
+export function limitsFrom({ memoryMb, pidsLimit }: ContainerSettings): ContainerLimits {
+  return {
+    ...(memoryMb > 0 && { memoryBytes: memoryMb * 1024 * 1024 }),
+    ...(pidsLimit > 0 && { pids: pidsLimit }),
+  };
+}

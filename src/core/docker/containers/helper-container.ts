@@ -1,0 +1,374 @@
+import { randomUUID } from 'node:crypto';
+import type { Duplex } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DATA_DIR } from '../../model/config/node-paths';
+import { throwIfCancelled } from '../../model/failure';
+import { shortContainerId } from '../../model/format';
+import { text } from '../../model/text';
+import { timeLimits } from '../../time-limits';
+import { type Engine, request } from '../engine';
+import { isAlreadyDone, isNotFound, isRefusal } from '../engine-errors';
+import { Demultiplexer } from '../exec/demux';
+import { LABEL } from '../labels';
+import { listHelperContainers, removeContainer, startContainer } from './containers';
+import { requestContainerList } from './list-containers';
+
+/**
+ * Runs a short program from an image in a temporary container without network access.
+ * @returns its exit code and all of its output
+ * @throws Failure, Cancelled
+ */
+export async function runOnce(
+  engine: Engine,
+  image: string,
+  program: {
+    readonly entrypoint: readonly string[];
+    readonly labels: Readonly<Record<string, string>>;
+    /** The id of a container whose volumes it may read. */
+    readonly volumesFrom?: string;
+  },
+  signal?: AbortSignal,
+): Promise<{ exitCode: number; output: string }> {
+  const what = text('Image {0} could not be tested', image);
+  throwIfCancelled(signal);
+  const id = await request(engine, what, async (abortSignal) => {
+    const made = await engine.docker.createContainer({
+      Image: image,
+      Entrypoint: [...program.entrypoint],
+      Cmd: [],
+      Labels: { ...program.labels },
+      NetworkDisabled: true,
+      // The engine removes the container itself, so nothing is left behind if the window crashes.
+      HostConfig: {
+        NetworkMode: 'none',
+        SecurityOpt: ['no-new-privileges'],
+        CapDrop: ['ALL'],
+        AutoRemove: true,
+        // Replaces the volume that the image may declare, which Podman would leave behind.
+        Tmpfs: { [DATA_DIR]: '' },
+        ...(program.volumesFrom && {
+          VolumesFrom: [`${program.volumesFrom}:ro`],
+          Tmpfs: {},
+          AutoRemove: false,
+          // The files may belong to any user.
+          CapAdd: ['DAC_READ_SEARCH'],
+        }),
+      },
+      AttachStdout: true,
+      AttachStderr: true,
+      abortSignal,
+    });
+    return made.id;
+  });
+  try {
+    return await request(engine, what, (abortSignal) => runToEnd(engine, id, abortSignal), {
+      signal,
+      timeoutMs: timeLimits.engine,
+    });
+  } finally {
+    await removeContainer(engine, id);
+  }
+}
+
+async function runToEnd(
+  engine: Engine,
+  id: string,
+  abortSignal: AbortSignal,
+): Promise<{ exitCode: number; output: string }> {
+  const container = engine.docker.getContainer(id);
+  const stream = await container.attach({ stream: true, stdout: true, stderr: true, abortSignal });
+  const pieces: Buffer[] = [];
+  const demultiplexer = new Demultiplexer((_, piece) => pieces.push(piece));
+  const printed = (async () => {
+    for await (const chunk of stream) demultiplexer.write(Buffer.from(chunk));
+  })();
+  const ended: Promise<{ StatusCode: number }> = container.wait({ condition: 'next-exit', abortSignal });
+  await Promise.all([container.start({ abortSignal }), printed, ended]);
+  return { exitCode: (await ended).StatusCode, output: Buffer.concat(pieces).toString('utf8') };
+}
+
+/**
+ * Whether a container can have a fixed address in a network. Docker never allows that in its default network, and
+ * before version 29 only in one that was created with a subnet, which its description does not tell. But Docker also
+ * checks it for a container that never runs.
+ * @param image any image that the engine has
+ * @param address any address in that network, also one in use
+ * @throws Failure
+ */
+export async function allowsFixedAddress(
+  engine: Engine,
+  image: string,
+  { name, address }: { readonly name: string; readonly address: string },
+): Promise<boolean> {
+  const what = text('Network {0} could not be tested', name);
+  const id = await request(engine, what, async (abortSignal) => {
+    const Labels = { [LABEL.held]: randomUUID() };
+    const options = { Image: image, Labels, HostConfig: { NetworkMode: name }, abortSignal };
+    return (await engine.docker.createContainer(options)).id;
+  });
+  const connects = async (EndpointConfig: object): Promise<boolean> => {
+    try {
+      await request(engine, what, (abortSignal) => {
+        const options = { Container: id, EndpointConfig, abortSignal };
+        return engine.docker.getNetwork(name).connect(options);
+      });
+      return true;
+    } catch (error) {
+      if (isRefusal(error)) return false;
+      throw error;
+    }
+  };
+  try {
+    // Podman refuses both, because the container is connected already. That says nothing against the address.
+    return (await connects({ IPAMConfig: { IPv4Address: address } })) || !(await connects({}));
+  } finally {
+    await removeContainer(engine, id);
+  }
+}
+
+export interface AttachedOptions {
+  /** The engine refuses a second container of this name, so only one process can hold it. */
+  readonly name?: string | undefined;
+  readonly image: string;
+  /** Run by the image's `sh`. It must exit when its standard input closes. */
+  readonly script: string;
+  /** Root by default; empty for the image's user. */
+  readonly user?: string;
+  /** Whether it uses the network of the engine's host, instead of none. */
+  readonly hostNetwork?: boolean;
+  /** Whether it needs not even a loopback address. The engine then starts it in half the time. */
+  readonly networkDisabled?: boolean;
+  /** Lets {@link removeUnstarted} find the container. */
+  readonly purpose?: string;
+  readonly volume?: { readonly name: string; readonly target: string; readonly readOnly: boolean };
+  /** Existing volumes, and paths on the engine's host. Ignored beside a `volume`. */
+  readonly readOnlyMounts?: readonly {
+    readonly type: 'volume' | 'bind';
+    readonly source: string;
+    readonly target: string;
+  }[];
+  /** With labels, the container remains if it exits without being released. That shows that its owner is gone. */
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** A container that runs until it is released or its owner is gone. */
+export interface HelperContainer {
+  readonly id: string;
+  /** Whether its program has exited by itself. */
+  hasEnded(): boolean;
+  /** The end of its program's output. */
+  output(): string;
+  /** Stops and removes the container. May be called more than once. @throws Failure */
+  release(): Promise<void>;
+  /** Ends the connection, as if this process had died. */
+  abandon(): void;
+}
+
+/** How much of a program's output to keep, characters. */
+const MAX_OUTPUT_LENGTH = 8000;
+
+/**
+ * Runs a script from an image in a container tied to this process. Its standard input is our connection to the engine,
+ * which breaks if this process dies. The container then exits, and the engine removes it unless it has labels. By
+ * default, it has no network access.
+ * @param fill adds the files that the script needs, before the container starts
+ * @throws Failure, Cancelled; nothing is left behind then
+ */
+export async function attachContainer(
+  engine: Engine,
+  options: AttachedOptions,
+  fill: (id: string) => Promise<void> = async () => {},
+  signal?: AbortSignal,
+): Promise<HelperContainer> {
+  throwIfCancelled(signal);
+  const what = text('A temporary container with image {0} could not be started', options.image);
+  const id = await request(engine, what, async (abortSignal) => {
+    return (await engine.docker.createContainer({ ...describe(options), abortSignal })).id;
+  });
+  try {
+    await fill(id);
+    const held = await startHeld(engine, id, signal);
+    return options.labels ? keepHolding(engine, held) : held;
+  } catch (error) {
+    await removeContainer(engine, id);
+    throw error;
+  }
+}
+
+/**
+ * Removes helper containers that were created but never started and still occupy a volume. Their creator died before
+ * starting them, and the engine removes only containers that have run.
+ * @throws Failure
+ */
+export async function removeNeverStarted(engine: Engine, volume: string): Promise<void> {
+  const what = text('The containers of "{0}" could not be listed', engine.name);
+  const made = await request(engine, what, (abortSignal) =>
+    requestContainerList(engine, { filters: { label: [LABEL.held] }, abortSignal }),
+  );
+  for (const { Id, State, Mounts } of made)
+    if (State === 'created' && Mounts.some(({ Name }) => Name === volume)) await removeContainer(engine, Id);
+}
+
+/** Like {@link removeNeverStarted}, for the helper containers with a purpose. @throws Failure */
+export async function removeUnstarted(engine: Engine, purpose: string): Promise<void> {
+  for (const { facts, rawLabels } of await listHelperContainers(engine, LABEL.held))
+    if (facts.state === 'created' && rawLabels[LABEL.held]?.startsWith(purpose))
+      await removeContainer(engine, facts.id);
+}
+
+/**
+ * Takes over a helper container whose owner is gone. If several callers try one after another, only the first succeeds,
+ * because the engine starts the container only once. It can accept two requests at the same moment, though (moby,
+ * `containerStart`), so where that matters, callers hold a lease.
+ * @returns undefined if another caller has it, or if it was released
+ * @throws Failure
+ */
+export async function takeOverAttached(engine: Engine, id: string): Promise<HelperContainer | undefined> {
+  const what = text('Container {0} could not be started', shortContainerId(id));
+  try {
+    await request(engine, what, (abortSignal) => engine.docker.getContainer(id).start({ abortSignal }));
+  } catch (error) {
+    if (isAlreadyDone(error) || isNotFound(error)) return undefined;
+    throw error;
+  }
+  return keepHolding(engine, holding(engine, id, await attach(engine, id)));
+}
+
+/** A helper container that runs as long as one connection to it. */
+interface Held extends HelperContainer {
+  /** Resolves when the connection has closed. */
+  readonly closed: Promise<void>;
+}
+
+/** Attaches to a container before it starts, so that none of its output is missed. @throws Failure, Cancelled */
+async function startHeld(engine: Engine, id: string, signal?: AbortSignal): Promise<Held> {
+  const connection = await attach(engine, id, signal);
+  const held = holding(engine, id, connection);
+  try {
+    await startContainer(engine, id, signal);
+    return held;
+  } catch (error) {
+    connection.destroy();
+    throw error;
+  }
+}
+
+/** How long to wait before trying to reach an engine again, ms. */
+const RETRY_MS = 250;
+
+/**
+ * Starts a container with labels again whenever its connection breaks before it is released, as soon as the engine
+ * responds. Otherwise one interruption would make its owner look gone.
+ */
+function keepHolding(engine: Engine, first: Held): HelperContainer {
+  let held = first;
+  let isOver = false;
+  const keep = async (): Promise<void> => {
+    await held.closed;
+    while (!isOver) {
+      try {
+        held = await startHeld(engine, held.id);
+        // It may have been given up while the engine was starting it.
+        if (isOver) held.abandon();
+        await held.closed;
+      } catch (error) {
+        if (isNotFound(error)) return;
+        await sleep(RETRY_MS, undefined, { ref: false });
+      }
+    }
+  };
+  void keep();
+  const release = (): Promise<void> => {
+    isOver = true;
+    return held.release();
+  };
+  const abandon = (): void => {
+    isOver = true;
+    held.abandon();
+  };
+  return { ...first, release, abandon };
+}
+
+function holding(engine: Engine, id: string, connection: Duplex): Held {
+  const output = listen(connection);
+  const release = async () => {
+    // In this order, the container never looks abandoned.
+    await removeContainer(engine, id);
+    connection.destroy();
+  };
+  return { id, ...output, release, abandon: () => connection.destroy() };
+}
+
+function describe(options: AttachedOptions) {
+  const { name, image, script, volume, labels, user, hostNetwork, networkDisabled, purpose = '' } = options;
+  const mounts = options.readOnlyMounts?.map(({ type, source, target }) => ({
+    Type: type,
+    Source: source,
+    Target: target,
+    ReadOnly: true,
+  }));
+  return {
+    ...(name !== undefined && { name }),
+    Image: image,
+    Entrypoint: ['sh', '-c', script],
+    Cmd: [],
+    // Root can read and write the files of any user that the servers ran as.
+    User: user ?? '0',
+    Labels: { [LABEL.held]: purpose + randomUUID(), ...labels },
+    NetworkDisabled: networkDisabled === true,
+    OpenStdin: true,
+    StdinOnce: true,
+    AttachStdin: true,
+    AttachStdout: true,
+    AttachStderr: true,
+    HostConfig: {
+      AutoRemove: labels === undefined,
+      NetworkMode: hostNetwork ? 'host' : 'none',
+      SecurityOpt: ['no-new-privileges'],
+      ...(volume
+        ? {
+            Mounts: [
+              {
+                Type: 'volume' as const,
+                Source: volume.name,
+                Target: volume.target,
+                ReadOnly: volume.readOnly,
+                VolumeOptions: { NoCopy: true, Labels: {}, DriverConfig: { Name: '', Options: {} } },
+              },
+            ],
+          }
+        : // Replaces the volume that the image may declare.
+          { Tmpfs: { [DATA_DIR]: '' }, ...(mounts && { Mounts: mounts }) }),
+    },
+  };
+}
+
+function attach(engine: Engine, id: string, signal?: AbortSignal): Promise<Duplex> {
+  const what = text('Container {0} could not be started', shortContainerId(id));
+  const ask = async (abortSignal: AbortSignal): Promise<Duplex> => {
+    const asked = { stream: true, stdin: true, stdout: true, stderr: true, hijack: true, abortSignal };
+    return (await engine.docker.getContainer(id).attach(asked)) as Duplex;
+  };
+  return request(engine, what, ask, { signal });
+}
+
+/** Keeps the end of the program's output, and notes when the connection closes. */
+function listen(connection: Duplex): Pick<Held, 'output' | 'hasEnded' | 'closed'> {
+  let printed = '';
+  let ended = false;
+  const demultiplexer = new Demultiplexer((_, piece) => {
+    const all = printed + piece.toString();
+    // A server's crash report is longer than what is kept, and begins with the cause.
+    const crash = all.indexOf('BUG REPORT START');
+    printed = (crash < 0 ? all : all.slice(0, crash + MAX_OUTPUT_LENGTH / 2)).slice(-MAX_OUTPUT_LENGTH);
+  });
+  connection.on('data', (chunk: Buffer) => demultiplexer.write(chunk));
+  const closed = new Promise<void>((resolve) => {
+    for (const event of ['end', 'close', 'error'] as const)
+      connection.on(event, () => {
+        ended = true;
+        resolve();
+      });
+  });
+  return { output: () => printed, hasEnded: () => ended, closed };
+}

@@ -1,0 +1,270 @@
+import { addAbortSignal, Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LEASE_VOLUME } from '../locks/lease';
+import { text } from '../model/text';
+import { Backoff } from '../model/util/backoff';
+import { isRecord } from '../model/util/json';
+import { type Engine, request, TimedOut, within } from './engine';
+import { LABEL } from './labels';
+import { readNdjson } from './ndjson';
+import { APPLIED_VOLUME } from './records/applied-records';
+import { RESTORE_VOLUME } from './records/restore-records';
+
+interface EventHandlers {
+  onEvent(event: EngineEvent): void;
+  /** Called after each (re)connect, and after other changes that `onEvent` does not report. List everything now. */
+  onConnected(): void;
+  /** Anyone has taken or renewed a lease. */
+  onLease?(): void;
+  /** The connection broke or could not be established. It is retried automatically. */
+  onTrouble(error: unknown): void;
+}
+
+interface EventOptions {
+  /** Also report containers that this extension did not create. */
+  readonly foreign?: boolean;
+  /** How often to ping the engine, and how soon it must reply, ms. */
+  readonly pings?: Pings;
+}
+
+interface Pings {
+  readonly everyMs: number;
+  readonly withinMs: number;
+}
+
+/**
+ * Generous: operations on the engine fail when its connections are dropped, and a busy machine takes seconds to reply.
+ */
+const PINGS: Pings = { everyMs: 10_000, withinMs: 20_000 };
+
+/** How many events to remember, to recognize those that the engine repeats after a reconnect. */
+const REMEMBERED = 64;
+
+/**
+ * Reports container and network events until disposed. A broken stream resumes where it stopped. The engine keeps only
+ * its last 256 events for that, so the caller must still list everything in `onConnected`.
+ */
+export function watchEvents(
+  engine: Engine,
+  handlers: EventHandlers,
+  options: EventOptions = {},
+): { dispose(): void } {
+  const ended = new AbortController();
+  const away = new Set<Engine>();
+  const watchMember = (member: Engine): void => {
+    const onConnected = (): void => {
+      away.delete(member);
+      handlers.onConnected();
+    };
+    const onTrouble = (error: unknown): void => {
+      const isNews = !away.has(member);
+      away.add(member);
+      if (away.size === engine.members.length) handlers.onTrouble(error);
+      // The other machines of a Swarm go on, and the list shows which one does not respond.
+      else if (isNews) handlers.onConnected();
+    };
+    const watch = new EventWatch(member, { ...handlers, onConnected, onTrouble }, options, ended.signal);
+    void watch.run();
+  };
+  const watched = new Set<Engine>();
+  const watchMembers = (): void => {
+    for (const member of engine.members) {
+      if (!watched.has(member)) watchMember(member);
+      watched.add(member);
+    }
+  };
+  watchMembers();
+  const unsubscribe = engine.onMachinesChange(() => {
+    watchMembers();
+    handlers.onConnected();
+  });
+  return {
+    dispose: () => {
+      unsubscribe();
+      ended.abort();
+    },
+  };
+}
+
+class EventWatch {
+  private since: number | undefined;
+  private readonly seen: string[] = [];
+
+  constructor(
+    private readonly engine: Engine,
+    private readonly handlers: EventHandlers,
+    private readonly options: EventOptions,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** Never rejects: errors go to `onTrouble`, and the loop ends with the signal. */
+  async run(): Promise<void> {
+    const backoff = new Backoff();
+    void this.watchForSilence();
+    while (!this.signal.aborted) {
+      try {
+        await this.listen(() => backoff.connected(performance.now()));
+      } catch (error) {
+        if (this.signal.aborted) return;
+        this.handlers.onTrouble(error);
+      }
+      // Rejects only if the watch is disposed, which the loop condition checks.
+      await sleep(backoff.pause(performance.now()), undefined, { signal: this.signal }).catch(() => {});
+    }
+  }
+
+  /** Returns when the engine ends the stream, as Docker Desktop may when idle. The next attempt shows whether it is gone. */
+  private async listen(onConnected: () => void): Promise<void> {
+    const what = text('The Docker engine "{0}" stopped sending events', this.engine.name);
+    const filters = { type: [...TYPES], event: [...ACTIONS] };
+    const asked = { filters, ...(this.since === undefined ? {} : { since: this.since }) };
+    const answer = await request(
+      this.engine,
+      what,
+      (abortSignal) => this.engine.docker.getEvents({ ...asked, abortSignal }),
+      { signal: this.signal },
+    );
+    const stream = answer instanceof Readable ? answer : new Readable().wrap(answer);
+    addAbortSignal(this.signal, stream);
+    onConnected();
+    this.handlers.onConnected();
+    try {
+      for await (const line of readNdjson(stream)) this.take(line);
+    } catch (error) {
+      throw await this.engine.failure(what, error);
+    }
+  }
+
+  /**
+   * A quiet engine sends no events, but neither does a connection that broke unnoticed. So the engine is pinged. If it
+   * does not reply, all connections to it are closed, and their users reconnect.
+   */
+  private async watchForSilence(): Promise<void> {
+    const { everyMs, withinMs } = this.options.pings ?? PINGS;
+    while (!this.signal.aborted) {
+      await sleep(everyMs, undefined, { signal: this.signal }).catch(() => {});
+      try {
+        await within(withinMs, this.signal, (abortSignal) => this.engine.ping(abortSignal));
+      } catch (error) {
+        // Errors other than silence also reach the event stream.
+        if (error instanceof TimedOut) this.engine.connections.abandon(error);
+      }
+    }
+  }
+
+  private take(line: unknown): void {
+    // A topology's spec or data is being changed, which need not touch any container.
+    if (isNewVolume(line, APPLIED_VOLUME, RESTORE_VOLUME)) this.handlers.onConnected();
+    if (isNewVolume(line, LEASE_VOLUME)) this.handlers.onLease?.();
+    const read = readEngineEvent(line);
+    if (!read) return;
+    // In seconds with a fraction, as the engine expects for `since`. That bound is inclusive, so recent events are
+    // remembered.
+    this.since = read.seconds;
+    if (this.seen.includes(read.key)) return;
+    this.seen.push(read.key);
+    if (this.seen.length > REMEMBERED) this.seen.shift();
+    if (read.kind === 'network' || this.options.foreign || read.event.topology !== undefined) {
+      this.handlers.onEvent({
+        ...read.event,
+        at: this.engine.onOurClock(read.event.at),
+        time: read.event.at,
+      });
+    }
+  }
+}
+
+/** An event of a container, or of a container and a network. */
+export interface EngineEvent {
+  /** The engine's name for it: `start`, `die`, `pause` …; for networks, `network connect` and `network disconnect`. */
+  readonly action: string;
+  readonly containerId: string;
+  /** Empty if the engine does not report it (network events). */
+  readonly containerName: string;
+  readonly topology?: string;
+  readonly node?: string;
+  readonly exitCode?: number;
+  /** ms since 1970. If the engine is on another machine, it may be off by a second or two. */
+  readonly at: number;
+  /** The same on the clock of the engine, which is also that of its servers. */
+  readonly time?: number;
+}
+
+function isNewVolume(line: unknown, ...prefixes: string[]): boolean {
+  if (!isRecord(line) || line.Type !== 'volume' || line.Action !== 'create') return false;
+  // Docker has the volume's name in the actor's id, Podman in its attributes.
+  return prefixes.some((name) => JSON.stringify(line.Actor ?? '').includes(name));
+}
+
+const TYPES = ['container', 'network', 'volume'] as const;
+
+/** The events to subscribe to. Excludes the execs of health checks, which make up most events. */
+const ACTIONS = [
+  'create',
+  'start',
+  'die',
+  'stop',
+  'kill',
+  'restart',
+  'pause',
+  'unpause',
+  'oom',
+  'rename',
+  'destroy',
+  'health_status',
+  'connect',
+  'disconnect',
+  // Podman filters by its own names, and reports `died` under Docker's name.
+  'died',
+  'remove',
+] as const;
+
+/** Podman's event names and their Docker equivalents. */
+const IN_DOCKERS_WORDS: Readonly<Record<string, string>> = { died: 'die', remove: 'destroy' };
+
+interface ReadEvent {
+  readonly event: EngineEvent;
+  readonly kind: 'container' | 'network';
+  /** Seconds since 1970, with a fraction. */
+  readonly seconds: number;
+  /** Identical if the same event is reported twice. */
+  readonly key: string;
+}
+
+/** Reads a message from the event stream, or returns undefined for unknown ones. Never throws. */
+export function readEngineEvent(line: unknown): ReadEvent | undefined {
+  if (typeof line !== 'object' || line === null) return undefined;
+  const message = line as Record<string, unknown>;
+  const actor = (typeof message.Actor === 'object' && message.Actor !== null ? message.Actor : {}) as {
+    ID?: unknown;
+    Attributes?: unknown;
+  };
+  const attributes = (
+    typeof actor.Attributes === 'object' && actor.Attributes !== null ? actor.Attributes : {}
+  ) as Record<string, unknown>;
+  const { Type: kind, Action: said, timeNano } = message;
+  if ((kind !== 'container' && kind !== 'network') || typeof said !== 'string') return undefined;
+  const action = kind === 'container' ? (IN_DOCKERS_WORDS[said] ?? said) : said;
+  const containerId = kind === 'container' ? actor.ID : attributes.container;
+  const nano = typeof timeNano === 'number' ? timeNano : Number(message.time) * 1e9;
+  if (typeof containerId !== 'string' || !containerId || !Number.isFinite(nano)) return undefined;
+  const exitCode = Number(attributes.exitCode);
+  return {
+    kind,
+    seconds: nano / 1e9,
+    key: `${nano} ${action} ${containerId}`,
+    event: {
+      action: kind === 'network' ? `network ${action}` : action,
+      containerId,
+      containerName: kind === 'container' && typeof attributes.name === 'string' ? attributes.name : '',
+      ...named('topology', attributes[LABEL.topology]),
+      ...named('node', attributes[LABEL.node]),
+      ...(action === 'die' && Number.isInteger(exitCode) ? { exitCode } : {}),
+      at: nano / 1e6,
+    },
+  };
+}
+
+function named<K extends string>(key: K, value: unknown): { [P in K]?: string } {
+  return (typeof value === 'string' && value ? { [key]: value } : {}) as { [P in K]?: string };
+}

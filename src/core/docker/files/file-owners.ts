@@ -1,0 +1,67 @@
+/**
+ * Who owns a file in a container. Docker says so in the file's archive. Podman names the container's user there instead,
+ * so a file that is written back that way could no longer be read by a server that has given up root.
+ */
+
+import { posix } from 'node:path';
+import { shortContainerId } from '../../model/format';
+import { text } from '../../model/text';
+import { isPodman } from '../connection/podman';
+import { inspectContainer } from '../containers/containers';
+import { runOnce } from '../containers/helper-container';
+import { type Engine, request } from '../engine';
+import { LABEL } from '../labels';
+import { putFiles, readArchive } from './files';
+import { type Owner, ownerInHeader, type UnpackedFile } from './tar';
+
+/** The owner of a folder in a container, or undefined if there is no such folder. @throws Failure, Cancelled */
+export async function ownerOfFolder(
+  engine: Engine,
+  containerId: string,
+  path: string,
+  signal?: AbortSignal,
+): Promise<Owner | undefined> {
+  // The archive of a folder starts with the folder itself.
+  const stated = await readArchive(engine, containerId, path, 512, ownerInHeader, signal);
+  return stated && ((await ownerOnPodman(engine, containerId, path, signal)) ?? stated);
+}
+
+/** Gives a file that was read from a container new content, and keeps its owner and mode. @throws Failure, Cancelled */
+export async function replaceFile(
+  engine: Engine,
+  containerId: string,
+  path: string,
+  file: UnpackedFile,
+  content: Buffer,
+  signal?: AbortSignal,
+): Promise<void> {
+  const owner = await ownerOnPodman(engine, containerId, path, signal);
+  const changed = { ...file, ...owner, path: posix.basename(path), content };
+  await putFiles(engine, containerId, posix.dirname(path), [changed], { signal });
+}
+
+/** A file that is neither in a volume nor in the image was probably written by the owner of its folder. */
+const STAT = 'stat -c %u:%g "$1" 2>/dev/null || stat -c %u:%g "$(dirname "$1")"';
+
+/**
+ * Asks a container with the same image and volumes, because the container itself need not be running.
+ * @returns undefined on other engines, and if the image has no `stat`
+ */
+async function ownerOnPodman(
+  engine: Engine,
+  containerId: string,
+  path: string,
+  signal: AbortSignal | undefined,
+): Promise<Owner | undefined> {
+  const what = text('{0} of container {1} could not be read', path, shortContainerId(containerId));
+  if (!(await request(engine, what, (abortSignal) => isPodman(engine, abortSignal), { signal })))
+    return undefined;
+  const { Image } = await inspectContainer(engine, containerId, signal);
+  const program = {
+    entrypoint: ['sh', '-c', STAT, 'sh', path],
+    labels: { [LABEL.probe]: 'owner' },
+    volumesFrom: containerId,
+  };
+  const [, uid, gid] = /^(\d+):(\d+)$/m.exec((await runOnce(engine, Image, program, signal)).output) ?? [];
+  return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) };
+}

@@ -1,0 +1,232 @@
+import { Failure } from '../../model/failure';
+import { shortContainerId } from '../../model/format';
+import { text } from '../../model/text';
+import { type Engine, request } from '../engine';
+import { ignoreNotFound } from '../engine-errors';
+import { readMountedFile } from './mounted-file';
+import {
+  beginningOfFile,
+  beginsWithFolder,
+  packFiles,
+  type TarFile,
+  type TarFolder,
+  timeInHeader,
+  type UnpackedFile,
+  unpackFiles,
+} from './tar';
+
+/** Files read from containers are small; anything larger is not what we expected. Bytes. */
+const MAX_BYTES = 64 * 1024 * 1024;
+
+/**
+ * Writes files below an existing folder of a container, including in named volumes. The container need not be running.
+ * @throws Failure, Cancelled.
+ */
+export async function putFiles(
+  engine: Engine,
+  containerId: string,
+  directory: string,
+  files: readonly TarFile[],
+  options: { readonly folders?: readonly TarFolder[]; readonly signal?: AbortSignal } = {},
+): Promise<void> {
+  const what = text(
+    'Files could not be copied to {0} in container {1}',
+    directory,
+    shortContainerId(containerId),
+  );
+  const archive = packFiles(files, options.folders);
+  const ask = async (abortSignal: AbortSignal): Promise<void> => {
+    const asked = { path: directory, abortSignal };
+    await engine.docker.getContainer(containerId).putArchive(archive, asked);
+  };
+  await request(engine, what, ask, { signal: options.signal });
+}
+
+/**
+ * A file's content, or undefined if the file or container does not exist. The container need not be running.
+ * @throws Failure, also if the path is not a regular file; Cancelled.
+ */
+export async function readFile(
+  engine: Engine,
+  containerId: string,
+  path: string,
+  signal?: AbortSignal,
+): Promise<Buffer | undefined> {
+  const found = await readPath(engine, containerId, path, signal);
+  if (found && !found.file)
+    throw new Failure(unreadable(path, containerId), { why: 'it is not a regular file' });
+  return found?.file?.content;
+}
+
+/**
+ * A file with its owner and mode, or undefined if it does not exist or is not a regular file (such as a link).
+ * @throws Failure, Cancelled.
+ */
+export async function readPlainFile(
+  engine: Engine,
+  containerId: string,
+  path: string,
+  signal?: AbortSignal,
+): Promise<UnpackedFile | undefined> {
+  return (await readPath(engine, containerId, path, signal))?.file;
+}
+
+/** When a file was last written, in ms since 1970 but to the second; undefined if it does not exist. @throws Failure */
+export const modifiedAt = (engine: Engine, containerId: string, path: string): Promise<number | undefined> =>
+  readArchive(engine, containerId, path, BEGINNING_BYTES, timeInHeader, undefined);
+
+/**
+ * A file as the container's image has it; undefined if the container may have changed it. The engine lists changes only
+ * under their real paths, so nothing is known about a file behind a link.
+ * @throws Failure
+ */
+export async function readImageFile(
+  engine: Engine,
+  containerId: string,
+  path: string,
+): Promise<UnpackedFile | undefined> {
+  const changes: readonly { Path: string }[] | null = await request(
+    engine,
+    unreadable(path, containerId),
+    () => engine.docker.getContainer(containerId).changes(),
+  );
+  if (changes?.some(({ Path }) => Path === path)) return undefined;
+  const file = await readPlainFile(engine, containerId, path);
+  for (let end = path.indexOf('/', 1); file && end > 0; end = path.indexOf('/', end + 1))
+    if (!(await readArchive(engine, containerId, path.slice(0, end), 512, beginsWithFolder, undefined)))
+      return undefined;
+  return file;
+}
+
+const readPath = (
+  engine: Engine,
+  containerId: string,
+  path: string,
+  signal: AbortSignal | undefined,
+): Promise<{ file: UnpackedFile | undefined } | undefined> =>
+  readArchive(engine, containerId, path, MAX_BYTES + 1, unpackPath, signal).catch(async (error: unknown) => ({
+    file: await readMountedFile(engine, containerId, path, error, signal),
+  }));
+
+const unreadable = (path: string, containerId: string) =>
+  text('{0} of container {1} could not be read', path, shortContainerId(containerId));
+
+/**
+ * Reads the archive of a path until it ends or has `enough` bytes. Undefined if the path or container does not exist.
+ * @throws Failure, also for what `unpack` throws; Cancelled
+ */
+export function readArchive<T>(
+  engine: Engine,
+  containerId: string,
+  path: string,
+  enough: number,
+  unpack: (archive: Buffer) => T,
+  signal: AbortSignal | undefined,
+): Promise<T | undefined> {
+  const ask = async (abortSignal: AbortSignal): Promise<T> => {
+    const stream = await engine.docker.getContainer(containerId).getArchive({ path, abortSignal });
+    const chunks: Buffer[] = [];
+    let size = 0;
+    // Leaving the loop ends the stream.
+    for await (const chunk of stream) {
+      chunks.push(Buffer.from(chunk));
+      size += chunk.length;
+      if (size >= enough) break;
+    }
+    return unpack(Buffer.concat(chunks));
+  };
+  return request(engine, unreadable(path, containerId), ask, { signal }).catch(ignoreNotFound);
+}
+
+/** What is at a path: a regular file, or something else. */
+function unpackPath(archive: Buffer): { file: UnpackedFile | undefined } {
+  if (archive.length > MAX_BYTES) throw new Error(`it is larger than ${MAX_BYTES / 1024 / 1024} MB`);
+  // Files in a folder have the folder's name in front of theirs.
+  return { file: unpackFiles(archive).find((one) => !one.path.includes('/')) };
+}
+
+/** How much of the archive is read by default if a file's beginning is wanted, bytes. */
+const BEGINNING_BYTES = 4096;
+
+/**
+ * The beginning of a regular file of any size, or undefined if it does not exist. The container need not be running.
+ * @throws Failure, Cancelled.
+ */
+export async function readBeginning(
+  engine: Engine,
+  containerId: string,
+  path: string,
+  signal?: AbortSignal,
+  archiveBytes = BEGINNING_BYTES,
+): Promise<Buffer | undefined> {
+  return readArchive(engine, containerId, path, archiveBytes, beginningOfFile, signal);
+}
+
+/** Allows for files of several gigabytes, which pass through the engine's connection. ms */
+const COPY_FILE_MS = 1_800_000;
+
+/**
+ * Copies a file or a folder into a folder of another container, keeping names, owners and modes. Neither container need be
+ * running. The content is streamed and never held in memory as a whole.
+ * @throws Failure, Cancelled.
+ */
+export async function copyFile(
+  engine: Engine,
+  from: { readonly container: string; readonly path: string },
+  to: { readonly container: string; readonly folder: string },
+  signal?: AbortSignal,
+): Promise<void> {
+  const what = text('{0} of container {1} could not be copied', from.path, shortContainerId(from.container));
+  const ask = async (abortSignal: AbortSignal): Promise<void> => {
+    const source = { path: from.path, abortSignal };
+    const archive = await engine.docker.getContainer(from.container).getArchive(source);
+    const target = { path: to.folder, abortSignal };
+    await engine.docker.getContainer(to.container).putArchive(archive, target);
+  };
+  await request(engine, what, ask, { signal, timeoutMs: COPY_FILE_MS });
+}
+
+/** The size of a file in a container, bytes. @throws Failure, also if it does not exist; Cancelled. */
+export const fileSize = async (
+  engine: Engine,
+  containerId: string,
+  path: string,
+  signal?: AbortSignal,
+): Promise<number> => (await askStat(engine, containerId, path, signal)).bytes;
+
+/** Whether there is a folder at a path. The container need not be running. @throws Failure, also if nothing is there */
+export const isFolder = async (engine: Engine, containerId: string, path: string): Promise<boolean> =>
+  (await askStat(engine, containerId, path, undefined)).isFolder;
+
+/** Undefined if nothing is there. The container need not be running. @throws Failure */
+export const statFile = (engine: Engine, containerId: string, path: string): Promise<FileStat | undefined> =>
+  askStat(engine, containerId, path, undefined).catch(ignoreNotFound);
+
+interface FileStat {
+  readonly bytes: number;
+  readonly isFolder: boolean;
+  /** In ms since 1970. */
+  readonly changedAt: number;
+}
+
+/** The highest bit of a mode (Go's fs.ModeDir). */
+const FOLDER_MODE = 2 ** 31;
+
+/** The engine describes the file in a header, as base64-encoded JSON (Docker's API, ContainerArchiveInfo). */
+function askStat(
+  engine: Engine,
+  containerId: string,
+  path: string,
+  signal: AbortSignal | undefined,
+): Promise<FileStat> {
+  const ask = async (abortSignal: AbortSignal): Promise<FileStat> => {
+    const asked = { path, abortSignal };
+    const answer: unknown = await engine.docker.getContainer(containerId).infoArchive(asked);
+    const headers = (answer as { headers?: Record<string, string | undefined> }).headers ?? {};
+    const json = Buffer.from(headers['x-docker-container-path-stat'] ?? '', 'base64').toString();
+    const { size, mode, mtime } = JSON.parse(json || '{}') as Record<string, unknown>;
+    if (typeof size !== 'number') throw new Error('the engine did not report its size');
+    return { bytes: size, isFolder: Number(mode) >= FOLDER_MODE, changedAt: Date.parse(String(mtime)) };
+  };
+  return request(engine, unreadable(path, containerId), ask, { signal });
+}

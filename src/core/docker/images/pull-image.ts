@@ -1,0 +1,245 @@
+import { homedir } from 'node:os';
+import { addAbortSignal, Readable } from 'node:stream';
+import { Cancelled, errorMessage, Failure, type FailureAction } from '../../model/failure';
+import { OFFICIAL_IMAGES, serverImagesAmong } from '../../model/images/official-images';
+import { joinTexts, type Text, text } from '../../model/text';
+import { userAction } from '../../model/user-actions';
+import { isRecord } from '../../model/util/json';
+import { startTimeout } from '../../time-limits';
+import { type Engine, request, TimedOut } from '../engine';
+import { ignoreNotFound } from '../engine-errors';
+import { readNdjson } from '../ndjson';
+import { errorIn, hasImage, inspectImage, listLocalImages, registryMirrors } from './images';
+import { findLogin } from './registry-login';
+import { mirroredNames, nameOnHub, registryPrefix } from './registry-prefix';
+
+/** How long an engine may be silent during a pull, ms. */
+const SILENCE_MS = 120_000;
+
+interface PullOptions {
+  readonly signal?: AbortSignal;
+  /** `fraction` is between 0 and 1, or undefined while the total size is unknown. */
+  readonly onProgress?: (fraction: number | undefined, what: Text) => void;
+}
+
+/**
+ * Pulls an image: one of Docker Hub from the registry prefix, if there is one. It has its own name afterward, so nothing
+ * that we store or export depends on the mirror.
+ * @throws Failure with the cause's own words, Cancelled.
+ */
+export async function pullImage(engine: Engine, image: string, options: PullOptions = {}): Promise<void> {
+  // No image can be given a digest as its name.
+  const name = image.includes('@') ? undefined : nameOnHub(withTag(image));
+  if (name === undefined) return pullFromRegistry(engine, image, options);
+  const prefix = registryPrefix();
+  try {
+    if (prefix === undefined) await pullFromRegistry(engine, image, options);
+    else await pullFromMirror(engine, image, mirroredNames(prefix, name), options);
+  } catch (error) {
+    throw error instanceof Failure ? await withOtherWays(engine, name, error, prefix) : error;
+  }
+}
+
+/** Registries answer in both ways for a repository that they do not have. */
+const NO_SUCH_IMAGE =
+  /not found|(?:manifest|name) unknown|repository does not exist|invalid reference format/i;
+
+const DENIED = /denied|unauthorized|forbidden/i;
+
+/** How many of the engine's own images a failure names. */
+const NAMED_IMAGES = 3;
+
+/** Adds what else leads to an image of Docker Hub. A stale mirror denies that an image exists, or refuses it. */
+async function withOtherWays(
+  engine: Engine,
+  name: string,
+  failure: Failure,
+  prefix: string | undefined,
+): Promise<Failure> {
+  const { what, why = '', next, remedies } = failure;
+  if (/no space left/i.test(why)) return failure;
+  // An engine that cannot answer these has nothing to add, and the failure of the pull says why.
+  const [mirrors, images] = (
+    await Promise.allSettled([registryMirrors(engine), listLocalImages(engine)])
+  ).map((one) => (one.status === 'fulfilled' ? one.value : [])) as [string[], string[]];
+  const isOurs = OFFICIAL_IMAGES.includes(name);
+  const isMirrored = prefix === undefined && mirrors.length > 0;
+  if (prefix === undefined && !isMirrored && !isOurs && NO_SUCH_IMAGE.test(why)) return failure;
+  const isNameDoubted = NO_SUCH_IMAGE.test(why) || DENIED.test(why);
+  // An engine that has just listed its mirrors is running, so it is they that were silent.
+  const isMirrorSilent = isMirrored && remedies.includes('chooseContext');
+  const action = userAction('registryPrefix');
+  const offer = prefix
+    ? text('The registry prefix is {0}. Use {1} to change it.', prefix, action)
+    : isMirrored
+      ? text(
+          'The engine pulls through {0}, which may be out of date. Use {1} to pull from another mirror.',
+          mirrors.join(', '),
+          action,
+        )
+      : text('If your network blocks Docker Hub, use {0} to pull from a mirror.', action);
+  const present = serverImagesAmong(images).slice(0, NAMED_IMAGES);
+  const sentences = [
+    isOurs && isNameDoubted ? text('The name is right.') : isMirrorSilent ? undefined : next,
+    offer,
+    present.length > 0
+      ? text('Or choose an image that this engine has already: {0}.', present.join(', '))
+      : undefined,
+  ];
+  return new Failure(what, {
+    why,
+    next: joinTexts(
+      sentences.filter((one) => one !== undefined),
+      ' ',
+    ),
+    remedies: [
+      ...new Set<FailureAction>([
+        'setRegistryPrefix',
+        ...(present.length > 0 ? (['chooseImage'] as const) : []),
+        ...remedies.filter((one) => !(isMirrorSilent && one === 'chooseContext')),
+      ]),
+    ],
+    cause: failure.cause,
+  });
+}
+
+async function pullFromMirror(
+  engine: Engine,
+  image: string,
+  [mirrored = '', ...others]: readonly string[],
+  options: PullOptions,
+): Promise<void> {
+  const { signal } = options;
+  const wasThere = await hasImage(engine, mirrored, signal);
+  try {
+    await pullFromRegistry(engine, mirrored, options);
+  } catch (error) {
+    const why = error instanceof Failure ? (error.why ?? '') : '';
+    if (others.length === 0 || !(NO_SUCH_IMAGE.test(why) || DENIED.test(why))) throw error;
+    // The first name is the usual one, so its failure says more.
+    return pullFromMirror(engine, image, others, options).catch((second: unknown) => {
+      throw second instanceof Failure && NO_SUCH_IMAGE.test(second.why ?? '') ? error : second;
+    });
+  }
+  const [, repo = '', tag = ''] = /^(.*):([^:]*)$/.exec(withTag(image)) ?? [];
+  const what = text('Image {0} could not be renamed to {1}', mirrored, image);
+  const pulled = engine.docker.getImage(mirrored);
+  // Another process may have renamed it already.
+  await request(engine, what, () => pulled.tag({ repo, tag }), { signal }).catch(ignoreNotFound);
+  await inspectImage(engine, image, signal);
+  // The mirror's name would be offered for new topologies, and get into their files.
+  if (!wasThere) await request(engine, what, () => pulled.remove(), { signal }).catch(ignoreNotFound);
+}
+
+/**
+ * Pulls an image, logged in to its registry as the docker CLI is. Succeeds only if the engine's output ended normally and
+ * reported no error; a broken or aborted transfer is not a success.
+ * @throws Failure with the cause's own words, Cancelled.
+ */
+async function pullFromRegistry(engine: Engine, ref: string, options: PullOptions): Promise<void> {
+  let what = text('Image {0} could not be pulled', ref);
+  const { signal, onProgress } = options;
+  const authconfig = await findLogin(ref, process.env, homedir(), signal).catch((error: unknown) => {
+    // Most images need no login.
+    what = text('Image {0} could not be pulled without logging in ({1})', ref, errorMessage(error));
+    return undefined;
+  });
+  const silence = new AbortController();
+  let stopTimeout = (): void => {};
+  const stillThere = (): void => {
+    stopTimeout();
+    stopTimeout = startTimeout(SILENCE_MS, () => silence.abort(new TimedOut(SILENCE_MS)));
+  };
+  try {
+    const answer = await request(
+      engine,
+      what,
+      (abortSignal) => engine.docker.pull(withTag(ref), { abortSignal, ...(authconfig && { authconfig }) }),
+      {
+        signal,
+        timeoutMs: SILENCE_MS,
+      },
+    );
+    const stream = answer instanceof Readable ? answer : new Readable().wrap(answer);
+    addAbortSignal(AbortSignal.any([silence.signal, ...(signal ? [signal] : [])]), stream);
+    const progress = new PullProgress();
+    stillThere();
+    for await (const line of readNdjson(stream)) {
+      stillThere();
+      const trouble = errorIn(line);
+      if (trouble !== undefined) throw new Error(trouble);
+      progress.note(line);
+      onProgress?.(progress.fraction, progress.text);
+    }
+  } catch (error) {
+    if (signal?.aborted) throw new Cancelled();
+    throw await engine.failure(what, silence.signal.aborted ? silence.signal.reason : error);
+  } finally {
+    stopTimeout();
+  }
+}
+
+/** Without a tag or digest, the engine would pull every tag. */
+function withTag(ref: string): string {
+  return /[:@][^/]*$/.test(ref) ? ref : `${ref}:latest`;
+}
+
+interface Layer {
+  /** Bytes. */
+  readonly done: number;
+  readonly total: number;
+}
+
+/** Adds up an engine's progress reports for the layers of an image. */
+class PullProgress {
+  private readonly layers = new Map<string, Layer>();
+  private status = '';
+
+  note(line: unknown): void {
+    if (!isRecord(line)) return;
+    const status = typeof line.status === 'string' ? line.status : '';
+    const id = typeof line.id === 'string' ? line.id : undefined;
+    if (id === undefined || /^Pulling from/.test(status)) {
+      this.status = status || this.status;
+      return;
+    }
+    const seen = this.layers.get(id) ?? { done: 0, total: 0 };
+    if (/^(Download complete|Pull complete|Already exists)$/.test(status)) {
+      this.layers.set(id, { done: seen.total, total: seen.total });
+    } else if (status === 'Downloading' && isRecord(line.progressDetail)) {
+      const current = bytesIn(line.progressDetail.current);
+      const total = bytesIn(line.progressDetail.total);
+      this.layers.set(id, { done: current, total: Math.max(total, current) });
+    } else if (!this.layers.has(id)) {
+      this.layers.set(id, seen);
+    }
+  }
+
+  /** The share downloaded, from 0 to 1. Undefined until a layer has reported its size. */
+  get fraction(): number | undefined {
+    const { done, total } = this.sums();
+    return total > 0 ? done / total : undefined;
+  }
+
+  get text(): Text {
+    const { done, total } = this.sums();
+    if (total > 0) return text('{0} of {1} MB', megabytes(done), megabytes(total));
+    return this.status ? text('{0}', this.status) : text('Waiting for the registry');
+  }
+
+  private sums(): Layer {
+    let done = 0;
+    let total = 0;
+    for (const layer of this.layers.values()) {
+      done += layer.done;
+      total += layer.total;
+    }
+    return { done, total };
+  }
+}
+
+function megabytes(bytes: number): string {
+  return (bytes / 1_000_000).toFixed(1);
+}
+
+const bytesIn = (value: unknown): number => (typeof value === 'number' && value > 0 ? value : 0);

@@ -1,0 +1,12 @@
+import { START_RELAY } from '../../model/config/loopback-relay';
+import type { Engine } from '../engine';
+import { exec } from '../exec/exec';
+
+/**
+ * Starts the relay in the container of a cluster node that we created, unless it runs already.
+ * @returns false if the image cannot run it
+ * @throws Failure, Cancelled
+ */
+export async function startRelay(engine: Engine, id: string, signal: AbortSignal): Promise<boolean> {
+  return (await exec(engine, id, START_RELAY, { signal })).exitCode === 0;
+}

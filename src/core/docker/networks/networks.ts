@@ -1,0 +1,342 @@
+import type Dockerode from 'dockerode';
+import { Failure, throwIfCancelled } from '../../model/failure';
+import { shortContainerId } from '../../model/format';
+import { text } from '../../model/text';
+import { rest } from '../../wait';
+import { inspectContainer } from '../containers/containers';
+import { type Engine, request } from '../engine';
+import { engineWords, isNotFound, isRefusal } from '../engine-errors';
+import { LABEL } from '../labels';
+
+/** An IPv4 network and its addresses currently in use. */
+interface NetworkAddresses {
+  readonly id: string;
+  readonly subnet: string;
+  readonly gateway: string;
+  /** Running containers only: a stopped container keeps its fixed address but does not hold it. */
+  readonly held: readonly string[];
+}
+
+/** A network's id and address range. @throws Failure, also if the network has no IPv4 range; Cancelled. */
+export async function networkAddresses(
+  engine: Engine,
+  name: string,
+  signal?: AbortSignal,
+): Promise<NetworkAddresses> {
+  const what = text('The subnet of network {0} could not be read', name);
+  const ask = (): Promise<Dockerode.NetworkInspectInfo> => engine.docker.getNetwork(name).inspect();
+  const info = await request(engine, what, ask, { signal });
+  const config = info.IPAM?.Config?.find((entry) => /^[\d.]+\/\d+$/.test(entry.Subnet ?? ''));
+  if (!config?.Subnet) throw new Failure(what, { why: 'it has no IPv4 subnet', remedies: ['showLog'] });
+  // Some engines omit the gateway until the first container joins. It is then the subnet's first address.
+  const gateway = config.Gateway || config.Subnet.replace(/\d+\/\d+$/, '1');
+  const held = Object.values(info.Containers ?? {}).flatMap((c) => c.IPv4Address?.split('/')[0] ?? []);
+  return { id: info.Id, subnet: config.Subnet, gateway, held };
+}
+
+/** Whether the traffic of a network between machines is encrypted. @throws Failure */
+export async function isNetworkEncrypted(engine: Engine, name: string): Promise<boolean> {
+  const what = text('Network {0} could not be inspected', name);
+  const ask = (): Promise<Dockerode.NetworkInspectInfo> => engine.docker.getNetwork(name).inspect();
+  return 'encrypted' in ((await request(engine, what, ask)).Options ?? {});
+}
+
+/** Engines' error messages for an address that a container cannot have. */
+const NOT_THAT_ADDRESS = /Address already in use|IP address|static ip/i;
+
+/** How a container can be reached in a network. */
+interface NetworkEndpoint {
+  /** Preferred address. If it is not available, the engine chooses one. */
+  readonly address?: string | undefined;
+  /** Names in addition to the container's own. */
+  readonly aliases?: readonly string[];
+}
+
+/**
+ * Connects a container to a network while it keeps running. No error if it is already connected.
+ * @throws Failure, Cancelled
+ */
+export async function connectNetwork(
+  engine: Engine,
+  containerId: string,
+  network: string,
+  { address, aliases = [] }: NetworkEndpoint = {},
+  signal?: AbortSignal,
+): Promise<void> {
+  const what = text(
+    'Container {0} could not be connected to network {1}',
+    shortContainerId(containerId),
+    network,
+  );
+  const ask = async (abortSignal: AbortSignal): Promise<void> => {
+    const asked = {
+      ...(aliases.length > 0 && { Aliases: [...aliases] }),
+      ...(address !== undefined && { IPAMConfig: { IPv4Address: address } }),
+    };
+    const options = { Container: containerId, EndpointConfig: asked, abortSignal };
+    await engine.docker.getNetwork(network).connect(options);
+  };
+  try {
+    await request(engine, what, ask, { signal });
+  } catch (error) {
+    if (!isRefusal(error) || isNotFound(error)) throw error;
+    if ((await attachedNetworks(engine, containerId)).get(network)?.address) return;
+    if (address === undefined || !NOT_THAT_ADDRESS.test(engineWords(error))) throw error;
+    await connectNetwork(engine, containerId, network, { aliases }, signal);
+  }
+}
+
+/** A bridge network in which containers can have fixed addresses. */
+interface TopologyNetwork {
+  readonly id: string;
+  readonly name: string;
+  /** IPv4, such as 172.18.0.0/16. */
+  readonly subnet: string;
+  readonly gateway: string;
+}
+
+interface NetworkOptions {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** Whether traffic between the machines of a Swarm goes through IPsec. A single engine has no such traffic. */
+  readonly encrypted?: boolean | undefined;
+}
+
+interface Addresses {
+  readonly subnet: string;
+  readonly gateway: string;
+}
+
+const ATTEMPTS = 10;
+
+/** The longest pause between two attempts, ms. */
+const MAX_PAUSE_MS = 5000;
+
+/** The first Docker that gives fixed addresses in a subnet that it has chosen itself. */
+const ANY_SUBNET_SINCE = 29.1;
+
+/**
+ * Creates a network for fixed addresses. Before Docker 29.1, they require an explicit subnet, but only the engine's
+ * allocator knows which one is free. So the engine chooses one first, and the network is then created again with that
+ * subnet. If another network takes the subnet in between, this is repeated, up to ten attempts in total. No network is
+ * left behind on failure or abort.
+ * @throws Failure (name taken, no address range left …), Cancelled.
+ */
+export async function createTopologyNetwork(
+  engine: Engine,
+  options: NetworkOptions,
+  signal?: AbortSignal,
+): Promise<TopologyNetwork> {
+  if ((engine.dockerVersion ?? 0) >= ANY_SUBNET_SINCE) {
+    const { id } = await make(engine, options, undefined);
+    try {
+      return { ...(await networkAddresses(engine, id, signal)), name: options.name };
+    } catch (error) {
+      await removeNetwork(engine, id);
+      throw error;
+    }
+  }
+  for (let attempt = 1; ; attempt++) {
+    throwIfCancelled(signal);
+    const startedAt = performance.now();
+    const chosen = await letEngineChoose(engine, options, signal);
+    throwIfCancelled(signal);
+    try {
+      const made = await make(engine, options, chosen);
+      if (!signal?.aborted) return { ...made, name: options.name };
+      await removeNetwork(engine, made.id);
+      throwIfCancelled(signal);
+    } catch (error) {
+      // The same request has just succeeded without the subnet, so the subnet is what the engine refuses.
+      if (attempt === ATTEMPTS || !isRefusal(error)) throw error;
+    }
+    // The engine hands out the lowest free subnet, which is the one that a concurrent creation has just released. If
+    // both tried again at once, they would keep taking each other's subnet.
+    const windowMs = Math.min((performance.now() - startedAt) * 2 * attempt, MAX_PAUSE_MS);
+    await rest(Math.random() * windowMs, signal);
+  }
+}
+
+/**
+ * Creates a network in which the engine chooses the addresses, in half the time of {@link createTopologyNetwork}.
+ * @throws Failure
+ */
+export async function createPlainNetwork(engine: Engine, options: NetworkOptions): Promise<void> {
+  await make(engine, options, undefined);
+}
+
+async function letEngineChoose(
+  engine: Engine,
+  options: NetworkOptions,
+  signal: AbortSignal | undefined,
+): Promise<Addresses> {
+  // An internal network has fewer firewall rules, so the engine creates and removes it in half the time.
+  const { id } = await make(engine, { ...options, internal: true }, undefined);
+  try {
+    return await networkAddresses(engine, id, signal);
+  } finally {
+    await removeNetwork(engine, id);
+  }
+}
+
+/** The caller's signal is not passed on: an aborted request may still have created the network. */
+async function make(
+  engine: Engine,
+  options: NetworkOptions & { readonly internal?: true },
+  addresses: Addresses | undefined,
+): Promise<Addresses & { id: string }> {
+  const what = text('Network {0} could not be created', options.name);
+  const asked = {
+    Name: options.name,
+    // Older engines otherwise allow two networks with the same name.
+    CheckDuplicate: true,
+    Driver: 'bridge',
+    Labels: { ...options.labels },
+    ...(options.internal && { Internal: true }),
+    ...(options.encrypted && engine.machines.length > 0 && { Options: { encrypted: '' } }),
+    ...(addresses ? { IPAM: { Driver: 'default', Config: [toConfig(addresses)] } } : {}),
+  };
+  try {
+    const made = await request(engine, what, (abortSignal) =>
+      engine.docker.createNetwork({ ...asked, abortSignal }),
+    );
+    return { id: made.id, subnet: addresses?.subnet ?? '', gateway: addresses?.gateway ?? '' };
+  } catch (error) {
+    if (error instanceof Failure && /no reply within/.test(error.why ?? ''))
+      await removeLate(engine, options);
+    throw error;
+  }
+}
+
+function toConfig({ subnet, gateway }: Addresses): { Subnet: string; Gateway: string } {
+  return { Subnet: subnet, Gateway: gateway };
+}
+
+/** Cleans up after a timeout, since the engine may have created the network after all. Ours has all our labels. */
+async function removeLate(engine: Engine, { name, labels }: NetworkOptions): Promise<void> {
+  const ours = (row: NetworkRow): boolean =>
+    Object.entries(labels).every(([key, value]) => row.labels[key] === value);
+  const late = (await listTopologyNetworks(engine)).filter((row) => row.name === name && ours(row));
+  for (const { id } of late) await removeNetwork(engine, id);
+}
+
+/** The networks a container is connected to, by name, with its endpoint in each. @throws Failure, Cancelled */
+export async function attachedNetworks(
+  engine: Engine,
+  containerId: string,
+): Promise<ReadonlyMap<string, NetworkEndpoint>> {
+  const { Id, NetworkSettings } = await inspectContainer(engine, containerId);
+  return new Map(
+    Object.entries(NetworkSettings.Networks ?? {}).map(([name, { IPAddress, Aliases }]) => [
+      name,
+      {
+        address: IPAddress || undefined,
+        // The engine adds the container's short id as an alias by itself.
+        aliases: (Aliases ?? []).filter((alias: string) => !Id.startsWith(alias)),
+      },
+    ]),
+  );
+}
+
+/** Disconnects a running container from networks, as if its cable had been unplugged. @throws Failure, Cancelled */
+export async function disconnectNetworks(
+  engine: Engine,
+  containerId: string,
+  networks: ReadonlyMap<string, NetworkEndpoint>,
+): Promise<void> {
+  for (const name of networks.keys()) {
+    const what = text(
+      'Container {0} could not be disconnected from network {1}',
+      shortContainerId(containerId),
+      name,
+    );
+    await request(engine, what, (abortSignal) => {
+      const options = { Container: containerId, abortSignal };
+      return engine.docker.getNetwork(name).disconnect(options);
+    });
+  }
+}
+
+/**
+ * Reconnects a container to networks with its previous endpoints. No error if it is already connected.
+ * @throws Failure, Cancelled
+ */
+export async function reconnectNetworks(
+  engine: Engine,
+  containerId: string,
+  networks: ReadonlyMap<string, NetworkEndpoint>,
+): Promise<void> {
+  for (const [name, endpoint] of networks) await connectNetwork(engine, containerId, name, endpoint);
+}
+
+/**
+ * Connects a stopped container to the network that now has this name, in place of the one that had it before.
+ * @throws Failure
+ */
+export async function moveToNetwork(
+  engine: Engine,
+  containerId: string,
+  network: string,
+  endpoint: NetworkEndpoint,
+): Promise<void> {
+  const former = (await attachedNetworks(engine, containerId)).get(network);
+  if (former) await disconnectNetworks(engine, containerId, new Map([[network, former]]));
+  await connectNetwork(engine, containerId, network, endpoint);
+}
+
+export interface NetworkRow {
+  readonly id: string;
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** ms since 1970. */
+  readonly createdAt: number;
+  /** Set if it was only meant to find a subnet, by a process that was then killed. */
+  readonly isInternal?: boolean;
+}
+
+/** Removes a network. No error if it does not exist. @throws Failure (also while containers use it), Cancelled. */
+export async function removeNetwork(
+  engine: Engine,
+  nameOrId: string,
+  signal?: AbortSignal,
+  shownAs = nameOrId,
+): Promise<void> {
+  const what = text('Network {0} could not be removed', shownAs.slice(0, 60));
+  const ask = async (abortSignal: AbortSignal): Promise<void> => {
+    const options = { abortSignal };
+    await engine.docker.getNetwork(nameOrId).remove(options);
+  };
+  try {
+    await request(engine, what, ask, { signal });
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+  }
+}
+
+/** The networks that carry our topology label. @throws Failure, Cancelled. */
+export function listTopologyNetworks(engine: Engine, signal?: AbortSignal): Promise<NetworkRow[]> {
+  const what = text('The networks of "{0}" could not be listed', engine.name);
+  const ask = async (abortSignal: AbortSignal): Promise<NetworkRow[]> => {
+    const rows = await engine.docker.listNetworks({ filters: { label: [LABEL.topology] }, abortSignal });
+    return rows.map((row) => ({
+      id: row.Id,
+      name: row.Name,
+      labels: row.Labels ?? {},
+      ...(row.Internal && { isInternal: true }),
+      createdAt: engine.onOurClock(Date.parse(row.Created) || 0),
+    }));
+  };
+  return request(engine, what, ask, { signal });
+}
+
+/** The addresses that the engine's host has on its bridge networks. @throws Failure */
+export function listGateways(engine: Engine): Promise<{ address: string; subnet: string }[]> {
+  const what = text('The networks of "{0}" could not be listed', engine.name);
+  return request(engine, what, async (abortSignal) => {
+    const rows = await engine.docker.listNetworks({ abortSignal });
+    return rows
+      .filter(({ Driver }) => Driver === 'bridge')
+      .flatMap(({ IPAM }) => IPAM?.Config ?? [])
+      .flatMap(({ Gateway, Subnet }) => (Gateway && Subnet ? { address: Gateway, subnet: Subnet } : []));
+  });
+}

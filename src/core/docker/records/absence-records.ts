@@ -1,0 +1,68 @@
+/**
+ * Keeps what a later process needs to bring back a container that we have paused or isolated, in the labels of empty volumes.
+ * They go by the container, because the id of a discovered node can change while it is away.
+ */
+
+import * as z from 'zod/mini';
+import type { TopologySnapshot } from '../../model/snapshot';
+import { parseJson } from '../../model/util/json';
+import { listAllContainers } from '../containers/containers';
+import type { Engine } from '../engine';
+import { LABEL } from '../labels';
+import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { writeRecordVolume } from './record-volumes';
+
+const freeze = z.object({
+  kind: z.literal('freeze'),
+  container: z.string(),
+  /** The id of an exec that was frozen with the server. Once it has ended, somebody else has unpaused the container. */
+  exec: z.string(),
+  /** The id of the server's client that paused its writes. */
+  client: z.string(),
+  /** Its reply to INFO ALL, after which it applied no write. */
+  info: z.record(z.string(), z.string()),
+});
+
+const isolation = z.object({
+  kind: z.literal('isolation'),
+  container: z.string(),
+  /** The networks that it was taken from. */
+  networks: z.array(
+    z.object({ name: z.string(), address: z.optional(z.string()), aliases: z.array(z.string()) }),
+  ),
+});
+
+/** Anyone can write labels. */
+const absence = z.union([freeze, isolation]);
+
+export type Freeze = z.infer<typeof freeze>;
+
+export type Absence = z.infer<typeof absence>;
+
+const volumeOf = ({ kind, container }: Absence): string =>
+  `redis-topology-lab-${kind}-${container.slice(0, 16)}`;
+
+/** Replaces an earlier record of that kind about the container. @throws Failure */
+export const writeAbsence = (engine: Engine, topology: TopologySnapshot, record: Absence): Promise<void> =>
+  writeRecordVolume(engine, topology, volumeOf(record), record);
+
+/** @throws Failure */
+export const removeAbsence = (engine: Engine, record: Absence): Promise<void> =>
+  removeVolume(engine, volumeOf(record));
+
+/** @throws Failure */
+export async function readAbsences(engine: Engine): Promise<Absence[]> {
+  const volumes = await listTakeDownVolumes(engine);
+  return volumes.flatMap(({ labels }) => absence.safeParse(parseJson(labels[LABEL.takeDown])).data ?? []);
+}
+
+/** Removes the records of containers that are gone, and of pauses that are over. @throws Failure */
+export async function forgetEndedAbsences(engine: Engine): Promise<void> {
+  const records = await readAbsences(engine);
+  const rows = records.length > 0 ? await listAllContainers(engine) : [];
+  for (const record of records) {
+    const state = rows.find(({ facts }) => facts.id === record.container)?.facts.state;
+    if (state === undefined || (record.kind === 'freeze' && state !== 'paused'))
+      await removeAbsence(engine, record);
+  }
+}

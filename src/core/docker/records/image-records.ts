@@ -1,0 +1,70 @@
+/**
+ * Looking into an image takes a container, and what an image id contains never changes. So each answer is kept in the label
+ * of an empty volume. It is only a cache, which anyone may delete.
+ */
+
+import { parseJson } from '../../model/util/json';
+import { listTopologyContainers } from '../containers/containers';
+import type { Engine } from '../engine';
+import { hasImage, inspectImage } from '../images/images';
+import { LABEL } from '../labels';
+import { createVolume, hasVolume, listImageVolumes, removeVolume } from '../volumes/volumes';
+
+interface ImageQuestion<T> {
+  /** Ends the volume's name. Change it whenever the same image would get another answer. */
+  readonly name: string;
+  /** Anyone can write labels. */
+  isAnswer(value: unknown): value is T;
+  ask(): Promise<T>;
+}
+
+/** By the name of their volumes. */
+const answers = new Map<string, unknown>();
+
+/** The stored answer for an image, or else a new one, which is then stored. @throws Failure, Cancelled */
+export async function askOncePerImage<T>(
+  engine: Engine,
+  { id, reference }: { readonly id: string; readonly reference: string },
+  question: ImageQuestion<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  const name = `redis-topology-lab-image-${id.replace('sha256:', '').slice(0, 12)}-${question.name}`;
+  const known = answers.get(name);
+  if (question.isAnswer(known)) return known;
+  const records = await listImageVolumes(engine, signal);
+  const record = records.find((one) => one.name === name && one.labels[LABEL.image] === id);
+  const stored = parseJson(record?.labels[LABEL.imageFacts]);
+  if (question.isAnswer(stored)) {
+    answers.set(name, stored);
+    return stored;
+  }
+
+  const answer = await question.ask();
+  // A pull may have moved the tag meanwhile.
+  if ((await inspectImage(engine, reference, signal)).id !== id) return answer;
+  answers.set(name, answer);
+  for (const one of records) {
+    const image = one.labels[LABEL.image] ?? '';
+    const isGone = /^sha256:[\da-f]+$/.test(image) && !(await hasImage(engine, image, signal));
+    if (one === record || isGone) await removeVolume(engine, one.name);
+  }
+  const labels = { [LABEL.image]: id, [LABEL.imageFacts]: JSON.stringify(answer) };
+  await createVolume(engine, { name, labels }).catch(async (error: unknown) => {
+    // Another process may have been creating it at the same moment.
+    if (!(await hasVolume(engine, name))) throw error;
+  });
+  return answer;
+}
+
+/**
+ * Deletes the answers about images that no topology uses. A creation that has no container yet may lose its answer, which
+ * it has read by then.
+ * @throws Failure
+ */
+export async function removeUnusedRecords(engine: Engine): Promise<void> {
+  const [records, containers] = await Promise.all([listImageVolumes(engine), listTopologyContainers(engine)]);
+  const digest = (id = ''): string => id.replace('sha256:', '');
+  const used = new Set(containers.map(({ imageId }) => digest(imageId)));
+  for (const { name, labels } of records)
+    if (!used.has(digest(labels[LABEL.image]))) await removeVolume(engine, name);
+}

@@ -1,0 +1,19 @@
+import type { TopologySnapshot } from '../../model/snapshot';
+import type { Engine } from '../engine';
+import { LABEL, writeTopologyLabels } from '../labels';
+import { createVolume, removeVolume } from '../volumes/volumes';
+
+/** Keeps a record in the label of an empty volume. Labels cannot change, so an earlier volume is replaced. @throws Failure */
+export async function writeRecordVolume(
+  engine: Engine,
+  { id: topology, name, file, origin }: TopologySnapshot,
+  volume: string,
+  record: object,
+): Promise<void> {
+  await removeVolume(engine, volume);
+  const labels = {
+    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
+    [LABEL.takeDown]: JSON.stringify(record),
+  };
+  await createVolume(engine, { name: volume, labels });
+}

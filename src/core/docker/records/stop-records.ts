@@ -1,0 +1,47 @@
+/** Keeps the records of core/model/copies/stop-record.ts in the labels of empty volumes. */
+
+import { createHash } from 'node:crypto';
+import type { StopRecord } from '../../model/copies/stop-record';
+import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import { parseJson } from '../../model/util/json';
+import { isStopRecord } from '../../stored/stop-record';
+import { listAllContainers } from '../containers/containers';
+import type { Engine } from '../engine';
+import { LABEL } from '../labels';
+import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { writeRecordVolume } from './record-volumes';
+
+const volumeOf = ({ node }: StopRecord): string =>
+  `redis-topology-lab-position-${createHash('sha256').update(node).digest('hex').slice(0, 16)}`;
+
+/** Replaces the earlier record about that node. @throws Failure */
+export const writeStopRecord = (
+  engine: Engine,
+  topology: TopologySnapshot,
+  record: StopRecord,
+): Promise<void> => writeRecordVolume(engine, topology, volumeOf(record), { kind: 'position', ...record });
+
+/** Those of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
+export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
+  const volumes = await listTakeDownVolumes(engine);
+  return volumes.map(({ labels }) => parseJson(labels[LABEL.takeDown])).filter(isStopRecord);
+}
+
+/**
+ * Removes the records about these nodes of discovered topologies, and about the user's containers that are gone. Those about our
+ * own nodes go with their topology.
+ * @throws Failure
+ */
+export async function forgetStopRecords(engine: Engine, nodes: readonly NodeSnapshot[]): Promise<void> {
+  const records = (await listTakeDownVolumes(engine))
+    .filter(({ labels }) => labels[LABEL.topology] === undefined)
+    .map(({ labels }) => parseJson(labels[LABEL.takeDown]))
+    .filter(isStopRecord);
+  const rows = records.length > 0 ? await listAllContainers(engine) : [];
+  for (const record of records)
+    if (
+      nodes.some(({ id, container }) => id === record.node || container?.id === record.container) ||
+      !rows.some(({ facts }) => facts.id === record.container)
+    )
+      await removeVolume(engine, volumeOf(record));
+}

@@ -1,0 +1,73 @@
+/**
+ * Only running servers tell that they belong together. So when we stop a topology that was created elsewhere, the label of
+ * an empty volume keeps its containers, for a later `start` by its id or name.
+ */
+
+import type { TopologySnapshot } from '../../model/snapshot';
+import { isUp } from '../../model/topology';
+import { isRecord, parseJson } from '../../model/util/json';
+import { listAllContainers } from '../containers/containers';
+import type { Engine } from '../engine';
+import { LABEL } from '../labels';
+import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+
+export interface StoppedTopology {
+  readonly id: string;
+  readonly name: string;
+  /** The names of those of its containers that still exist. */
+  readonly containers: readonly string[];
+}
+
+/** Does nothing while a data node runs. @throws Failure */
+export async function rememberMembers(
+  engine: Engine,
+  { id, name, origin, nodes }: TopologySnapshot,
+): Promise<void> {
+  if (origin !== 'discovered' || nodes.some((node) => node.intended !== 'sentinel' && isUp(node))) return;
+  await forgetMembers(engine);
+  const record = {
+    kind: 'members',
+    id,
+    name,
+    containers: nodes.flatMap(({ container }) => container?.id ?? []),
+  };
+  await createVolume(engine, {
+    name: `redis-topology-lab-members-${id}`,
+    labels: { [LABEL.takeDown]: JSON.stringify(record) },
+  });
+}
+
+/** Removes the records of topologies that have no stopped container left. @throws Failure */
+export async function forgetMembers(engine: Engine): Promise<void> {
+  for (const { volume, isStopped } of await readAll(engine))
+    if (!isStopped) await removeVolume(engine, volume);
+}
+
+/** @throws Failure */
+export async function findStoppedTopology(
+  engine: Engine,
+  idOrName: string,
+): Promise<StoppedTopology | undefined> {
+  return (await readAll(engine)).find(
+    ({ id, name, isStopped }) => isStopped && [id, name].includes(idOrName),
+  );
+}
+
+async function readAll(
+  engine: Engine,
+): Promise<(StoppedTopology & { volume: string; isStopped: boolean })[]> {
+  const records = (await listTakeDownVolumes(engine)).flatMap(({ name: volume, labels }) => {
+    const value = parseJson(labels[LABEL.takeDown] ?? '');
+    if (!isRecord(value) || value.kind !== 'members' || !Array.isArray(value.containers)) return [];
+    return { volume, id: String(value.id), name: String(value.name), ids: value.containers };
+  });
+  const rows = records.length > 0 ? await listAllContainers(engine) : [];
+  return records.map(({ ids, ...record }) => {
+    const own = rows.map(({ facts }) => facts).filter(({ id }) => ids.includes(id));
+    return {
+      ...record,
+      containers: own.map(({ name }) => name),
+      isStopped: own.some(({ state }) => state === 'exited'),
+    };
+  });
+}

@@ -1,0 +1,113 @@
+/**
+ * What shows that a topology belongs to runs, which may empty and remove it. Each kind of prune deletes some of these
+ * marks, and any one of them is enough:
+ * - an empty volume, which outlasts the containers;
+ * - a file on each node, which outlasts unused volumes;
+ * - its offer for reuse (reuse-offers.ts), or the pin of its run (run-lease.ts).
+ *
+ * A topology without a mark is an ordinary one, so losing marks never costs data.
+ */
+
+import { readPins } from '../../locks/run-lease';
+import { DATA_DIR } from '../../model/config/node-paths';
+import type { TemporaryState } from '../../model/snapshot';
+import type { ContainerRow } from '../containers/container-row';
+import { listTopologyContainers, removeContainer } from '../containers/containers';
+import type { Engine } from '../engine';
+import { putFiles, readFile } from '../files/files';
+import type { TarFile } from '../files/tar';
+import { LABEL, type TopologyLabels, writeTopologyLabels } from '../labels';
+import { createVolume, listTopologyVolumes, removeVolume, type VolumeRow } from '../volumes/volumes';
+import { offersIn, type ReuseOffer } from './reuse-offers';
+
+const MARK_FILE = 'temporary';
+
+/** The label of a container that was created with the file. Labels cannot be removed, so it only says where to look. */
+export const MARKED_CONTAINER: Readonly<Record<string, string>> = { [LABEL.run]: MARK_FILE };
+
+/** The file for a node. It names its container, so it does not count for one that is later built around the volume. */
+export const markFile = (containerId: string): TarFile => ({
+  path: MARK_FILE,
+  content: containerId,
+  mode: 0o644,
+  uid: 0,
+  gid: 0,
+});
+
+/** Call before anything else of the topology is created. @throws Failure */
+export const markTemporary = (engine: Engine, topology: TopologyLabels): Promise<void> =>
+  createVolume(engine, {
+    name: `${topology.name}-temporary-${topology.topology.slice(0, 8)}`,
+    labels: { ...writeTopologyLabels(topology), [LABEL.run]: 'volume' },
+  });
+
+export interface Temporary {
+  readonly state: TemporaryState;
+  /** Set if it is `reusable`. */
+  readonly offer?: ReuseOffer;
+}
+
+/** Whether a container was created for a run. It may have become part of an ordinary topology since. */
+export const wasMarked = ({ rawLabels }: ContainerRow): boolean => rawLabels[LABEL.run] === MARK_FILE;
+
+const markedNodes = (rows: readonly ContainerRow[], topology: string): ContainerRow[] =>
+  rows.filter((row) => row.labels?.topology === topology && wasMarked(row) && !row.facts.machineIsAway);
+
+/**
+ * The topologies that belong to runs, by id. Only the holder of a topology's lease can rely on its state.
+ * @param listed the containers of all topologies, if they have just been listed
+ * @param listVolumes lists the volumes of all topologies, after the containers
+ * @throws Failure
+ */
+export async function readTemporary(
+  engine: Engine,
+  listed?: readonly ContainerRow[],
+  listVolumes: (engine: Engine) => Promise<VolumeRow[]> = listTopologyVolumes,
+): Promise<Map<string, Temporary>> {
+  // Containers first: the other marks exist before they do.
+  const rows = listed ?? (await listTopologyContainers(engine));
+  const [volumes, pins] = await Promise.all([listVolumes(engine), readPins(engine)]);
+  const found = new Map<string, Temporary>();
+  for (const { labels } of volumes)
+    if (labels[LABEL.run]) found.set(labels[LABEL.topology] ?? '', { state: 'abandoned' });
+  for (const offer of offersIn(volumes)) found.set(offer.topology, { state: 'reusable', offer });
+  for (const [id, { state }] of pins)
+    found.set(id, { state: state === 'disconnected' ? 'abandoned' : 'inUse' });
+  for (const id of new Set(rows.flatMap(({ labels }) => labels?.topology ?? [])))
+    if (!found.has(id) && (await allHaveMark(engine, markedNodes(rows, id))))
+      found.set(id, { state: 'abandoned' });
+  return found;
+}
+
+/** Containers whose file was found not to count. That never changes, and reading a file is expensive for the engine. */
+const unmarked = new Set<string>();
+
+async function allHaveMark(engine: Engine, nodes: readonly ContainerRow[]): Promise<boolean> {
+  const ids = nodes.map(({ facts }) => facts.id);
+  if (ids.length === 0 || ids.some((id) => unmarked.has(id))) return false;
+  for (const id of ids) {
+    // What cannot be read, such as a container that is being removed, is no reason to remove a topology.
+    const content = await readFile(engine, id, `${DATA_DIR}/${MARK_FILE}`).then(String, () => undefined);
+    if (content === id) continue;
+    if (content !== undefined) unmarked.add(id);
+    return false;
+  }
+  return true;
+}
+
+/** Removes the marks on a topology's nodes and volumes. The caller holds its lease. @throws Failure */
+export async function removeMarks(engine: Engine, topology: string): Promise<void> {
+  const [rows, volumes] = await Promise.all([listTopologyContainers(engine), listTopologyVolumes(engine)]);
+  // The engine can overwrite a file in a stopped container, but not delete it.
+  for (const { facts } of markedNodes(rows, topology))
+    await putFiles(engine, facts.id, DATA_DIR, [markFile('')]);
+  for (const { name, labels } of volumes)
+    if (labels[LABEL.topology] === topology && (labels[LABEL.run] || labels[LABEL.reusable]))
+      await removeVolume(engine, name);
+}
+
+/** Removes the pin that a killed run has left. The caller holds the topology's lease. @throws Failure */
+export async function removePin(engine: Engine, topology: string): Promise<void> {
+  const pin = (await readPins(engine)).get(topology);
+  if (pin) await removeContainer(engine, pin.containerId);
+}

@@ -1,0 +1,31 @@
+import { randomUUID } from 'node:crypto';
+import { DATA_DIR } from '../../model/config/node-paths';
+import type { NodeVolume } from '../../stored/node-volumes';
+import { createContainer } from '../containers/containers';
+import { removeNeverStarted } from '../containers/helper-container';
+import type { Engine } from '../engine';
+import { LABEL } from '../labels';
+
+/**
+ * Creates a container that never runs, through which the files in a node's volume can be read and written. If the
+ * caller dies before removing it, it goes with the next call or with the topology.
+ * @param image any that the engine has
+ * @returns its id
+ * @throws Failure, Cancelled
+ */
+export async function openVolume(
+  engine: Engine,
+  { volume, topology }: NodeVolume,
+  image: string,
+  signal: AbortSignal,
+): Promise<string> {
+  await removeNeverStarted(engine, volume);
+  const options = {
+    name: `${volume}-files`,
+    image,
+    command: ['true'],
+    labels: { [LABEL.held]: randomUUID(), [LABEL.topology]: topology },
+    volume: { name: volume, target: DATA_DIR },
+  };
+  return createContainer(engine, options, signal);
+}

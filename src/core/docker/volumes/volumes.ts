@@ -1,0 +1,165 @@
+import type { Backup } from '../../model/backup';
+import { throwIfCancelled } from '../../model/failure';
+import { text } from '../../model/text';
+import { readBackupLabel } from '../../stored/backup-record';
+import { type Engine, request } from '../engine';
+import { engineWords, ignoreNotFound } from '../engine-errors';
+import { LABEL } from '../labels';
+
+export interface VolumeRow {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** On our clock, ms since 1970; undefined if the engine does not say. */
+  readonly createdAt?: number;
+}
+
+/**
+ * Creates a named volume. Engines report success even if a volume with that name exists, so use a fresh name if it must
+ * be empty. If the signal is aborted meanwhile, nothing is left behind.
+ * @throws Failure, Cancelled.
+ */
+export async function createVolume(
+  engine: Engine,
+  options: { readonly name: string; readonly labels: Readonly<Record<string, string>> },
+  signal?: AbortSignal,
+): Promise<void> {
+  throwIfCancelled(signal);
+  const what = text('Volume {0} could not be created', options.name);
+  const asked = { Name: options.name, Labels: { ...options.labels } };
+  // The signal is not passed to the request: an aborted request may still have created the volume.
+  await request(engine, what, (abortSignal) => engine.docker.createVolume({ ...asked, abortSignal }));
+  if (signal?.aborted) await removeVolume(engine, options.name);
+  throwIfCancelled(signal);
+}
+
+/**
+ * Removes a volume and its data. No error if it does not exist.
+ * @throws Failure (also while it is in use), Cancelled.
+ */
+export async function removeVolume(engine: Engine, name: string, signal?: AbortSignal): Promise<void> {
+  const what = text('Volume {0} could not be removed', name);
+  const ask = async (abortSignal: AbortSignal): Promise<void> => {
+    try {
+      await engine.docker.getVolume(name).remove({ abortSignal });
+    } catch (error) {
+      // If another request removes it at the same time, Podman reports an internal error instead of 404.
+      if (!engineWords(error).endsWith('no such volume')) throw error;
+    }
+  };
+  await request(engine, what, ask, { signal }).catch(ignoreNotFound);
+}
+
+/** Whether a volume with exactly this name exists. @throws Failure, Cancelled. */
+export async function hasVolume(engine: Engine, name: string, signal?: AbortSignal): Promise<boolean> {
+  // The filter also matches volumes whose names merely contain this one.
+  return (await list(engine, { name: [name] }, signal)).some((row) => row.name === name);
+}
+
+/**
+ * All volumes, for callers that need several kinds. Leases are not among them on a Swarm.
+ * @throws Failure
+ */
+export const listAllVolumes = (engine: Engine): Promise<VolumeRow[]> => list(engine, {});
+
+export const withLabel = (volumes: readonly VolumeRow[], label: string): VolumeRow[] =>
+  volumes.filter(({ labels }) => label in labels);
+
+/** The volumes that carry our topology label. @throws Failure, Cancelled. */
+export function listTopologyVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
+  return list(engine, { label: [LABEL.topology] }, signal);
+}
+
+/** The volumes that represent a lease (lease.ts); empty while nobody holds it. @throws Failure, Cancelled. */
+export function listLeaseVolumes(engine: Engine, lease: string, signal?: AbortSignal): Promise<VolumeRow[]> {
+  return list(engine, { label: [`${LABEL.lease}=${lease}`] }, signal);
+}
+
+/** The volumes of all leases. @throws Failure, Cancelled. */
+export function listAllLeaseVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
+  return list(engine, { label: [LABEL.lease] }, signal);
+}
+
+/** The volumes that hold backups. @throws Failure, Cancelled. */
+export function listBackupVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
+  return list(engine, { label: [LABEL.saved] }, signal);
+}
+
+/** The volumes that keep the activity of one topology, or of all. @throws Failure, Cancelled. */
+export function listActivityVolumes(engine: Engine, topology?: string): Promise<VolumeRow[]> {
+  return list(engine, { label: [topology === undefined ? LABEL.activity : `${LABEL.activity}=${topology}`] });
+}
+
+/** The volumes that keep the specs of changed topologies. @throws Failure */
+export function listAppliedVolumes(engine: Engine): Promise<VolumeRow[]> {
+  return list(engine, { label: [LABEL.applied] });
+}
+
+/** The volumes that keep what images contain. @throws Failure, Cancelled */
+export function listImageVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
+  return list(engine, { label: [LABEL.image] }, signal);
+}
+
+/** The volumes that mark restores as unfinished. @throws Failure */
+export function listRestoreVolumes(engine: Engine): Promise<VolumeRow[]> {
+  return list(engine, { label: [LABEL.restoring] });
+}
+
+/** The volumes that record held-back replicas and stopped masters. @throws Failure */
+export function listTakeDownVolumes(engine: Engine): Promise<VolumeRow[]> {
+  return list(engine, { label: [LABEL.takeDown] });
+}
+
+function list(engine: Engine, filters: Record<string, string[]>, signal?: AbortSignal): Promise<VolumeRow[]> {
+  const what = text('The volumes of "{0}" could not be listed', engine.name);
+  const ask = async (abortSignal: AbortSignal): Promise<VolumeRow[]> => {
+    const { Volumes } = await engine.docker.listVolumes({ filters, abortSignal });
+    return (Volumes ?? []).map((row) => {
+      const at = Date.parse('CreatedAt' in row ? String(row.CreatedAt) : '');
+      return {
+        name: row.Name,
+        labels: row.Labels ?? {},
+        ...(at > 0 && { createdAt: engine.onOurClock(at) }),
+      };
+    });
+  };
+  return request(engine, what, ask, { signal });
+}
+
+/**
+ * A backup that was interrupted when its window closed, or that another window is still writing. It cannot be restored
+ * but takes up space.
+ */
+interface UnfinishedSave {
+  readonly id: string;
+  readonly name: string;
+  /** The name of the backed-up topology. */
+  readonly topology: string;
+}
+
+export interface BackupList {
+  /** Newest first. */
+  readonly saved: readonly Backup[];
+  readonly unfinished: readonly UnfinishedSave[];
+}
+
+/**
+ * All backups on an engine, read from the labels of their volumes. Engine events do not cover volumes, so list again
+ * after each change.
+ * @throws Failure, Cancelled
+ */
+export async function listBackups(engine: Engine, signal?: AbortSignal): Promise<BackupList> {
+  return backupsIn(await listBackupVolumes(engine, signal));
+}
+
+export function backupsIn(all: readonly VolumeRow[]): BackupList {
+  const volumes = withLabel(all, LABEL.saved);
+  const backups = volumes.flatMap(({ labels }) => readBackupLabel(labels) ?? []).sort((a, b) => b.at - a.at);
+  const complete = new Set(backups.map(({ id }) => id));
+  const rest = new Map<string, UnfinishedSave>();
+  for (const { labels } of volumes) {
+    const id = labels[LABEL.saved] ?? '';
+    if (complete.has(id)) continue;
+    rest.set(id, { id, name: labels[LABEL.savedName] ?? id, topology: labels[LABEL.savedFrom] ?? '' });
+  }
+  return { saved: backups, unfinished: [...rest.values()] };
+}

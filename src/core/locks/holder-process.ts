@@ -1,0 +1,60 @@
+/** Lets a process on the holder's machine prove that the holder of a lease has ended, without waiting for its silence. */
+
+import { createHash } from 'node:crypto';
+import { readFileSync, readlinkSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { LABEL } from '../docker/labels';
+
+/** @returns undefined if the system has no such file, or hides it. Nothing is proved then */
+function ifReadable(read: () => string): string | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
+/** The state of a process, and its start time in clock ticks after boot (proc_pid_stat(5)). */
+function statusOf(pid: number): {
+  readonly state?: string | undefined;
+  readonly started?: string | undefined;
+} {
+  const stat = ifReadable(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  // The name in parentheses may itself contain parentheses.
+  const fields = stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return { state: fields?.[0], started: fields?.[19] };
+}
+
+/** What processes must share for process ids and start times to mean the same to them. Only Linux tells. */
+function readScope(): string | undefined {
+  const boot = ifReadable(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1'));
+  const pids = ifReadable(() => readlinkSync('/proc/self/ns/pid'));
+  // A sandbox may show the /proc of another namespace.
+  if (!boot || !pids || ifReadable(() => readlinkSync('/proc/self')) !== String(process.pid))
+    return undefined;
+  const clock = ifReadable(() => readlinkSync('/proc/self/ns/time'));
+  // Copies of a running virtual machine share their boot id.
+  return createHash('sha256').update([hostname(), boot, pids, clock].join()).digest('hex').slice(0, 32);
+}
+
+/** The label by which the volumes of a lease name this process; none where it could not be recognized. */
+export function processLabels(): Record<string, string> {
+  const scope = readScope();
+  const { started } = statusOf(process.pid);
+  return scope && started ? { [LABEL.leaseProcess]: `${scope} ${process.pid} ${started}` } : {};
+}
+
+/** Whether the process that made a volume has certainly ended. False if the volume names no process. */
+export function hasMakerEnded({ labels }: { readonly labels: Readonly<Record<string, string>> }): boolean {
+  const [, scope, pid, since] = /^(\w+) ([1-9]\d*) (\d+)$/.exec(labels[LABEL.leaseProcess] ?? '') ?? [];
+  if (scope === undefined || scope !== readScope()) return false;
+  const { state, started } = statusOf(Number(pid));
+  if (started !== undefined) return started !== since || state === 'Z';
+  // /proc may hide the processes of other users. Signal 0 finds them, and is not delivered.
+  try {
+    process.kill(Number(pid), 0);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ESRCH';
+  }
+}

@@ -1,0 +1,73 @@
+import { LABEL } from '../docker/labels';
+import type { VolumeRow } from '../docker/volumes/volumes';
+import { timeLimits } from '../time-limits';
+import { hasMakerEnded } from './holder-process';
+import { isOwnWork } from './work-lease';
+
+/** `unsure`: the lease is recent, but has not been seen to be renewed. Watching it for some seconds decides. */
+export type HolderState = 'alive' | 'unsure' | 'gone';
+
+/** How far off the age of a volume may be: engines round it to seconds, and their clock is only roughly known. ms */
+const MAX_AGE_ERROR_MS = 4000;
+
+interface Observed {
+  readonly holder: string;
+  readonly volumes: readonly string[];
+  /** The latest renewal happened before this time, ms since 1970. */
+  readonly renewedBefore: number;
+  /** A renewal happened after this time; undefined if none was seen. */
+  readonly renewedAfter: number | undefined;
+}
+
+/** Tells whether the holders of leases (lease.ts) are still at work, without taking the leases. */
+export class LeaseWatch {
+  #leases = new Map<string, Observed>();
+  /** The leases whose processes are known to have ended. */
+  readonly #ended = new Set<string>();
+  #now = 0;
+
+  /** @param volumes those of all leases, with times on our clock @param now when they were asked for, ms since 1970 */
+  observe(volumes: readonly VolumeRow[], now: number): void {
+    const leases = new Map<string, Observed>();
+    this.#ended.clear();
+    for (const name of new Set(volumes.map(({ labels }) => labels[LABEL.lease] ?? ''))) {
+      const rows = volumes.filter(({ labels }) => labels[LABEL.lease] === name);
+      if (rows.every(hasMakerEnded)) this.#ended.add(name);
+      const before = this.#leases.get(name);
+      const isRenewed = rows.some((row) => !before?.volumes.includes(row.name));
+      const newest = Math.max(...rows.map(({ createdAt = now }) => createdAt));
+      leases.set(
+        name,
+        before && !isRenewed
+          ? before
+          : {
+              holder: rows.at(-1)?.labels[LABEL.leaseHolder] ?? '',
+              volumes: rows.map((row) => row.name),
+              renewedBefore: Math.min(now, newest + MAX_AGE_ERROR_MS),
+              renewedAfter: before && this.#now,
+            },
+      );
+    }
+    this.#leases = leases;
+    this.#now = now;
+  }
+
+  /** The leases that were seen last. */
+  get names(): string[] {
+    return [...this.#leases.keys()];
+  }
+
+  /** How the holder of a lease describes itself. */
+  holderOf(name: string): string | undefined {
+    return this.#leases.get(name)?.holder;
+  }
+
+  /** As of the last observation. A holder that stands still counts as gone. */
+  stateOf(name: string): HolderState {
+    if (isOwnWork(name)) return 'alive';
+    const lease = this.#leases.get(name);
+    if (!lease || this.#ended.has(name)) return 'gone';
+    if (lease.renewedAfter !== undefined && this.#now - lease.renewedAfter < timeLimits.lease) return 'alive';
+    return this.#now - lease.renewedBefore < timeLimits.lease ? 'unsure' : 'gone';
+  }
+}

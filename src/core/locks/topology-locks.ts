@@ -1,0 +1,172 @@
+import { errorMessage, Failure } from '../model/failure';
+import { formatDuration } from '../model/format';
+import { LockLost, type OperationContext } from '../model/operation-context';
+import type { TopologySnapshot } from '../model/snapshot';
+import { isText, type Text, text } from '../model/text';
+import { Emitter } from '../model/util/emitter';
+import { isRecord, parseJson } from '../model/util/json';
+import type { EngineMonitor } from '../monitor/engine-monitor';
+import type { Announcement } from './announcement';
+import { type Lease, LeaseLost, LeaseTaken, takeLease } from './lease';
+import { containerNames, lockName, overlappingLocks } from './lock-names';
+
+/** The operation that holds a topology, as described to anyone who has to wait. */
+interface Running {
+  readonly doing: Text;
+  /** ms since 1970. */
+  readonly since: number;
+  /** The window or process that runs it; undefined for this one. */
+  readonly place?: string;
+}
+
+/** Allows one operation at a time on a topology, across all windows and processes that use its engine. */
+export class TopologyLocks {
+  readonly #place: () => string;
+  /** By topology id. */
+  readonly #running = new Map<string, Running>();
+  readonly #leases = new Set<Lease>();
+  readonly #changed = new Emitter();
+  /** Called when an operation in this window starts or ends. */
+  readonly onChange = this.#changed.subscribe;
+
+  /** @param place how other windows and processes refer to this one */
+  constructor(place: () => string) {
+    this.#place = place;
+  }
+
+  /** The operation in this window that holds the topology; undefined if none does. */
+  doing(topology: TopologySnapshot): Text | undefined {
+    return this.#running.get(topology.id)?.doing;
+  }
+
+  /**
+   * Runs `act` while holding the topology's lock.
+   * @param doing describes the operation to anyone who wants the topology meanwhile
+   * @param act receives an operation that can prove that it still holds the lock
+   * @throws Failure saying which operation holds the topology, since when and where; what `act` throws
+   */
+  async whileLocked<O extends OperationContext, T>(
+    monitor: EngineMonitor,
+    topology: TopologySnapshot,
+    doing: Text,
+    operation: O,
+    act: (operation: O) => Promise<T>,
+    announcement?: Announcement,
+  ): Promise<T> {
+    const present = this.#running.get(topology.id);
+    if (present) throw busy(topology, present);
+    const running = { doing, since: Date.now() };
+    this.#running.set(topology.id, running);
+    this.#changed.emit();
+    let held: Lease | undefined;
+    try {
+      const engine = await monitor.connect();
+      const holder = JSON.stringify({
+        ...running,
+        place: this.#place(),
+        containers: containerNames(topology),
+        announcement,
+      });
+      const take = (name: string): Promise<Lease> =>
+        takeLease(engine, name, holder, {
+          signal: operation.signal,
+          onWait: () =>
+            operation.step(text('Checking whether another operation on {0} is still running', topology.name)),
+        }).catch((error: unknown) => {
+          throw error instanceof LeaseTaken ? busy(topology, readHolder(error.holder)) : error;
+        });
+      // Taking a lease fails while its holder is alive, and keeps one that was only suspended from continuing.
+      const excludeOthers = async (): Promise<void> => {
+        for (const name of await overlappingLocks(engine, topology, operation.signal))
+          await (await take(name)).release();
+      };
+      // The first check keeps a refused caller from briefly holding a lease that the running operation is about to need.
+      // The second finds a caller that arrived at the same time.
+      await excludeOthers();
+      const lease = await take(lockName(topology));
+      held = lease;
+      this.#leases.add(lease);
+      await excludeOthers();
+      return await act({ ...operation, proveLock: () => prove(lease, topology, operation) });
+    } finally {
+      if (held) {
+        this.#leases.delete(held);
+        await held
+          .release()
+          .catch((error: unknown) => monitor.log.warn(`unlocking ${topology.name}: ${errorMessage(error)}`));
+      }
+      this.#running.delete(topology.id);
+      this.#changed.emit();
+    }
+  }
+
+  /**
+   * Called when the window closes: operations still running do nothing irreversible anymore, and others need not wait
+   * for the leases to expire.
+   */
+  async release(): Promise<void> {
+    await Promise.allSettled([...this.#leases].map((lease) => lease.release()));
+  }
+}
+
+/** @throws LockLost, Failure */
+async function prove(lease: Lease, { id, name }: TopologySnapshot, outer: OperationContext): Promise<void> {
+  await outer.proveLock?.();
+  try {
+    await lease.prove();
+  } catch (error) {
+    if (error instanceof LeaseLost) {
+      throw new LockLost(
+        text(
+          'This operation was stopped, because it did not respond for a while and another operation may have taken over',
+        ),
+        {
+          next: text('Check the state of {0} before you start the operation again.', name),
+          remedies: ['openDashboard'],
+          about: id,
+        },
+      );
+    }
+    throw new Failure(
+      text(
+        'This operation was stopped, because it could not make sure that no other operation is changing {0}',
+        name,
+      ),
+      {
+        why: errorMessage(error),
+        ...(error instanceof Failure && { next: error.next, remedies: error.remedies }),
+        cause: error,
+      },
+    );
+  }
+}
+
+/** Another operation is changing the topology. */
+export class TopologyBusy extends Failure {
+  doing: Text | undefined;
+}
+
+function busy({ name }: TopologySnapshot, { doing, since, place }: Running): TopologyBusy {
+  const ago = formatDuration(Math.max(0, Date.now() - since));
+  const failure = new TopologyBusy(text('{0} is busy: {1}', name, doing), {
+    next:
+      place === undefined
+        ? text('That operation was started here {0} ago. Try again when it has finished.', ago)
+        : text('That operation was started {0} ago in {1}. Try again when it has finished.', ago, place),
+    remedies: ['retry'],
+  });
+  failure.doing = doing;
+  return failure;
+}
+
+/** Anyone can write labels, so this makes do with whatever is readable. */
+function readHolder(json: string): Running {
+  const value = parseJson(json);
+  // If it is not ours, or written by another version, what matters is that someone holds the lock.
+  const said = isRecord(value) ? value : {};
+  return {
+    doing: isText(said.doing) ? said.doing : text('another operation'),
+    since: Number(said.since) || Date.now(),
+    place: String(said.place ?? '?'),
+  };
+}

@@ -1,0 +1,71 @@
+/**
+ * A creation, an addition, a restore and an import leave the same traces while they run as when they were killed. So each
+ * holds a lease of its own (lease.ts), and names it as the `creator` of what it makes. lease-watch.ts tells from that
+ * whether it is still at work. An operation that takes no lock holds one too, to announce its effects.
+ */
+
+import { randomUUID } from 'node:crypto';
+import type { Engine } from '../docker/engine';
+import { LABEL } from '../docker/labels';
+import { listAllLeaseVolumes, removeVolume } from '../docker/volumes/volumes';
+import { errorMessage } from '../model/failure';
+import type { Log } from '../model/log';
+import type { Announcement } from './announcement';
+import { takeLease } from './lease';
+
+export interface WorkLease {
+  /** The name of the lease. */
+  readonly creator: string;
+  /** {@inheritDoc Lease.prove} */
+  prove(): Promise<void>;
+  /** Never rejects: a lease that is not released lapses. */
+  release(): Promise<void>;
+}
+
+const INFIX = '-work-';
+
+export const isWorkOn = (topologyId: string, lease: string): boolean => lease.startsWith(topologyId + INFIX);
+
+const own = new Set<string>();
+
+/** Whether this process holds a work lease. */
+export const isOwnWork = (lease: string): boolean => own.has(lease);
+
+/** @param renewMs see {@link takeLease} @throws Failure */
+export async function beginWork(
+  engine: Engine,
+  topologyId: string,
+  log: Log,
+  renewMs?: number,
+  announcement?: Announcement,
+): Promise<WorkLease> {
+  const creator = topologyId + INFIX + randomUUID().slice(0, 8);
+  const holder = announcement ? JSON.stringify({ creator, announcement }) : 'work';
+  const lease = await takeLease(engine, creator, holder, { renewMs });
+  own.add(creator);
+  return {
+    creator,
+    prove: () => lease.prove(),
+    async release() {
+      await lease
+        .release()
+        .catch((error: unknown) => log.warn(`releasing ${creator}: ${errorMessage(error)}`));
+      own.delete(creator);
+    },
+  };
+}
+
+/**
+ * Removes the chosen leases of work on a topology. A holder that was only standing still finds its lease lost.
+ * @throws Failure
+ */
+export async function revokeWork(
+  engine: Engine,
+  topologyId: string,
+  isChosen: (lease: string) => boolean = () => true,
+): Promise<void> {
+  for (const { name, labels } of await listAllLeaseVolumes(engine)) {
+    const lease = labels[LABEL.lease] ?? '';
+    if (isWorkOn(topologyId, lease) && isChosen(lease)) await removeVolume(engine, name);
+  }
+}

@@ -1,0 +1,32 @@
+import { appendFileSync } from 'node:fs';
+import { type Log, maskedLog } from './model/log';
+
+export const LOG_FILE_VARIABLE = 'TOPOLOGY_LAB_LOG_FILE';
+
+/**
+ * A log that also appends to the file that {@link LOG_FILE_VARIABLE} names, with all details and without secrets. Several
+ * processes may share the file. If it cannot be written, `log` gets one warning, and the work goes on.
+ */
+export function withLogFile(log: Log, env: NodeJS.ProcessEnv = process.env): Log {
+  let unwritable: string | undefined;
+  const writer = (level: Exclude<keyof Log, 'trace'>) => (message: string) => {
+    log[level](message);
+    const file = env[LOG_FILE_VARIABLE];
+    if (!file || file === unwritable) return;
+    try {
+      appendFileSync(file, `${new Date().toISOString()} ${process.pid} [${level}] ${message}\n`, {
+        mode: 0o600,
+      });
+    } catch (error) {
+      unwritable = file;
+      log.warn(`${LOG_FILE_VARIABLE} names a file that cannot be written: ${(error as Error).message}`);
+    }
+  };
+  return maskedLog({
+    trace: (message) => log.trace(message),
+    debug: writer('debug'),
+    info: writer('info'),
+    warn: writer('warn'),
+    error: writer('error'),
+  });
+}

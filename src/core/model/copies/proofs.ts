@@ -1,0 +1,53 @@
+/**
+ * What proves that one copy of the data has every write of another. A proof cannot be wrong, and nothing else lets a copy be
+ * dropped without a backup. There are three kinds; the functions named here are in Redis' replication.c and rdb.c.
+ *
+ * 1. **A replication id and offset.** A stream has one author, because a server takes a new random id whenever it starts as
+ *    master or is promoted (`changeReplicationId`, `shiftReplicationId`), and replicas only pass its bytes on
+ *    (`replicationFeedSlaves`). So whoever has reached an offset has all writes before it. Redis relies on just that to
+ *    skip a full synchronization (`masterTryPartialResynchronization`). The position comes from INFO (running-copy.ts),
+ *    from a snapshot (file-contents.ts), or from our record of a stop (stop-record.ts). Redis also demands a backlog, because a
+ *    replica that has emptied itself for a failed synchronization keeps its ids. So do we, unless it has copied nobody.
+ * 2. **No writes of its own.** A node that has not been writable since it copied a master has nothing beyond the end of that
+ *    master's stream. The master itself has all of that stream only as long as it has lost no data, so the replica may
+ *    still be the newer one. Each side is shown by the order of the lines in its own log (data-history.ts).
+ * 3. **Equal contents** (topologies/compare-data/compare-contents.ts). Dropping one of two equal copies changes nothing.
+ */
+
+import { type Copy, END_OFFSET, type Implication, type Position } from './copy';
+
+const isAtOrAfter = (at: Position, position: Position): boolean =>
+  at.replicationId === position.replicationId && at.offset >= position.offset;
+
+function reachedBy({ reaches }: Copy, links: readonly Implication[]): Position[] {
+  // Iterating a Set also visits entries added during the loop, so this follows chains of links: A to B, then B to C.
+  const reached = new Set(reaches);
+  for (const at of reached) for (const { from, to } of links) if (isAtOrAfter(at, from)) reached.add(to);
+  return [...reached];
+}
+
+/** Whether a copy has every write up to a position. @param links those of all nodes that are known */
+export const hasReached = (copy: Copy, position: Position, links: readonly Implication[]): boolean =>
+  reachedBy(copy, links).some((at) => isAtOrAfter(at, position));
+
+/** Whether `b` is at a later offset than the snapshot of `a`. Then that was replaced, if its log says that it has all. */
+const isPastSnapshot = ({ savedAt }: Copy, b: Copy, links: readonly Implication[]): boolean =>
+  savedAt !== undefined &&
+  reachedBy(b, links).some(
+    (at) => isAtOrAfter(at, savedAt) && at.offset > savedAt.offset && at.offset < END_OFFSET,
+  );
+
+/** Whether `a` has all that `b` has received or written as part of a replication stream. */
+export const isLevelWith = (a: Copy, b: Copy, links: readonly Implication[]): boolean =>
+  b.content === 'blank' ||
+  (b.endsAt.some((end) => hasReached(a, end, links)) && !isPastSnapshot(a, b, links));
+
+/** Whether the first two kinds of proof show that `a` has every write of `b`. "No" can also mean that nothing tells. */
+export const descendsFrom = (a: Copy, b: Copy, links: readonly Implication[]): boolean =>
+  b.content === 'blank' || (!b.isWritableReplica && isLevelWith(a, b, links));
+
+/**
+ * The one hint that overrules a proof, as a net for mistakes in them: a former master's copy is backed up if the copy that
+ * stays has fewer than half as many keys.
+ */
+export const hasLostMostKeys = (staying: number, ofMaster: number): boolean => staying < ofMaster / 2;

@@ -1,0 +1,147 @@
+/** Describes the data in a server's memory by its reply to INFO. */
+
+import { hasFunctionsOrIndexes, hasUnknownModule } from '../parse/beside-keys';
+import { countsFromStart, replicationFacts, serverFacts } from '../parse/info';
+import type { MasterFacts, ReplicaFacts, ServerFacts } from '../snapshot';
+import { type Bounds, type Copy, endOf, implicationsOf, type Position, UNKNOWN_COPY } from './copy';
+
+type Info = ReadonlyMap<string, string>;
+
+type Replication = MasterFacts | ReplicaFacts;
+
+/** Where its present stream took over from the one before. */
+const forkOf = ({ former }: Replication): Position[] =>
+  former && !former.mayBeDropped ? [{ replicationId: former.id, offset: former.until - 1 }] : [];
+
+/** A replica that has no position reports the offset 1. */
+const hasPosition = (replication: Replication): boolean =>
+  replication.role === 'master' || replication.offset !== 1 || replication.link === 'up';
+
+export function copyInReply({ keys, loading }: ServerFacts, replication: Replication): Copy {
+  if (loading) return UNKNOWN_COPY;
+  const { replicationId, offset } = replication;
+  const own = hasPosition(replication) ? [{ replicationId, offset }] : [];
+  const fork = forkOf(replication);
+  const isAtFork = fork[0]?.offset === offset && !replication.former?.hasUncountedWrites;
+  return {
+    kind: 'whole',
+    content: keys > 0 ? 'data' : 'empty',
+    keys,
+    // Say a master reports offset 100, and its replica, asked a moment later, 120.
+    // The replica is not ahead, so a master counts as having its whole stream.
+    reaches: [...(replication.role === 'master' ? [endOf(replicationId)] : own), ...fork],
+    endsAt: [...own, ...(isAtFork ? fork : [])],
+    links: fork.map((to) => ({ from: { replicationId, offset: to.offset }, to })),
+    hasFormerStream: replication.former !== undefined,
+    isWritableReplica: replication.role === 'replica' && !replication.readOnly,
+  };
+}
+
+/** @param info the reply to INFO ALL, whose counters tell more than {@link copyInReply} knows */
+export function copyInMemory(info: Info): Copy {
+  const replication = replicationFacts(info);
+  if (!replication) return UNKNOWN_COPY;
+  const inReply = copyInReply(serverFacts(info), replication);
+  if (inReply === UNKNOWN_COPY) return inReply;
+  const copy = inReply.content === 'empty' ? { ...inReply, content: contentBesideKeys(info) } : inReply;
+  if (!isUnchanged(info)) return copy;
+  const fork = forkOf(replication);
+  const isInStream =
+    replication.role === 'master'
+      ? copy.hasFormerStream
+      : replication.offset > 1 || replication.link === 'up';
+  // A rewritten append-only file leaves no trace of keys that were deleted.
+  const hasNoPast = !isInStream && info.get('aof_enabled') !== '1';
+  return {
+    ...copy,
+    content: copy.content === 'empty' && hasNoPast ? 'blank' : copy.content,
+    endsAt: [...copy.endsAt, ...fork],
+    // Say it was promoted at offset 100 and is at 128 without any write. The rest is pings, so a node at 100 lacks nothing.
+    links: [...copy.links, ...fork.flatMap((from) => implicationsOf(from, copy.endsAt))],
+  };
+}
+
+function contentBesideKeys(info: Info): Copy['content'] {
+  if (hasFunctionsOrIndexes(info)) return 'data';
+  return hasUnknownModule(info) ? 'unknown' : 'empty';
+}
+
+/** Adds what is known of the data that a server has loaded at its start, and has not replaced since. */
+export function withLoaded(copy: Copy, info: Info, { reaches, endsAt }: Bounds): Copy {
+  const replication = replicationFacts(info);
+  if (!replication) return copy;
+  const { replicationId, offset, role } = replication;
+  // What a master has loaded from disk is there before its stream begins, so even a replica that is far behind has it.
+  const from = { replicationId, offset: role === 'master' ? (forkOf(replication)[0]?.offset ?? 0) : offset };
+  return {
+    ...copy,
+    reaches: [...copy.reaches, ...reaches],
+    endsAt: [...copy.endsAt, ...endsAt],
+    links: [...copy.links, ...(hasPosition(replication) ? implicationsOf(from, reaches) : [])],
+  };
+}
+
+/** What peers, monitoring and common reads send. The commands of a script are counted by their own names too. */
+const WRITES_NOTHING = new Set(
+  `acl auth bgrewriteaof bgsave client cluster command config dbsize dump eval eval_ro exec exists get getrange hello hget hgetall
+  ft._list info keys lastsave latency lrange memory mget module multi pexpiretime ping psync pttl publish readonly replconf replicaof role save
+  scan select slaveof slowlog smembers strlen subscribe ttl type wait zrange hscan sscan xrange xinfo xpending hpexpiretime time`.split(
+    /\s+/,
+  ),
+);
+
+const commandsRun = (info: Info): string[] =>
+  [...info].flatMap(([name, line]) =>
+    line.startsWith('calls=0,') || name === 'cmdstat_function|list'
+      ? []
+      : (/^cmdstat_([^|]+)/.exec(name)?.[1]?.toLowerCase() ?? []),
+  );
+
+/** Whether no client and no master has sent a write since the server started. */
+export const hasRunNoWrite = (info: Info): boolean =>
+  countsFromStart(info) && commandsRun(info).every((name) => WRITES_NOTHING.has(name));
+
+/**
+ * The same for two replies of a server only if it has run no write in between. Unlike its count of changes, this outlasts a save.
+ * Undefined if the counts were reset, or if a module may write by itself.
+ */
+export function writesRunBy(info: Info): string | undefined {
+  if (!countsFromStart(info) || hasUnknownModule(info)) return undefined;
+  const writes = [...info].filter((entry) =>
+    commandsRun(new Map([entry])).some((name) => !WRITES_NOTHING.has(name)),
+  );
+  return [info.get('run_id'), info.get('master_replid'), ...writes.sort()].join();
+}
+
+/** Whether a server has applied no write since it started. Saving and flushing reset its count of changes. */
+export function isUnchanged(info: Info): boolean {
+  const wasReset =
+    info.get('rdb_last_bgsave_time_sec') !== '-1' ||
+    !countsFromStart(info) ||
+    commandsRun(info).some((name) => /^(save|flush)/.test(name));
+  return info.get('rdb_changes_since_last_save') === '0' && (!wasReset || hasRunNoWrite(info));
+}
+
+/** Whether its append-only file is up to date with its memory. After a full synchronization, it is not until a rewrite ends. */
+export const appendsNow = (info: Info): boolean =>
+  info.get('aof_enabled') === '1' &&
+  info.get('aof_last_write_status') === 'ok' &&
+  info.get('aof_rewrite_in_progress') === '0' &&
+  info.get('aof_rewrite_scheduled') === '0' &&
+  info.get('aof_last_bgrewrite_status') === 'ok';
+
+/** Differs between two replies of a server if its data has changed in between. */
+export const versionOf = (info: Info): string =>
+  [
+    'run_id',
+    'master_replid',
+    'slave_repl_offset',
+    'rdb_changes_since_last_save',
+    'rdb_last_save_time',
+    'rdb_saves',
+    'cmdstat_save',
+    'cmdstat_flushall',
+    'evicted_keys',
+  ]
+    .map((field) => info.get(field))
+    .join();

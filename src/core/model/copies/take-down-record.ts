@@ -1,0 +1,41 @@
+/** What has to outlast the process that takes a server down. core/docker/records/take-down-records.ts stores it. */
+
+import type { Hold } from '../observed/hold';
+import type { Position } from './copy';
+import type { StopMark } from './stop-record';
+
+/** A master that we have stopped while some copy of its data was incomplete, or that would start as a replica. */
+export interface StoppedMaster extends StopMark {
+  readonly kind: 'stop';
+  readonly topology: string;
+  readonly node: string;
+  readonly position: Position;
+  /** The replicas that had all its writes, and those that may lack some. */
+  readonly complete: readonly string[];
+  readonly lagging: readonly string[];
+  /** Its replicas do not know that it was migrating slots, so even all its writes are not enough to replace it. */
+  readonly hasOpenSlots: boolean;
+  /** Its own files lack writes. */
+  readonly isUnsaved: boolean;
+}
+
+/** The user has agreed to lose the writes that only a stopped node has. It holds until that node runs or its files change. */
+export interface Consent extends StopMark, Pick<StoppedMaster, 'topology' | 'node'> {
+  readonly kind: 'consent';
+  /** Its id, by which a discovered node is found if its own has changed. Not recorded by 1.7.0. */
+  readonly container?: string;
+}
+
+export type TakeDownRecord = Hold | StoppedMaster | Consent;
+
+export const holdsIn = (records: readonly TakeDownRecord[]): Hold[] =>
+  records.filter((record) => record.kind === 'hold');
+
+export const stoppedMastersIn = (records: readonly TakeDownRecord[]): StoppedMaster[] =>
+  records.filter((record) => record.kind === 'stop');
+
+/** The command that gives the setting of a hold a value. */
+export const setCommand = ({ setting, masterName }: Hold, value: string): string[] =>
+  masterName === undefined
+    ? ['CONFIG', 'SET', setting, value]
+    : ['SENTINEL', 'SET', masterName, setting, value];

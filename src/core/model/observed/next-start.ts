@@ -1,0 +1,156 @@
+import type { Place } from '../../startup/traced';
+import type { Text } from '../text';
+
+/** What `docker compose down` and `up` would make of a topology, and how to change its files for the better. */
+export interface NextStart {
+  /** The Compose files that the containers' labels name. */
+  readonly files: readonly string[];
+  /** False if they could not be read, so that nothing is known. */
+  readonly isRead: boolean;
+  /** The nodes whose settings those files decide. */
+  readonly readNodeIds: readonly string[];
+  /** Who would be master, whom the sentinels would monitor, and what would be kept. */
+  readonly outlook: readonly Text[];
+  /** The part of the outlook that asks for options of `up`, which even a short result has to show. */
+  readonly neededOptions?: readonly Text[];
+  readonly problems: readonly StartProblem[];
+  readonly notChecked: readonly Text[];
+  /** Why the files were not read, or are left alone. */
+  readonly obstacle: Text | undefined;
+  /** The place in a file at which reading stopped, if that is the obstacle. */
+  readonly obstaclePlace?: Place;
+  readonly patch: Patch | undefined;
+  /** Each change in words, those of the patch included. */
+  readonly edits: readonly Text[];
+}
+
+/** A `NextStart` for display, without the content of any file. */
+export interface ShownStart
+  extends Pick<NextStart, 'isRead' | 'outlook' | 'problems' | 'notChecked' | 'obstacle'> {
+  readonly hasPatch: boolean;
+}
+
+export const shownStart = ({
+  isRead,
+  outlook,
+  problems,
+  notChecked,
+  obstacle,
+  patch,
+}: NextStart): ShownStart => ({
+  isRead,
+  outlook,
+  problems,
+  notChecked,
+  obstacle,
+  hasPatch: patch !== undefined,
+});
+
+export interface StartProblem {
+  readonly rule: string;
+  readonly what: Text;
+  readonly losesData: boolean;
+  /** The lines that cause it. */
+  readonly places: readonly (Place & Pick<PatchedFile, 'name'>)[];
+  readonly nodeIds: readonly string[];
+  /** The present findings that have the same cause. */
+  readonly findingIds: readonly string[];
+  readonly isPatched: boolean;
+  /** Set if no patch would be tried for it, for example because a replica would lose its own keys. */
+  readonly isForUser?: boolean;
+  /** What the patch does about it: each edit in words. */
+  readonly edits?: readonly Text[] | undefined;
+  /** What the user has to do, unless the patch does it. */
+  readonly byHand: readonly Text[];
+}
+
+export interface Patch {
+  /** The project's folder, to which the names in the diff are relative. */
+  readonly folder: string;
+  readonly files: readonly PatchedFile[];
+  /** A unified diff, without passwords. */
+  readonly diff: string;
+  /** The next start from the patched files. */
+  readonly result: Pick<NextStart, 'outlook' | 'problems' | 'notChecked'>;
+  /** What would keep each data node's keys, once the patch is applied. */
+  readonly dataKeeping: readonly DataKeeping[];
+  /** What Compose and the engine add to the plan. Every patch that is offered has it. */
+  readonly review?: PatchReview | undefined;
+  /** The servers whose data is backed up before it is applied. Every patch that is offered has them. */
+  readonly atStake?: readonly ServerAtStake[];
+  /** Set once it is applied: a sentence for each backup that was made first, or that the user has done without. */
+  readonly backups?: readonly Text[];
+}
+
+export interface PatchReview {
+  /** Whether Compose has checked the patched files. A patch that fails that check is not offered. */
+  readonly isConfirmed: boolean;
+  /** The other files that Compose reads, as they were then. Contains secrets. */
+  readonly otherInputs: readonly Pick<PatchedFile, 'path' | 'before'>[];
+  /** One for each project in which a container has to change. */
+  readonly steps: readonly NextStep[];
+}
+
+/** The gentlest way to make a patch take effect. */
+export interface NextStep {
+  /** Where the commands are to be run, one after the other. */
+  readonly folder: string;
+  readonly commands: readonly string[];
+  /** The services that would come back without keys that no master gives them again. */
+  readonly emptied: readonly string[];
+  /** Whether replicas that would have kept their keys would then lose them too. */
+  readonly isCopied: boolean;
+  /** The data nodes that do not answer, and whose saved data would be deleted with their containers. */
+  readonly atRisk: readonly string[];
+  /** The masters that would be down for a moment, and that a failover could replace. */
+  readonly interrupted: readonly string[];
+  /** Whether there are keys, and all are known to stay. */
+  readonly keepsKeys: boolean;
+}
+
+/** What would carry a data node's keys into a new container. */
+export interface DataKeeping {
+  readonly project: string;
+  readonly service: string;
+  readonly isMaster: boolean;
+  readonly keys: number;
+  /** `up` hands an anonymous volume on to the new container, but not after `down`. */
+  readonly keptBy: 'mount' | 'anonymousVolume' | 'container' | 'nothing';
+}
+
+/** Contains secrets. */
+export interface PatchedFile {
+  readonly path: string;
+  /** The file's path relative to the project's folder. */
+  readonly name: string;
+  readonly before: string;
+  readonly after: string;
+}
+
+export interface ServerAtStake {
+  readonly project: { readonly name: string; readonly folder: string };
+  readonly service: string;
+  /** The images that could load its files, the best first. */
+  readonly images: readonly string[];
+  /** Its `loadmodule` lines. */
+  readonly modules: readonly (readonly [string, ...string[]])[];
+  /** Where it saves, before and after the edit. */
+  readonly folders: readonly DataFolder[];
+}
+
+/** With the paths that a container sees. */
+export interface DataFolder {
+  readonly snapshotFile: string;
+  readonly appendOnlyManifest: string;
+  /** The possible data files that would outlast `down`. */
+  readonly kept: readonly KeptFile[];
+}
+
+export interface KeptFile {
+  readonly path: string;
+  readonly mount: {
+    readonly kind: 'bind' | 'volume' | 'fresh';
+    readonly source: string;
+    readonly target: string;
+  };
+}

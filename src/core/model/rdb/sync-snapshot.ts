@@ -1,0 +1,36 @@
+import { parseLog } from '../../logs/parse-log';
+
+/** A snapshot without keys or replication id: the header, the end mark, and a checksum of 0, which is not verified. */
+export const EMPTY_SNAPSHOT = `REDIS0009\xff${'\0'.repeat(8)}`;
+
+/** Logged when a master forks to write a snapshot for a replica, and by the replica when it hears of that. */
+const SYNC_BEGUN = /Starting BGSAVE for SYNC with target: disk|Full resync from (master|primary)/;
+
+/** Logged by the server itself for SAVE and at a shutdown, and by its child for every BGSAVE. */
+const SAVED = /DB saved on disk/;
+
+/** Between the log entry and the fork, or between the clocks of two machines. In ms. */
+const SAME_MOMENT_MS = 5000;
+
+/**
+ * Whether a server's snapshot is only what a synchronization left behind. If the log does not prove that, somebody may
+ * have saved it, or put it there, on purpose.
+ * @param beginning the first bytes of the snapshot
+ */
+export function isLeftBySync(beginning: Buffer, log: string): boolean {
+  const lines = log.split('\n').filter((line) => SYNC_BEGUN.test(line) || SAVED.test(line));
+  const entries = parseLog(lines.join('\n'));
+  const last = entries.findLastIndex(({ message }) => SYNC_BEGUN.test(message));
+  const sync = entries[last];
+  const created = creationTime(beginning);
+  if (sync?.at === undefined || created === undefined) return false;
+  const ownSaves = sync.message.includes('BGSAVE') ? 1 : 0;
+  return entries.length - last - 1 <= ownSaves && Math.abs(created - sync.at) <= SAME_MOMENT_MS;
+}
+
+/** The field `ctime`, which is a 32-bit integer in seconds (rdb.c, rdbSaveInfoAuxFields). In ms since 1970. */
+function creationTime(snapshot: Buffer): number | undefined {
+  const field = Buffer.from('\xfa\x05ctime\xc2', 'latin1');
+  const at = snapshot.indexOf(field) + field.length;
+  return at >= field.length && at + 4 <= snapshot.length ? snapshot.readInt32LE(at) * 1000 : undefined;
+}

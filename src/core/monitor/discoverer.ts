@@ -1,0 +1,92 @@
+import type { ContainerRow } from '../docker/containers/container-row';
+import type { Engine } from '../docker/engine';
+import type { Log } from '../model/log';
+import type { Login } from '../model/secrets';
+import type { Answer, ContainerFacts, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { Connections } from '../redis/connection-pool';
+import type { TlsIdentity } from '../redis/tls';
+import type { TlsFilePaths } from '../startup/configuration';
+
+/** The user's settings for discovery. */
+export interface DiscoverySettings {
+  readonly enabled: boolean;
+  /** Names of containers to ignore; `*` matches any characters. */
+  readonly ignore: readonly string[];
+  /** Lists of the names of containers that form one topology each, whatever their servers say. */
+  readonly together?: readonly (readonly string[])[];
+}
+
+/** Identifies a server in the way a snapshot does. */
+export type ServerPlace = Pick<NodeSnapshot, 'container' | 'port'>;
+
+export interface DiscoveryOptions {
+  readonly connections: Connections;
+  readonly secrets: SecretStore;
+  readonly settings: () => DiscoverySettings;
+  readonly log: Log;
+  readonly now: () => number;
+  /** Servers were discovered, or the nodes' references to each other changed: list the topologies again. */
+  readonly onChange: () => void;
+}
+
+/** Stores passwords entered by the user. In the editor, this is VS Code's secret storage. */
+export interface SecretStore {
+  get(key: string): PromiseLike<string | undefined>;
+  store(key: string, value: string): PromiseLike<void>;
+  delete(key: string): PromiseLike<void>;
+}
+
+/** Stores nothing. */
+export const NO_SECRETS: SecretStore = {
+  get: async () => undefined,
+  store: async () => {},
+  delete: async () => {},
+};
+
+/** Finds the servers that Topology Lab did not create, and knows their logins. */
+export interface Discoverer {
+  /** Sets the engine to search; undefined for none. */
+  use(engine: Engine | undefined): void;
+  readonly enabled: boolean;
+  /** Whether containers are being examined. */
+  readonly busy: boolean;
+  /** Whether a connection is in use by discovery, given its key. Others must not close it. */
+  isUsing(key: string): boolean;
+  /** Updates the known containers. @param mayAsk whether new ones may be examined now */
+  look(rows: readonly ContainerRow[], mayAsk: boolean): void;
+  /**
+   * Waits for examinations in progress, for at most the given time, ms.
+   * @param which `all` includes containers whose command names no server, such as those with a process supervisor
+   * @returns whether there were any
+   */
+  settle(mostMs: number, which?: 'likely' | 'all'): Promise<boolean>;
+  /** The topologies formed by the discovered servers, according to their latest answers. */
+  topologies(
+    rows: readonly ContainerRow[],
+    ours: readonly TopologySnapshot[],
+    previous: ReadonlyMap<string, TopologySnapshot>,
+  ): TopologySnapshot[];
+  /** From the next listing on, the servers of these containers are one topology with this name. */
+  nameMembers(name: string, containers: readonly string[]): void;
+  /** The container with this name, if it has a server. It need not be part of a topology. */
+  containerNamed(name: string): ContainerFacts | undefined;
+  /** The names of the stopped containers that seem to be servers. */
+  readonly stoppedNames: string[];
+  /** A server answered, or failed to. */
+  took(node: ServerPlace, answer: Answer): void;
+  /** The login for a server: entered by the user, or found in its configuration. */
+  loginOf(node: ServerPlace): Promise<Login | undefined>;
+  /** How to verify a server over TLS, or undefined if it is reached without TLS. @throws Failure */
+  identityOf(node: ServerPlace): Promise<TlsIdentity | undefined>;
+  /** The paths of a server's TLS files in its container, if it uses TLS. */
+  tlsFilesOf(node: ServerPlace): TlsFilePaths | undefined;
+  /**
+   * Uses a login the user entered. {@link keepLogin} or {@link discardLogin} must follow, depending on whether it
+   * worked.
+   */
+  tryLogin(node: ServerPlace, login: Login): void;
+  keepLogin(node: ServerPlace): Promise<void>;
+  discardLogin(node: ServerPlace): void;
+  /** Transfers a login to a recreated container with the same data. */
+  copyLogin(node: ServerPlace, newContainerId: string): Promise<void>;
+}

@@ -1,0 +1,137 @@
+import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import type { Store, StoreChange } from '../store';
+import { certainOutage, OutageLog, type OutagePeriod } from './outage-log';
+import {
+  type HistoryData,
+  type OffsetMark,
+  offsetMark,
+  SERIES,
+  type SeriesName,
+  sampleOf,
+} from './replication-history';
+import { Ring, type SeriesData } from './ring-buffer';
+
+interface NodeHistory {
+  readonly series: Map<SeriesName, Ring>;
+  /** The time of the latest point, ms. */
+  last: number;
+  mark: OffsetMark | undefined;
+  /** The replication id in its latest answer, however old. */
+  replicationId: string | undefined;
+}
+
+/** After this many intervals without an answer, the curve has a gap. */
+const MISSED = 4;
+
+/** The least time between two checks for an outage, for each node of the topology. */
+const OUTAGE_MS_PER_NODE = 5;
+
+/**
+ * The last five minutes of every data node, kept while its topology exists. Points come from the nodes' answers, so
+ * there is a gap for any time when no one was viewing the topology.
+ */
+export class ReplicationHistory {
+  readonly #store: Store;
+  readonly #now: () => number;
+  readonly #intervalMs: () => number;
+  readonly #topologies = new Map<string, Map<string, NodeHistory>>();
+  readonly #outages = new Map<string, OutageLog>();
+  readonly #unsubscribe: () => void;
+
+  constructor(store: Store, now: () => number = Date.now, intervalMs: () => number = () => 1000) {
+    this.#store = store;
+    this.#now = now;
+    this.#intervalMs = intervalMs;
+    this.#unsubscribe = store.subscribe((change) => this.#take(change));
+  }
+
+  /**
+   * A topology's points: either all of them or only those newer than what the reader has.
+   * @param has for each node id, the time of the newest point that the reader has, ms
+   */
+  read(topologyId: string, has: ReadonlyMap<string, number> = new Map()): HistoryData {
+    const data: Record<string, Partial<Record<SeriesName, SeriesData>>> = {};
+    for (const [node, { series, last }] of this.#topologies.get(topologyId) ?? []) {
+      const after = has.get(node);
+      if (after !== undefined && after >= last) continue;
+      data[node] = Object.fromEntries([...series].map(([name, ring]) => [name, ring.toJSON(after)]));
+    }
+    return data;
+  }
+
+  outages(topologyId: string): readonly OutagePeriod[] {
+    return this.#outages.get(topologyId)?.periods ?? [];
+  }
+
+  dispose(): void {
+    this.#unsubscribe();
+    this.#topologies.clear();
+    this.#outages.clear();
+  }
+
+  #take(change: StoreChange): void {
+    if (change.kind === 'engine') return;
+    if (change.kind === 'list') this.#forgetGone();
+    const topologies = change.kind === 'list' ? this.#store.topologies : [this.#store.get(change.id)];
+    for (const topology of topologies) {
+      if (!topology) continue;
+      const nodes = topology.nodes.filter((n) => change.kind === 'list' || change.nodes.includes(n.id));
+      for (const node of nodes) this.#sample(node, topology);
+      const log = this.#outages.get(topology.id) ?? new OutageLog();
+      // This runs for every answer, and finding an outage takes all nodes into account.
+      if (this.#now() - log.seenAt < topology.nodes.length * OUTAGE_MS_PER_NODE) continue;
+      log.see(certainOutage(topology), this.#now(), MISSED * this.#intervalMs());
+      this.#outages.set(topology.id, log);
+    }
+  }
+
+  #sample(node: NodeSnapshot, topology: TopologySnapshot): void {
+    const { answer } = node;
+    if (answer.kind === 'sentinel' || answer.kind === 'pending') return;
+    const nodes = this.#topologies.get(topology.id) ?? new Map<string, NodeHistory>();
+    const history = nodes.get(node.id) ?? unheard();
+    const at = answer.kind === 'data' ? answer.at : this.#now();
+    if (at <= history.last || (answer.kind !== 'data' && history.series.size === 0)) return;
+    const missed = at - history.last > MISSED * this.#intervalMs();
+    const sample = {
+      ...sampleOf(node, topology, missed ? undefined : history.mark),
+      historyBegan: historyBegan(history, answer),
+    };
+    for (const name of SERIES) {
+      const ring = history.series.get(name) ?? new Ring();
+      const isNothing = Number.isNaN(sample[name]);
+      // An unchanged replication history is not recorded, whereas a missing measurement ends a curve.
+      if (isNothing && (name === 'historyBegan' || !history.series.has(name))) continue;
+      if (missed && ring.last && name !== 'historyBegan') ring.push(ring.last.at + 1, Number.NaN);
+      ring.push(at, sample[name]);
+      history.series.set(name, ring);
+    }
+    const master = answer.kind === 'data' && answer.replication.role === 'master' && answer.replication;
+    history.mark = master ? offsetMark(master, at) : undefined;
+    if (answer.kind === 'data') history.replicationId = answer.replication.replicationId;
+    history.last = at;
+    this.#topologies.set(topology.id, nodes.set(node.id, history));
+  }
+
+  #forgetGone(): void {
+    for (const id of this.#outages.keys()) if (!this.#store.get(id)) this.#outages.delete(id);
+    for (const [id, nodes] of this.#topologies) {
+      const present = new Set(this.#store.get(id)?.nodes.map((n) => n.id));
+      for (const node of nodes.keys()) if (!present.has(node)) nodes.delete(node);
+      if (nodes.size === 0) this.#topologies.delete(id);
+    }
+  }
+}
+
+const unheard = (): NodeHistory => ({
+  series: new Map(),
+  last: 0,
+  mark: undefined,
+  replicationId: undefined,
+});
+
+/** The offset at which a node's replication id changed, or NaN if it did not. */
+function historyBegan({ replicationId }: NodeHistory, answer: NodeSnapshot['answer']): number {
+  if (answer.kind !== 'data' || replicationId === undefined) return Number.NaN;
+  return answer.replication.replicationId === replicationId ? Number.NaN : answer.replication.offset;
+}

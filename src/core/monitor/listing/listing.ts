@@ -1,0 +1,359 @@
+import type { ContainerRow } from '../../docker/containers/container-row';
+import { listAllContainers, listTopologyContainers } from '../../docker/containers/containers';
+import type { Engine } from '../../docker/engine';
+import type { EngineEvent } from '../../docker/events';
+import { LABEL } from '../../docker/labels';
+import { listTopologyNetworks } from '../../docker/networks/networks';
+import { markStranded } from '../../docker/networks/shared-network';
+import { appliedRecordsIn } from '../../docker/records/applied-records';
+import { type RestoreRecord, restoreRecordsIn } from '../../docker/records/restore-records';
+import { readTemporary, type Temporary, wasMarked } from '../../docker/records/temporary-marks';
+import {
+  backupsIn,
+  listAllVolumes,
+  listTopologyVolumes,
+  type VolumeRow,
+  withLabel,
+} from '../../docker/volumes/volumes';
+import { errorMessage } from '../../model/failure';
+import type { Log } from '../../model/log';
+import type { AppliedRecord } from '../../model/observed/applied-record';
+import type { TopologySnapshot } from '../../model/snapshot';
+import type { Discoverer } from '../discoverer';
+import type { Store } from '../store';
+import { CompletionMarks } from './completion-marks';
+import { ContainerExits } from './container-exits';
+import { interruptedDrills, liveDrills } from './drill-containers';
+import { readExercises } from './exercise-records';
+import { KnownRemains } from './known-remains';
+import { topologiesOf } from './topologies-from-labels';
+import { WorkInProgress } from './work-in-progress';
+
+interface ListingOptions {
+  readonly store: Store;
+  readonly log: Log;
+  readonly now: () => number;
+  /** Finds topologies that this extension did not create. */
+  readonly discovery: Discoverer;
+  /** Whether anything is being viewed. Only then are new containers examined. */
+  readonly isLookedAt: () => boolean;
+  /** Called each time the store has been updated with a new list. */
+  readonly onListed: () => void;
+}
+
+/** Events arrive in bursts. All that arrive within this time share one listing. ms */
+const SETTLE_MS = 40;
+
+/** How soon to list again if containers known to have exited are still listed as running, ms. */
+const BEHIND_MS = 200;
+
+/** Another window's creation or restore ends without an event, so its state is checked this often, ms. */
+const MAKING_MS = 2000;
+
+/**
+ * A machine of a Swarm may be back without an event, and a run may take or leave a topology without one. While there are
+ * such machines or topologies, they are listed this often, ms.
+ */
+const RECHECK_MS = 5000;
+
+/** While nobody is viewing them, our own creations and removals are listed only if they take this long, ms. */
+const UNWATCHED_MS = 30_000;
+
+/** How long a full listing waits for containers that are being examined, ms. */
+const EXAMINED_WITHIN_MS = 1500;
+
+type Rows = readonly ContainerRow[];
+
+/** Lists the topologies on one engine and puts them into the store. Only one listing runs at a time. */
+export class Listing {
+  readonly #options: ListingOptions;
+  readonly #marks: CompletionMarks;
+  /** Ids of topologies and additions that this window has abandoned. */
+  readonly #failed = new Set<string>();
+  readonly #work: WorkInProgress;
+  readonly #remains: KnownRemains;
+  readonly #exits = new ContainerExits();
+  #engine: Engine | undefined;
+  #applied: ReadonlyMap<string, AppliedRecord> = new Map();
+  #restores: readonly RestoreRecord[] = [];
+  /** Whether the next listing has to read the volumes, with the records and backups that they stand for. */
+  #areVolumesDue = true;
+  /** Whether the next listing has to look for the topologies of runs, even if no container suggests that there are any. */
+  #mayHaveTemporary = true;
+  #timer: NodeJS.Timeout | undefined;
+  /** When the timer fires, ms since 1970. */
+  #due = Number.POSITIVE_INFINITY;
+  #catchUpTimer: NodeJS.Timeout | undefined;
+  #unwatchedTimer: NodeJS.Timeout | undefined;
+  /** The containers that this window has been creating or removing since the last listing. */
+  readonly #ownContainers = new Set<string>();
+  #running: Promise<void> | undefined;
+  #next: Promise<void> | undefined;
+  /** Whether the next listing may examine containers even if nothing is being viewed. */
+  #curious = false;
+
+  constructor(options: ListingOptions) {
+    this.#options = options;
+    this.#marks = new CompletionMarks(options.log);
+    this.#work = new WorkInProgress(options.log);
+    this.#remains = new KnownRemains(this.#marks.making, options.now, (afterMs) => this.soon(afterMs));
+  }
+
+  /** Sets the engine to list. Undefined for none, which also drops everything known. */
+  use(engine: Engine | undefined): void {
+    clearTimeout(this.#timer);
+    this.#clearPending();
+    this.#due = Number.POSITIVE_INFINITY;
+    this.#engine = engine;
+    this.#marks.clear();
+    this.#exits.clear();
+    this.#remains.clear();
+    this.#areVolumesDue = true;
+    this.#options.discovery.use(engine);
+  }
+
+  beginAdding(addition: string): void {
+    this.#marks.adding.add(addition);
+  }
+
+  /** @param joined ids of the containers that were verified to have joined */
+  endAdding(addition: string, joined: readonly string[]): void {
+    this.#marks.adding.delete(addition);
+    if (joined.length === 0) this.#failed.add(addition);
+    for (const id of joined) this.#marks.joined.add(id);
+  }
+
+  beginMaking(topologyId: string): void {
+    this.#marks.making.add(topologyId);
+  }
+
+  endMaking(topologyId: string, proven: boolean): void {
+    this.#marks.making.delete(topologyId);
+    if (proven) this.#marks.complete.add(topologyId);
+    else this.#failed.add(topologyId);
+  }
+
+  /** Handles an engine event: its effects are listed soon. */
+  hear(event: EngineEvent): void {
+    this.#exits.hear(event, Date.now());
+    // A creation or removal causes dozens of events, and ends with a listing of its own.
+    if (this.#options.isLookedAt() || !this.#isOfOwnWork(event)) this.soon();
+    else this.#unwatchedTimer ??= setTimeout(() => this.soon(0), UNWATCHED_MS);
+  }
+
+  #isOfOwnWork({ topology = '', containerId, action }: EngineEvent): boolean {
+    // Network events name no topology, but follow an event of their container.
+    if (action.startsWith('network')) return this.#ownContainers.has(containerId);
+    const isOwn = this.#marks.making.has(topology) || this.#options.store.activities.isRemoving(topology);
+    if (isOwn) this.#ownContainers.add(containerId);
+    return isOwn;
+  }
+
+  /** Forgets the requests that any listing fulfills. */
+  #clearPending(): void {
+    clearTimeout(this.#catchUpTimer);
+    clearTimeout(this.#unwatchedTimer);
+    this.#catchUpTimer = undefined;
+    this.#unwatchedTimer = undefined;
+    this.#ownContainers.clear();
+  }
+
+  /** Lists the containers and the changed specs soon, unless a listing begins before then. */
+  catchUp(): void {
+    this.#areVolumesDue = true;
+    this.#marks.retryMissing();
+    this.#catchUpTimer ??= setTimeout(() => {
+      this.#catchUpTimer = undefined;
+      this.soon(0);
+    }, SETTLE_MS);
+  }
+
+  /**
+   * Schedules a listing that all requests in the meantime share. Later requests never postpone it, because events may
+   * keep coming for minutes.
+   */
+  soon(afterMs = SETTLE_MS): void {
+    const due = Date.now() + afterMs;
+    if (due >= this.#due) return;
+    clearTimeout(this.#timer);
+    this.#due = due;
+    this.#timer = setTimeout(() => {
+      this.#due = Number.POSITIVE_INFINITY;
+      this.containers().catch((error: unknown) => this.#options.log.warn(`list: ${errorMessage(error)}`));
+    }, afterMs);
+  }
+
+  /**
+   * Lists everything: containers, networks and volumes without containers, and backups.
+   * @param mayAsk whether to examine containers that may be servers even if nothing is being viewed
+   * @throws Failure
+   */
+  async everything(mayAsk = true): Promise<void> {
+    const engine = this.#engine;
+    if (!engine) return;
+    const networks = await listTopologyNetworks(engine);
+    if (this.#engine === engine) this.#remains.update({ networks });
+    this.#curious ||= mayAsk;
+    this.#mayHaveTemporary = true;
+    this.#areVolumesDue = true;
+    this.#marks.retryMissing();
+    await this.containers();
+    if (await this.#options.discovery.settle(EXAMINED_WITHIN_MS)) await this.containers();
+  }
+
+  /**
+   * Lists the containers. Changes during a listing are covered by the next one, which all callers in the meantime
+   * share. So no one waits for more than two listings.
+   * @throws Failure
+   */
+  containers(): Promise<void> {
+    if (!this.#running) return this.#begin();
+    this.#next ??= this.#running.then(
+      () => this.#begin(),
+      () => this.#begin(),
+    );
+    return this.#next;
+  }
+
+  /**
+   * A process that was killed a moment ago looks like one that is at work. If the state of these topologies depends on
+   * such a process, waits for it to show a sign of life or for its lease to lapse, and lists them again.
+   * @throws Failure
+   */
+  async settle(topologies: readonly TopologySnapshot[]): Promise<void> {
+    if (this.#engine && (await this.#work.decide(this.#engine, topologies))) await this.containers();
+  }
+
+  /** Finds out which work on a topology has ended. @returns a test for the name of its lease @throws Failure */
+  async endedWork(engine: Engine, topologyId: string): Promise<(lease: string) => boolean> {
+    await this.#work.decideAll(engine, topologyId);
+    return (lease) => this.#work.hasEnded(lease);
+  }
+
+  #begin(): Promise<void> {
+    this.#next = undefined;
+    const running = this.#once().finally(() => {
+      if (this.#running === running) this.#running = undefined;
+    });
+    this.#running = running;
+    return running;
+  }
+
+  async #once(): Promise<void> {
+    const engine = this.#engine;
+    if (!engine) return;
+    const { store, now, onListed, discovery, isLookedAt } = this.#options;
+    const askedAt = Date.now();
+    this.#clearPending();
+    const list = discovery.enabled ? listAllContainers : listTopologyContainers;
+    const containers = await list(engine);
+    // One list serves all that is read from volumes. It comes after the containers, whose marks exist before they do.
+    let volumes: Promise<VolumeRow[]> | undefined;
+    // A restore may end without any event that tells us, so volumes are read each time while one is recorded.
+    if (this.#areVolumesDue || this.#restores.length > 0) {
+      volumes = this.#readVolumes(engine);
+      await volumes;
+    }
+    const listVolumes = (): Promise<VolumeRow[]> => (volumes ??= listTopologyVolumes(engine));
+    const listed = await markStranded(engine, containers, this.#marks.making);
+    const temporary = await this.#readTemporary(engine, listed, listVolumes);
+    // Leases are read before marks. A creation writes its mark and then releases its lease,
+    // so in the other order we could miss both, and take a finished creation for a killed one.
+    const changes = [...this.#applied].flatMap(([topology, { unfinished }]) =>
+      unfinished?.creator ? [{ topology, creator: unfinished.creator }] : [],
+    );
+    if (await this.#work.update(engine, [...this.#marks.unfinished(listed), ...changes], this.#restores))
+      this.#marks.retryMissing();
+    // Likewise, a change may have finished since its record was read.
+    if (changes.some(({ creator }) => this.#work.hasEnded(creator))) await this.#readVolumes(engine);
+    await this.#marks.read(engine, listed);
+    await readExercises(listVolumes, store, listed);
+    const gaps = await this.#remains.findGaps(engine, listed);
+    if (this.#engine !== engine) return;
+    const rows = this.#exits.correct(listed, askedAt);
+    discovery.look(discovery.enabled ? rows : [], this.#curious || isLookedAt());
+    this.#curious = false;
+    const previous = new Map(store.topologies.map((t) => [t.id, t]));
+    const { absentMachines } = engine;
+    const topologies = topologiesOf(rows, {
+      previous,
+      complete: this.#marks.complete,
+      making: this.#marks.making,
+      joined: this.#marks.joined,
+      adding: this.#marks.adding,
+      isAbandoned: ({ topology, addition, creator }) =>
+        this.#failed.has(addition ?? topology) || this.#work.hasEnded(creator),
+      engine: engine.id,
+      unseenMachines: absentMachines.flatMap(({ name, state }) => (state === 'down' ? [name] : [])),
+      now: now(),
+      remains: this.#remains.withoutContainers(listed, gaps),
+      gaps,
+      applied: this.#applied,
+      isAtWork: (creator) => !this.#work.hasEnded(creator),
+      temporary,
+    });
+    const all = [...topologies, ...discovery.topologies(rows, topologies, previous)];
+    store.setTopologies(
+      all.map((topology) => ({
+        ...withRestore(
+          topology,
+          this.#work.interruptedRestoreOf(topology),
+          this.#work.hasLockout(topology.id),
+        ),
+        ...(absentMachines.length > 0 && { absentMachines }),
+      })),
+      !discovery.busy,
+    );
+    store.setInterruptedDrills(interruptedDrills(rows));
+    store.setLiveDrills(liveDrills(rows));
+    onListed();
+    if (this.#exits.pending) this.soon(BEHIND_MS);
+    if (all.some((t) => this.#isElsewhere(t) || this.#work.isPending(t))) this.soon(MAKING_MS);
+    const isAway = rows.some(({ facts }) => facts.machineIsAway);
+    if (isLookedAt() && (isAway || temporary.size > 0)) this.soon(RECHECK_MS);
+  }
+
+  /** @returns those of topologies */
+  async #readVolumes(engine: Engine): Promise<VolumeRow[]> {
+    this.#areVolumesDue = false;
+    const all = await listAllVolumes(engine).catch((error: unknown) => {
+      this.#areVolumesDue = true;
+      throw error;
+    });
+    const volumes = withLabel(all, LABEL.topology);
+    if (this.#engine !== engine) return volumes;
+    const { saved, unfinished } = backupsIn(all);
+    this.#options.store.setSaved(saved, unfinished.length > 0);
+    this.#remains.update({ volumes });
+    this.#applied = appliedRecordsIn(all);
+    this.#restores = restoreRecordsIn(all);
+    return volumes;
+  }
+
+  async #readTemporary(
+    engine: Engine,
+    rows: Rows,
+    listVolumes: () => Promise<VolumeRow[]>,
+  ): Promise<ReadonlyMap<string, Temporary>> {
+    if (!this.#mayHaveTemporary && !rows.some(wasMarked)) return new Map();
+    this.#mayHaveTemporary = false;
+    const found = await readTemporary(engine, rows, listVolumes);
+    this.#mayHaveTemporary ||= found.size > 0;
+    return found;
+  }
+
+  /** Whether another window is creating a topology or adding nodes to it. */
+  #isElsewhere({ id, state, joining }: TopologySnapshot): boolean {
+    if (state === 'creating' && !this.#marks.making.has(id)) return true;
+    return joining?.some((n) => n.state === 'joining' && !this.#marks.adding.has(n.addition)) ?? false;
+  }
+}
+
+function withRestore(
+  topology: TopologySnapshot,
+  unfinishedRestore: RestoreRecord | undefined,
+  hasLockout: boolean,
+): TopologySnapshot {
+  const isAffected = unfinishedRestore || hasLockout || topology.unfinishedRestore || topology.hasLockout;
+  return isAffected ? { ...topology, unfinishedRestore, hasLockout } : topology;
+}

@@ -1,0 +1,91 @@
+import type { Engine } from '../docker/engine';
+import { listAllLeaseVolumes } from '../docker/volumes/volumes';
+import { readAnnouncement } from '../locks/announcement';
+import { LeaseWatch } from '../locks/lease-watch';
+import { isStopped } from '../model/capabilities';
+import { errorMessage } from '../model/failure';
+import type { Log } from '../model/log';
+import type { Store } from './store';
+
+interface OtherOperationsOptions {
+  readonly store: Store;
+  readonly log: Log;
+  /** The engine, while it is connected and anything is being viewed. */
+  readonly engine: () => Engine | undefined;
+  /** Lists a topology's containers and queries its nodes. */
+  readonly refresh: (topologyId: string) => Promise<unknown>;
+}
+
+/** A lease ends or lapses without an event, so it is read this often, ms. */
+const POLL_MS = 500;
+
+/** Keeps the operations that other windows and processes announce in their leases among the store's activities. */
+export class OtherOperations {
+  readonly #options: OtherOperationsOptions;
+  readonly #leases = new LeaseWatch();
+  /** By the description of the lease's holder, since successive operations take a lease of the same name. */
+  readonly #running = new Map<
+    string,
+    { readonly topology: string; readonly end: (settles: boolean) => void }
+  >();
+  #reading: Promise<void> = Promise.resolve();
+  #isQueued = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: OtherOperationsOptions) {
+    this.#options = options;
+  }
+
+  /** Reads the leases. Readings take turns, so that an older one never replaces a newer one. */
+  look(): void {
+    if (this.#isQueued) return;
+    this.#isQueued = true;
+    this.#reading = this.#reading.then(async () => {
+      this.#isQueued = false;
+      clearTimeout(this.#timer);
+      await this.#read().catch((error: unknown) => {
+        this.#options.log.debug(`the leases could not be read: ${errorMessage(error)}`);
+        this.#giveUp();
+      });
+      if (this.#running.size > 0) this.#timer = setTimeout(() => this.look(), POLL_MS).unref();
+    });
+  }
+
+  async #read(): Promise<void> {
+    const { activities } = this.#options.store;
+    const engine = this.#options.engine();
+    if (!engine) return this.#giveUp();
+    const now = Date.now();
+    const leases = this.#leases;
+    leases.observe(await listAllLeaseVolumes(engine), now);
+    const states = new Map(leases.names.map((name) => [leases.holderOf(name) ?? '', leases.stateOf(name)]));
+    for (const [holder, state] of states) {
+      const said = state !== 'gone' && !this.#running.has(holder) && readAnnouncement(holder);
+      if (!said || said.origin === activities.origin) continue;
+      const { topology, doing, effects } = said;
+      this.#running.set(holder, { topology, end: activities.begin(topology, doing, effects) });
+    }
+    for (const [holder, { topology, end }] of this.#running) {
+      const state = states.get(holder);
+      if (state === 'alive' || state === 'unsure') continue;
+      this.#running.delete(holder);
+      if (state === 'gone') end(false);
+      else void this.#settles(topology).then(end);
+    }
+  }
+
+  /** A released lease does not say how its operation has ended. Until the store has caught up, it counts as running. */
+  async #settles(topologyId: string): Promise<boolean> {
+    const { store, log, refresh } = this.#options;
+    await refresh(topologyId).catch((error: unknown) =>
+      log.debug(`list after an operation: ${errorMessage(error)}`),
+    );
+    const topology = store.get(topologyId);
+    return topology !== undefined && !isStopped(topology);
+  }
+
+  #giveUp(): void {
+    for (const { end } of this.#running.values()) end(false);
+    this.#running.clear();
+  }
+}

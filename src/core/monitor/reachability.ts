@@ -1,0 +1,83 @@
+/**
+ * Whether programs on this machine reach containers at their own addresses. The operating system does not tell: on
+ * Linux, they do not with a rootless engine, with Docker Desktop, or with a forwarded socket. A probe container would slow down
+ * every creation, so this is first tried without one, and then on the new nodes, which may have to be created again.
+ */
+import { createServer } from 'node:net';
+import type { Engine } from '../docker/engine';
+import { isNotFound } from '../docker/engine-errors';
+import { networkAddresses } from '../docker/networks/networks';
+import { runsInContainerOf } from '../docker/networks/own-container';
+import type { Place } from '../model/addresses/server-url';
+import type { Spec } from '../model/spec';
+import { dialTcp, isNear } from '../redis/dial';
+import type { EngineMonitor } from './engine-monitor';
+
+type Surroundings = Pick<EngineMonitor, 'connect' | 'containerSettings'>;
+
+/** Whether a spec leaves open which addresses its servers give to clients. */
+const leavesClientsOpen = (spec: Spec): boolean => spec.shape !== 'replication' && spec.clients === undefined;
+
+/**
+ * The spec of a new topology, for clients on the host if it leaves that open and {@link needsHostClients}.
+ * @param node of a first attempt at the topology
+ * @returns the same object if nothing changes
+ * @throws Failure
+ */
+export async function withReachableClients(monitor: Surroundings, spec: Spec, node?: Place): Promise<Spec> {
+  const isForHost = leavesClientsOpen(spec) && (await needsHostClients(monitor, node));
+  return isForHost ? ({ ...spec, clients: 'host' } as Spec) : spec;
+}
+
+/**
+ * Whether programs here reach published ports at 127.0.0.1, but no containers.
+ * @param node a running server, which tells for sure
+ * @throws Failure
+ */
+export async function needsHostClients(monitor: Surroundings, node?: Place): Promise<boolean> {
+  const engine = await monitor.connect();
+  if (!publishesOnLoopback(monitor, engine)) return false;
+  if (await (node ? acceptsAt(node) : mayBeInNetworksOf(engine))) return false;
+  // A dev container has no published ports, but can join the topology's network.
+  return !(await runsInContainerOf(engine));
+}
+
+/** Whether 127.0.0.1 leads to the ports of a new topology. Otherwise, it does not help if nodes announce it. */
+export const publishesOnLoopback = (monitor: Surroundings, engine: Engine): boolean =>
+  engine.local &&
+  engine.machines.length === 0 &&
+  ['127.0.0.1', '0.0.0.0'].includes(monitor.containerSettings().publishOn);
+
+/** This machine is in the engine's networks only if it can listen on their gateway's address. */
+async function mayBeInNetworksOf(engine: Engine): Promise<boolean> {
+  try {
+    return await canListenOn((await networkAddresses(engine, 'bridge')).gateway);
+  } catch (error) {
+    // An engine without a default network offers nothing to try.
+    if (isNotFound(error)) return true;
+    throw error;
+  }
+}
+
+function canListenOn(host: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once('error', () => resolve(false));
+    server.listen({ host, port: 0, exclusive: true }, () => server.close(() => resolve(true)));
+  });
+}
+
+/** Whether a running topology accepts a connection from here at a container's address. */
+export async function reachesContainers(monitor: EngineMonitor, topologyId: string): Promise<boolean> {
+  const [node] = monitor.store.get(topologyId)?.nodes ?? [];
+  const address = node && monitor.targetTo(node.id)?.address;
+  return address !== undefined && acceptsAt(address);
+}
+
+/** Nothing is sent. */
+async function acceptsAt({ host, port }: Place): Promise<boolean> {
+  if (!isNear(host)) return false;
+  const socket = await dialTcp(host, port).catch(() => undefined);
+  socket?.destroy();
+  return socket !== undefined;
+}

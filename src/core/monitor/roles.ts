@@ -1,0 +1,80 @@
+/**
+ * What operations need from a monitor, by role. A function takes the smallest role that serves it, so its signature
+ * says whether it can reach servers, touch containers or create them.
+ */
+import type { ContainerSettings } from '../docker/containers/containers';
+import type { Engine } from '../docker/engine';
+import type { Log } from '../model/log';
+import type { Secrets } from '../model/secrets';
+import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { NodeConnection } from '../redis/connection';
+import type { Target } from '../redis/dial';
+import type { Credentials } from './credentials';
+import type { Discoverer } from './discoverer';
+import type { Store } from './store';
+
+/** Reads which topologies exist and how their nodes are doing. Needs no engine. */
+export interface TopologyReader {
+  readonly store: Pick<Store, 'topologies' | 'get' | 'findNode' | 'findJoining' | 'onProgress' | 'subscribe'>;
+  readonly log: Log;
+  now(): number;
+  /** Lists the topologies again without querying their nodes. */
+  relist(): Promise<void>;
+  /** Queries the nodes of one topology now. Undefined if it does not exist. */
+  askAll(topologyId: string): Promise<TopologySnapshot | undefined>;
+  /**
+   * Like {@link askAll}, for a topology that has to exist.
+   * @param options `relist` lists the topologies first. `retry` asks once more if a node is unreachable
+   * @throws Failure
+   */
+  query(topologyId: string, options?: { relist?: boolean; retry?: boolean }): Promise<TopologySnapshot>;
+  /** Keeps a topology polled on behalf of `who`, until it is called with undefined. */
+  attention(who: string, topologyId: string | undefined): void;
+}
+
+/** Also sends commands to servers. Needs no engine, so it is all that servers watched by address offer. */
+export interface ServerAccess extends TopologyReader {
+  /** The shared connection to a node's server. @throws Failure if the node does not exist (any longer) */
+  connectionTo(nodeId: string): Promise<NodeConnection>;
+  /** The routes to a node's server, for a connection of one's own. Undefined if the node does not exist. */
+  targetTo(nodeId: string): Target | undefined;
+  /** Why a node's server has exited, from its last output. Undefined while it runs, or if it has no container. */
+  postMortem(node: NodeSnapshot): Promise<string | undefined>;
+}
+
+/** Talks to the container engine, and to no server. */
+export interface EngineAccess {
+  readonly log: Log;
+  now(): number;
+  /** @throws Failure if no engine can be reached */
+  connect(): Promise<Engine>;
+}
+
+/** Works on existing nodes through both their servers and their containers, and knows their logins. */
+export interface NodeControl extends ServerAccess, EngineAccess {
+  readonly credentials: Pick<
+    Credentials,
+    'secretsOf' | 'loginOf' | 'loginFor' | 'authorityOf' | 'rememberAuthority' | 'logInAs' | 'forget'
+  >;
+  /** Lists the containers and queries every node. */
+  refresh(): Promise<void>;
+  /** Lists the containers after an operation, whatever its result was. Never rejects. */
+  relistAfterwards(): Promise<void>;
+  /** Returns a test for whether the process that held a lease on the topology has ended. */
+  endedWork(topologyId: string): Promise<(lease: string) => boolean>;
+  /** Whether a container's server had an append-only file when it last answered. */
+  hadAppendOnlyFile(containerId: string): boolean | undefined;
+}
+
+/** Also creates containers, and tells the monitor about those that are not finished yet. */
+export interface Provisioner extends NodeControl {
+  readonly discovery: Pick<Discoverer, 'copyLogin'>;
+  /** The user's settings for every container created. */
+  containerSettings(): ContainerSettings;
+  /** Closes the shared connection to a node's server, so that the next one uses the current login. */
+  reopen(node: NodeSnapshot): void;
+  beginMaking(topologyId: string, secrets: Secrets): void;
+  endMaking(topologyId: string, proven: boolean): void;
+  beginAdding(addition: string): void;
+  endAdding(addition: string, joined: readonly string[]): void;
+}

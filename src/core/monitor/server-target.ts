@@ -1,0 +1,95 @@
+import pLimit, { type LimitFunction } from 'p-limit';
+import type { Engine } from '../docker/engine';
+import { execCommands, openTunnel } from '../docker/exec/exec';
+import { hostInContainer, isLoopback } from '../model/addresses/addresses';
+import type { Login } from '../model/secrets';
+import type { ContainerFacts, NodeSnapshot } from '../model/snapshot';
+import { getOrCreate, oncePer } from '../model/util/cache';
+import type { Target } from '../redis/dial';
+import { RouteProofs } from '../redis/route-proofs';
+import type { TlsIdentity } from '../redis/tls';
+import { timeLimits } from '../time-limits';
+
+/** What is known about the routes to each engine's servers. Dropped along with the engine's connection. */
+const proofsOf = oncePer((_: Engine) => new RouteProofs());
+
+/**
+ * How many tunnels are opened at once on one machine. Each starts a program in a container. With a hundred at once on
+ * two cores, none was ready within its time limit, and the retries kept it that way.
+ */
+const TUNNELS_AT_ONCE = 6;
+
+/** By machine, so that one that hangs does not hold up the others. */
+const tunnelLimits = oncePer((_: Engine) => new Map<string | undefined, LimitFunction>());
+
+/** The parts of a node needed to reach its server. */
+export interface Reachable extends Pick<NodeSnapshot, 'name' | 'port'> {
+  readonly container?: ContainerRoutes | undefined;
+}
+
+type ContainerRoutes = Pick<
+  ContainerFacts,
+  'id' | 'ip' | 'publishedPort' | 'publishedOn' | 'networkId' | 'machine' | 'sharedNetwork'
+>;
+
+/**
+ * The routes to a node's server: its address if the engine may be on this machine, its published port, and a tunnel
+ * through the engine.
+ * @param tls returns how to verify the server; undefined if it does not use TLS
+ */
+export function serverTarget(
+  engine: Engine,
+  node: Reachable,
+  login: () => Promise<Login | undefined>,
+  tls?: () => Promise<TlsIdentity | undefined>,
+): Target {
+  // Nothing proves who listens at an address outside the engine, so it is not dialed.
+  if (!node.container) return { key: node.name, name: node.name, published: undefined, tunnel: undefined };
+  const { id, networkId, publishedPort, publishedOn = '', machine } = node.container;
+  const ip = addressInNetwork(node.container);
+  // Published on another machine's loopback address. On this machine, that port may belong to something else.
+  const hidden = !engine.local && isLoopback(publishedOn);
+  const isThere = engine.local || machine !== undefined;
+  const host = isThere && !EVERY_ADDRESS.includes(publishedOn) ? publishedOn : engine.portHost;
+  const inContainer = hostInContainer(node.port, node.container);
+  return {
+    key: `${id} ${ip} ${publishedPort}`,
+    name: node.name,
+    published: publishedPort === undefined || hidden ? undefined : { host, port: publishedPort },
+    address: engine.local && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,
+    tunnel: () => openTunnel(engine, id, node.port, inContainer ? { host: inContainer } : {}),
+    networkTunnel: engine.local || !ip ? undefined : () => openTunnel(engine, id, node.port, { host: ip }),
+    limitTunnels: getOrCreate(tunnelLimits(engine), machine, () => pLimit(TUNNELS_AT_ONCE)),
+    ownClient: (commands) => askOwnClient(engine, id, node.port, commands),
+    proofs: proofsOf(engine),
+    login,
+    ...(tls && { tls }),
+  };
+}
+
+/** On the built-in engine, whose addresses are all on loopback, servers do not listen on that of a network's holder. */
+function addressInNetwork({ ip, sharedNetwork }: ContainerRoutes): string | undefined {
+  if (!sharedNetwork) return ip;
+  return isLoopback(sharedNetwork.ip ?? '') ? undefined : sharedNetwork.ip;
+}
+
+async function askOwnClient(
+  engine: Engine,
+  id: string,
+  port: number,
+  commands: readonly string[],
+): Promise<string> {
+  const ask = (program: string) =>
+    execCommands(engine, id, [program, '-p', String(port)], [...commands, 'exit'], timeLimits.exec);
+  return ask('redis-cli').catch(() => ask('valkey-cli'));
+}
+
+/** The addresses that engines report for ports published on all of the host's addresses, or without an address. */
+const EVERY_ADDRESS = ['', '0.0.0.0', '::'];
+
+/** One key per server, so that a sentinel in several topologies has a single connection. */
+export const connectionKey = ({
+  container,
+  host,
+  port,
+}: Pick<NodeSnapshot, 'container' | 'host' | 'port'>): string => `${container?.id ?? host}:${port}`;

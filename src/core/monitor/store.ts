@@ -1,0 +1,212 @@
+import type { Backup } from '../model/backup';
+import type { Failure } from '../model/failure';
+import type { InterruptedDrill } from '../model/observed/interrupted-drill';
+import type { ExerciseProgress, JoiningNode, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { Text } from '../model/text';
+import { deepEqual } from '../model/util/deep-equal';
+import { Emitter } from '../model/util/emitter';
+import { Activities } from './activities';
+
+/** Ticks the steps that the servers have reached. @returns the same object if nothing has changed */
+export type AdvanceExercise = (progress: ExerciseProgress, snapshot: TopologySnapshot) => ExerciseProgress;
+
+/** The state of the engine in use. `idle`: nothing has needed it yet. */
+export type EngineStatus =
+  | { readonly kind: 'idle' }
+  /** `delay`: why it takes longer than usual, if it does. */
+  | { readonly kind: 'connecting'; readonly name: string; readonly delay?: Text }
+  | { readonly kind: 'ready'; readonly name: string; readonly version: string }
+  | { readonly kind: 'unavailable'; readonly name: string; readonly failure: Failure };
+
+/** What changed. `topology`: the answers of some of its nodes; `list`: topologies or nodes were added or removed. */
+export type StoreChange =
+  | { readonly kind: 'engine' }
+  | { readonly kind: 'list' }
+  | { readonly kind: 'topology'; readonly id: string; readonly nodes: readonly string[] };
+
+export type ExerciseRecord = ExerciseProgress | 'ended';
+
+/** The latest state of everything on an engine, with change notifications. Holds data only and queries nothing. */
+export class Store {
+  #engine: EngineStatus = { kind: 'idle' };
+  #topologies: ReadonlyMap<string, TopologySnapshot> = new Map();
+  #listed = false;
+  #saved: readonly Backup[] = [];
+  #hasUnfinishedBackups = false;
+  #interruptedDrills: readonly InterruptedDrill[] = [];
+  #liveDrills: readonly InterruptedDrill[] = [];
+  readonly #changes = new Emitter<StoreChange>();
+  readonly subscribe = this.#changes.subscribe;
+  readonly #exercises = new Map<string, ExerciseRecord>();
+  readonly #progressed = new Emitter<string>();
+  /** Reports the id of a topology whose nodes' answers have changed the progress of its exercise. */
+  readonly onProgress = this.#progressed.subscribe;
+  readonly activities = new Activities((id) => {
+    const before = this.#topologies.get(id);
+    if (!before) return;
+    const after = this.#withActivities({ ...before, revision: before.revision + 1 });
+    this.#topologies = new Map(this.#topologies).set(id, after);
+    this.#changes.emit({ kind: 'topology', id, nodes: [] });
+  });
+
+  constructor(private readonly advanceExercise: AdvanceExercise = (progress) => progress) {}
+
+  get engine(): EngineStatus {
+    return this.#engine;
+  }
+
+  /**
+   * Whether the engine has been listed since it connected. Before that, an empty list does not mean that there is
+   * nothing.
+   */
+  get listed(): boolean {
+    return this.#listed;
+  }
+
+  /** All topologies, sorted by name. */
+  get topologies(): readonly TopologySnapshot[] {
+    return [...this.#topologies.values()].sort((a, b) => a.name.localeCompare(b.name));
+  }
+
+  /** The backups on the engine, newest first. */
+  get saved(): readonly Backup[] {
+    return this.#saved;
+  }
+
+  /** Whether there are unfinished backups, which can only be deleted. */
+  get hasUnfinishedBackups(): boolean {
+    return this.#hasUnfinishedBackups;
+  }
+
+  /** Drills whose window is gone, so that their faults have not been undone. */
+  get interruptedDrills(): readonly InterruptedDrill[] {
+    return this.#interruptedDrills;
+  }
+
+  /** The records of the drills that any window or process is running. */
+  get liveDrills(): readonly InterruptedDrill[] {
+    return this.#liveDrills;
+  }
+
+  get(id: string): TopologySnapshot | undefined {
+    return this.#topologies.get(id);
+  }
+
+  /** The node and its topology, by node id. */
+  findNode(nodeId: string): { topology: TopologySnapshot; node: NodeSnapshot } | undefined {
+    for (const topology of this.#topologies.values()) {
+      const node = topology.nodes.find((n) => n.id === nodeId);
+      if (node) return { topology, node };
+    }
+    return undefined;
+  }
+
+  /** A node that has not joined yet, and its topology, by node id. */
+  findJoining(nodeId: string): { topology: TopologySnapshot; node: JoiningNode } | undefined {
+    for (const topology of this.#topologies.values()) {
+      const node = topology.joining?.find((n) => n.id === nodeId);
+      if (node) return { topology, node };
+    }
+    return undefined;
+  }
+
+  setEngine(status: EngineStatus): void {
+    this.#engine = status;
+    if (status.kind !== 'ready') this.#listed = false;
+    this.#changes.emit({ kind: 'engine' });
+  }
+
+  /**
+   * Replaces all topologies with those listed by the engine.
+   * @param complete false while containers are still being examined, as there may be more topologies
+   */
+  setTopologies(topologies: readonly TopologySnapshot[], complete = true): void {
+    const listed = topologies.map((t) => this.#withExercise(t));
+    for (const topology of listed) this.activities.compare(this.get(topology.id), topology);
+    this.#topologies = new Map(listed.map((t) => [t.id, this.#withActivities(t)]));
+    this.#listed ||= complete;
+    this.#changes.emit({ kind: 'list' });
+  }
+
+  /** Replaces the list of backups. */
+  setSaved(backups: readonly Backup[], hasUnfinished = false): void {
+    if (deepEqual(backups, this.#saved) && hasUnfinished === this.#hasUnfinishedBackups) return;
+    this.#saved = backups;
+    this.#hasUnfinishedBackups = hasUnfinished;
+    this.#changes.emit({ kind: 'list' });
+  }
+
+  /** Replaces the list of interrupted drills. */
+  setInterruptedDrills(drills: readonly InterruptedDrill[]): void {
+    if (deepEqual(drills, this.#interruptedDrills)) return;
+    this.#interruptedDrills = drills;
+    this.#changes.emit({ kind: 'list' });
+  }
+
+  setLiveDrills(drills: readonly InterruptedDrill[]): void {
+    if (deepEqual(drills, this.#liveDrills)) return;
+    this.#liveDrills = drills;
+    this.#changes.emit({ kind: 'list' });
+  }
+
+  /** Clears everything before switching to another engine. */
+  clear(): void {
+    this.#topologies = new Map();
+    this.#saved = [];
+    this.#hasUnfinishedBackups = false;
+    this.#interruptedDrills = [];
+    this.#liveDrills = [];
+    this.setEngine({ kind: 'idle' });
+  }
+
+  /** Replaces some nodes of a topology. Nodes that no longer exist are ignored. */
+  setNodes(id: string, changed: readonly NodeSnapshot[]): void {
+    const before = this.#topologies.get(id);
+    if (!before || changed.length === 0) return;
+    const byId = new Map(changed.map((n) => [n.id, n]));
+    const nodes = before.nodes.map((n) => byId.get(n.id) ?? n);
+    const after = { ...before, nodes, revision: before.revision + 1 };
+    const progress = before.exercise && this.advanceExercise(before.exercise, after);
+    if (progress) this.#exercises.set(id, progress);
+    this.#topologies = new Map(this.#topologies).set(id, this.#withExercise(after));
+    if (progress !== before.exercise) this.#progressed.emit(id);
+    this.#changes.emit({ kind: 'topology', id, nodes: [...byId.keys()] });
+  }
+
+  /** Ticks the last step of an exercise. */
+  finishExercise(id: string): void {
+    const topology = this.#topologies.get(id);
+    if (!topology?.exercise) return;
+    this.setExercise(id, { ...topology.exercise, done: topology.exercise.done + 1 });
+    this.#progressed.emit(id);
+  }
+
+  /** Notes how far an exercise has got, unless it is known to be further. Its topology may be listed later. */
+  setExercise(id: string, record: ExerciseRecord): void {
+    const known = this.#exercises.get(id);
+    if (known === 'ended' || (known && record !== 'ended' && record.done <= known.done)) return;
+    this.#exercises.set(id, record);
+    const before = this.#topologies.get(id);
+    if (!before) return;
+    this.#topologies = new Map(this.#topologies).set(
+      id,
+      this.#withExercise({ ...before, revision: before.revision + 1 }),
+    );
+    this.#changes.emit({ kind: 'list' });
+  }
+
+  #withActivities(topology: TopologySnapshot): TopologySnapshot {
+    const activities = this.activities.of(topology);
+    return activities || topology.activities ? { ...topology, activities } : topology;
+  }
+
+  /** Converting a topology to another shape ends its exercise. */
+  #withExercise(topology: TopologySnapshot): TopologySnapshot {
+    const record = this.#exercises.get(topology.id);
+    if (!record) return topology;
+    return {
+      ...topology,
+      exercise: record !== 'ended' && record.shape === topology.shape ? record : undefined,
+    };
+  }
+}

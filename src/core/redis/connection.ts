@@ -1,0 +1,229 @@
+import { Socket } from 'node:net';
+import type { ChainableCommander } from 'ioredis';
+import pLimit from 'p-limit';
+import { timeLimits } from '../time-limits';
+import type { RouteName, Target } from './dial';
+import { LookupStalls, MAX_LOOKUP_MS } from './lookup-stalls';
+import { type Client, openClient } from './open-client';
+import { type Pieces, pipeCommands } from './pipe';
+import { isQuestion } from './queries/questions';
+import {
+  type BytesReply,
+  ConnectionLost,
+  isReplyError,
+  NoReply,
+  type Reply,
+  ServerError,
+  within,
+} from './reply';
+import { SentinelStalls } from './sentinel-stalls';
+import { isForServersOnly, tlsErrorMessage } from './tls';
+
+const setsAuthPass = ([name, action, ...rest]: readonly string[]): boolean =>
+  name === 'SENTINEL' && action === 'SET' && rest.includes('auth-pass');
+
+/** A server runs a short pipeline in one go, so these clients can subscribe again only after it. */
+const DISMISS_GUESTS = ['CLIENT', 'KILL', 'TYPE', 'pubsub', 'USER', 'default'];
+
+/**
+ * A plain connection to one server: no retries, no queueing, no redirection. It opens on first use and reopens after it
+ * broke. Errors are reported with their cause.
+ */
+export class NodeConnection {
+  readonly #target: Target;
+  #opening: Promise<Client> | undefined;
+  #route: RouteName | undefined;
+  #remoteAddress: string | undefined;
+  #localPort: number | undefined;
+  #closed = false;
+  readonly #piping = pLimit(1);
+  /** How many calls wait for replies, for each client that has any. */
+  readonly #waiting = new Map<Client, number>();
+  /** Clients that take no more commands, because a reply is overdue. */
+  readonly #retired = new WeakSet<Client>();
+  /** Time limits are extended while the server is blocked in a name lookup. */
+  readonly stalls: LookupStalls;
+  readonly sentinelStalls: SentinelStalls;
+
+  constructor(target: Target) {
+    this.#target = target;
+    this.stalls = new LookupStalls(target);
+    this.sentinelStalls = new SentinelStalls(target);
+  }
+
+  get key(): string {
+    return this.#target.key;
+  }
+
+  /** The route of the current or most recent connection. */
+  get route(): RouteName | undefined {
+    return this.#route;
+  }
+
+  /** The IP address that the current or most recent connection reached. A name may have several. */
+  get remoteAddress(): string | undefined {
+    return this.#remoteAddress;
+  }
+
+  /** The port from which it was made. */
+  get localPort(): number | undefined {
+    return this.#localPort;
+  }
+
+  /** Connects, unless it is connected. @param timeoutMs for each reply, not for all routes together @throws as run */
+  async connect(timeoutMs: number): Promise<void> {
+    await this.#open(timeoutMs);
+  }
+
+  /** Whether the server's certificate may not be used by a client; undefined without TLS. @throws as run */
+  async isCertificateForServersOnly(): Promise<boolean | undefined> {
+    return isForServersOnly((await this.#open(timeLimits.reply)).stream);
+  }
+
+  /** Sends one command. @param timeoutMs how long to wait for the answer, ms @throws NoRoute, NoReply, ServerError */
+  async run(args: readonly string[], timeoutMs = timeLimits.reply): Promise<Reply> {
+    const [reply] = await this.batch([args], timeoutMs);
+    if (reply instanceof ServerError) throw reply;
+    return reply ?? null;
+  }
+
+  /**
+   * Sends several commands in one pipeline. A command that the server refuses yields a ServerError in its place.
+   * @throws NoRoute, NoReply
+   */
+  async batch(
+    commands: readonly (readonly string[])[],
+    timeoutMs = timeLimits.reply,
+  ): Promise<(Reply | ServerError)[]> {
+    const first = commands.some(setsAuthPass) && (await this.#publishesPassword()) ? [DISMISS_GUESTS] : [];
+    const client = await this.#open(timeoutMs);
+    const pipeline = client.redis.pipeline();
+    for (const [name = '', ...args] of [...first, ...commands]) pipeline.call(name, ...args);
+    return (await this.#answers<Reply>(client, pipeline, commands, timeoutMs)).slice(first.length);
+  }
+
+  /**
+   * Whether this is a sentinel of ours that would tell a new `auth-pass` to subscribers who have not logged in. Before
+   * Redis 7.0, its event `+set` has the value. No ACL can withhold that event, because Lettuce subscribes to `*`.
+   */
+  async #publishesPassword(): Promise<boolean> {
+    if (!(await this.#target.login?.())?.isOptional) return false;
+    return /^redis_version:6\./m.test(String(await this.run(['INFO', 'server'])));
+  }
+
+  /**
+   * Like {@link batch}, but with bytes in both directions, for keys that may not be valid text.
+   * @throws NoRoute, NoReply
+   */
+  async batchBytes(
+    commands: readonly (readonly (string | Buffer)[])[],
+    timeoutMs = timeLimits.reply,
+  ): Promise<(BytesReply | ServerError)[]> {
+    const client = await this.#open(timeoutMs);
+    const pipeline = client.redis.pipeline();
+    for (const [name = '', ...args] of commands) pipeline.callBuffer(String(name), ...args);
+    return this.#answers<BytesReply>(client, pipeline, commands, timeoutMs);
+  }
+
+  /**
+   * Sends commands that are already encoded, as `redis-cli --pipe` does, at a fraction of a pipeline's cost. Calls take
+   * turns with each other, but no other command may be under way on this connection.
+   * @param count the number of commands, each of which must have a reply of one line
+   * @returns the error replies
+   * @throws NoRoute, NoReply
+   */
+  pipe(commands: Pieces, count: number, timeoutMs: number): Promise<ServerError[]> {
+    return this.#piping(async () => {
+      const client = await this.#open(timeoutMs);
+      return this.#inTime(client, pipeCommands(client.stream, commands, count), timeoutMs);
+    });
+  }
+
+  /** @param mayBeLate whether it is harmless if the server executes the commands after we have given up */
+  async #inTime<T>(
+    client: Client,
+    replies: Promise<T>,
+    timeoutMs: number,
+    mayBeLate = () => false,
+  ): Promise<T> {
+    this.#waiting.set(client, (this.#waiting.get(client) ?? 0) + 1);
+    try {
+      return await this.#patiently(timeoutMs, (limitMs) => within(limitMs, replies));
+    } catch (error) {
+      this.#retired.add(client);
+      // A poll that gives up must not cut off an operation that shares its connection and has more patience.
+      if (!mayBeLate()) client.redis.disconnect();
+      if (error instanceof NoReply) error.node ??= this.#target.name;
+      throw error;
+    } finally {
+      const others = (this.#waiting.get(client) ?? 1) - 1;
+      if (others > 0) this.#waiting.set(client, others);
+      else this.#waiting.delete(client);
+      if (others === 0 && this.#retired.has(client)) client.redis.disconnect();
+    }
+  }
+
+  /** @param wait called once more if the server is blocked in a name lookup, so it must not repeat a command */
+  async #patiently<T>(timeoutMs: number, wait: (limitMs: number) => Promise<T>): Promise<T> {
+    try {
+      return await wait(timeoutMs);
+    } catch (error) {
+      const isSilent = error instanceof NoReply && !(error instanceof ConnectionLost);
+      if (!isSilent || this.#closed || !(await this.stalls.explains(timeoutMs))) throw error;
+    }
+    return wait(Math.max(timeoutMs, MAX_LOOKUP_MS)).catch((error: unknown) => {
+      if (error instanceof NoReply) this.stalls.giveUp();
+      throw error;
+    });
+  }
+
+  async #answers<T>(
+    client: Client,
+    pipeline: ChainableCommander,
+    commands: readonly (readonly (string | Buffer)[])[],
+    timeoutMs: number,
+  ): Promise<(T | ServerError)[]> {
+    const replies = await this.#inTime(client, pipeline.exec(), timeoutMs, () => commands.every(isQuestion));
+    return (replies ?? []).map(([error, value]) => {
+      if (!error) return value as T;
+      if (isReplyError(error)) return new ServerError(error.message);
+      // A half-closed connection would still accept commands.
+      client.redis.disconnect();
+      const cause = client.broke() ?? error;
+      throw new ConnectionLost(`connection lost: ${tlsErrorMessage(cause)}`, { cause });
+    });
+  }
+
+  close(): void {
+    this.#closed = true;
+    const opening = this.#opening;
+    this.#opening = undefined;
+    for (const { redis } of this.#waiting.keys()) redis.disconnect();
+    opening?.then(
+      ({ redis }) => redis.disconnect(),
+      () => {
+        // It never opened, so there is nothing to close. Its users have been told why.
+      },
+    );
+  }
+
+  /** The current client, or a new one if there is none or its connection was closed. */
+  async #open(timeoutMs: number): Promise<Client> {
+    for (;;) {
+      if (this.#closed) throw new NoReply('the connection was closed');
+      this.#opening ??= this.#patiently(timeoutMs, (limitMs) => openClient(this.#target, limitMs));
+      const opening = this.#opening;
+      const client = await opening.catch((error: unknown) => {
+        if (this.#opening === opening) this.#opening = undefined;
+        throw error;
+      });
+      this.#route = client.route;
+      if (client.stream instanceof Socket) {
+        this.#remoteAddress = client.stream.remoteAddress;
+        this.#localPort = client.stream.localPort;
+      }
+      if (!client.stream.destroyed && !this.#retired.has(client)) return client;
+      if (this.#opening === opening) this.#opening = undefined;
+    }
+  }
+}

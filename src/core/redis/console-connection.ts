@@ -1,0 +1,215 @@
+import type { Duplex } from 'node:stream';
+import { Cancelled, Failure, throwIfCancelled } from '../model/failure';
+import { OWN_CLIENT_NAME } from '../model/parse/client-list';
+import type { TypedReply } from '../model/parse/typed-command';
+import { decode, hasOption, isCommand } from '../model/parse/typed-command';
+import { text } from '../model/text';
+import { timeLimits } from '../time-limits';
+import type { Target } from './dial';
+import { openClient } from './open-client';
+import { ConnectionLost, isReplyError, ServerError, within } from './reply';
+import { type ReadReply, ReplyReader } from './reply-reader';
+
+/** A connection for a user's own commands, which may take any time and may change the connection's state. */
+export class ConsoleConnection {
+  #stream: Duplex | undefined;
+  #database = 0;
+  /** The commands since MULTI. */
+  #queued: (readonly string[])[] | undefined;
+  #isWatching = false;
+  /** The user's own AUTH or HELLO. */
+  #login: readonly string[] | undefined;
+
+  get database(): number {
+    return this.#database;
+  }
+
+  /** What redis-cli adds to its prompt. */
+  get mode(): string {
+    return `${this.#database === 0 ? '' : `[${this.#database}]`}${this.#queued ? '(TX)' : ''}`;
+  }
+
+  /** The mode, and what else sets this connection apart from a new one. */
+  get state(): string {
+    return `${this.mode}${this.#isWatching && !this.#queued ? '(WATCH)' : ''}${this.#login ? '(AUTH)' : ''}`;
+  }
+
+  /** The commands that take effect if these words are sent: in a transaction, none until EXEC, and then all. */
+  executedBy(words: readonly string[]): readonly (readonly string[])[] {
+    if (!this.#queued) return [words];
+    return isCommand(words, 'EXEC') ? this.#queued : [];
+  }
+
+  /** Whether a MULTI or WATCH ties the next command to this connection. */
+  get isInTransaction(): boolean {
+    return this.#queued !== undefined || this.#isWatching;
+  }
+
+  get #isOpen(): boolean {
+    return this.#stream?.writable === true && this.#stream.readable;
+  }
+
+  /**
+   * Connects unless it is connected, and selects the same database as before.
+   * @throws Failure, once, if more than that was lost with the last connection; otherwise as `openClient`
+   */
+  async open(target: Target): Promise<void> {
+    if (this.#isOpen) return;
+    this.close();
+    if (this.isInTransaction || this.#login) {
+      this.#reset();
+      throw new Failure(
+        text(
+          'The connection to {0} was closed, so your MULTI, WATCH or AUTH is no longer in effect',
+          target.name,
+        ),
+      );
+    }
+    const named = { ...target, clientName: `${OWN_CLIENT_NAME}:console` };
+    const { redis, stream } = await openClient(named, timeLimits.reply).catch((error: unknown) => {
+      // The user may know the password that we do not.
+      if (!(error instanceof ServerError && error.code === 'WRONGPASS')) throw error;
+      return openClient({ ...named, login: async () => undefined }, timeLimits.reply);
+    });
+    try {
+      // After this reply, none is outstanding. A server that refuses PING will tell the user why.
+      await within(timeLimits.reply, this.#database === 0 ? redis.ping() : redis.select(this.#database));
+    } catch (error) {
+      if (!isReplyError(error) || this.#database !== 0) {
+        if (isReplyError(error)) this.#database = 0;
+        stream.destroy();
+        throw error;
+      }
+    }
+    stream.removeAllListeners('data');
+    // It keeps flowing between commands, so that its end is noticed.
+    this.#stream = stream.on('data', () => {}).resume();
+  }
+
+  /**
+   * Opens this connection with the database and the login of another, as redis-cli does when it is redirected.
+   * @returns whether the server accepted the login
+   * @throws as `open` and `send`
+   */
+  async openLike(other: ConsoleConnection, target: Target, signal: AbortSignal): Promise<boolean> {
+    const login = other.#login;
+    if (this.#isOpen && this.#login === login && this.#database === other.#database) return true;
+    this.close();
+    this.#reset();
+    this.#database = other.#database;
+    await this.open(target);
+    if (!login) return true;
+    const { reply } = await this.send(
+      login.map((word) => Buffer.from(word)),
+      signal,
+    );
+    if (reply.kind === 'error') return false;
+    this.#login = login;
+    return true;
+  }
+
+  /**
+   * Sends a command, and passes on its replies until `take` returns true. The connection is closed afterwards.
+   * @throws ConnectionLost, NotRedis, Cancelled
+   */
+  async listen(
+    command: readonly Uint8Array[],
+    signal: AbortSignal,
+    take: (read: ReadReply) => boolean,
+  ): Promise<void> {
+    try {
+      throwIfCancelled(signal);
+      if (!this.#stream?.writable) throw new ConnectionLost('connection lost');
+      await exchange(this.#stream, command, signal, take);
+    } finally {
+      this.close();
+    }
+  }
+
+  /**
+   * Sends a command exactly once. Canceling closes the connection, which ends a blocking command on the server.
+   * @throws ConnectionLost, NotRedis, Cancelled
+   */
+  async send(command: readonly Uint8Array[], signal: AbortSignal): Promise<ReadReply> {
+    throwIfCancelled(signal);
+    const stream = this.#stream;
+    if (!stream?.writable) throw new ConnectionLost('connection lost');
+    try {
+      const read = await exchange(stream, command, signal, () => true);
+      this.#track(command.map(decode), read.reply);
+      return read;
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#stream?.destroy();
+    this.#stream = undefined;
+  }
+
+  #reset(): void {
+    this.#queued = undefined;
+    this.#isWatching = false;
+    this.#login = undefined;
+  }
+
+  #track(words: readonly string[], reply: TypedReply | undefined): void {
+    const is = (...names: string[]): boolean => isCommand(words, ...names);
+    const queued = this.#queued;
+    if (queued && (is('EXEC') || (is('DISCARD') && reply?.kind !== 'error'))) {
+      this.#queued = undefined;
+      this.#isWatching = false;
+      if (reply?.kind === 'array')
+        for (const [i, command] of queued.entries()) this.#track(command, reply.items[i]);
+    } else if (reply?.kind === 'error') return;
+    else if (is('RESET', 'QUIT')) {
+      this.#reset();
+      this.#database = 0;
+      // RESET also takes away our login and the connection's name.
+      this.close();
+    } else if (queued) queued.push(words);
+    else if (is('MULTI')) this.#queued = [];
+    else if (is('SELECT')) this.#database = Number(words[1]);
+    else if (is('WATCH', 'UNWATCH')) this.#isWatching = is('WATCH');
+    else if (is('AUTH') || (is('HELLO') && hasOption(words, 'AUTH'))) this.#login = words;
+  }
+}
+
+function exchange(
+  stream: Duplex,
+  command: readonly Uint8Array[],
+  signal: AbortSignal,
+  isLast: (read: ReadReply) => boolean,
+): Promise<ReadReply> {
+  let stopListening = (): void => {};
+  return new Promise<ReadReply>((resolve, reject) => {
+    let reader = new ReplyReader();
+    const onData = (chunk: Buffer): void => {
+      try {
+        for (let rest = chunk, read = reader.read(rest); read; read = reader.read(rest)) {
+          if (isLast(read)) {
+            stopListening();
+            resolve(read);
+            return;
+          }
+          reader = new ReplyReader();
+          rest = rest.subarray(read.end);
+        }
+      } catch (error) {
+        reject(error);
+      }
+    };
+    const onEnd = (): void => reject(new ConnectionLost('connection lost'));
+    const onAbort = (): void => reject(new Cancelled());
+    stream.on('data', onData).on('end', onEnd).on('close', onEnd);
+    signal.addEventListener('abort', onAbort);
+    stopListening = () => {
+      stream.off('data', onData).off('end', onEnd).off('close', onEnd);
+      signal.removeEventListener('abort', onAbort);
+    };
+    const words = command.flatMap((word) => [Buffer.from(`$${word.length}\r\n`), word, Buffer.from('\r\n')]);
+    stream.write(Buffer.concat([Buffer.from(`*${command.length}\r\n`), ...words]));
+  }).finally(() => stopListening());
+}

@@ -1,0 +1,211 @@
+import { BlockList, connect, isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import type { Duplex } from 'node:stream';
+import type { Place } from '../model/addresses/server-url';
+import { errorMessage } from '../model/failure';
+import type { Login } from '../model/secrets';
+import { startTimeout, timeLimits } from '../time-limits';
+import { retry } from '../wait';
+import type { RouteProofs } from './route-proofs';
+import type { TlsIdentity } from './tls';
+
+/** Why a route did not lead to the server. */
+export interface FailedRoute {
+  readonly route: RouteName;
+  readonly why: string;
+  /** `refused`: nothing is listening. `hungUp`: the connection was accepted and then closed without a reply. */
+  readonly how: 'refused' | 'hungUp' | 'unreachable';
+}
+
+/** No route led to the server. The message has the reason for each one. */
+export class NoRoute extends Error {
+  override readonly name = 'NoRoute';
+  constructor(
+    readonly target: string,
+    readonly tried: readonly FailedRoute[],
+    /** The most telling reason: the server is there, but one side does not trust the other. */
+    cause?: unknown,
+  ) {
+    super(
+      tried
+        .map((t) => t.why)
+        .filter((w, i, all) => all.indexOf(w) === i)
+        .join('; ') || 'no route to it',
+      { cause },
+    );
+  }
+
+  /** The result of the last route that got far enough to tell. Later routes start closer to the server. */
+  get how(): FailedRoute['how'] {
+    return this.tried.findLast(({ how }) => how !== 'unreachable')?.how ?? 'unreachable';
+  }
+}
+
+/** Opens a TCP stream, or rejects with the cause within `timeoutMs`. */
+export function dialTcp(host: string, port: number, timeoutMs = timeLimits.connect): Promise<Duplex> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ host, port, noDelay: true });
+    const stopTimeout = startTimeout(timeoutMs, () => {
+      socket.destroy();
+      reject(
+        Object.assign(new Error(`no connection to ${host}:${port} within ${timeoutMs} ms`), {
+          code: 'ETIMEDOUT',
+        }),
+      );
+    });
+    socket.once('connect', () => {
+      stopTimeout();
+      socket.removeListener('error', reject);
+      resolve(socket);
+    });
+    socket.once('error', (error) => {
+      stopTimeout();
+      reject(error);
+    });
+  });
+}
+
+/**
+ * The routes to a server, in the order in which they are tried. A published port goes through the engine's proxy, which
+ * uses CPU time for every request; a tunnel goes through a program in the container.
+ */
+export const ROUTE_NAMES = ['address', 'published', 'tunnel'] as const;
+
+export type RouteName = (typeof ROUTE_NAMES)[number];
+
+/** A server and the routes that may lead to it. */
+export interface Target {
+  /** Changes with the routes, so that connections over an old route are not reused. */
+  readonly key: string;
+  /** The node's name, for errors. */
+  readonly name: string;
+  /** What the connection calls itself, if it has a special purpose: `OWN_CLIENT_NAME`, a colon, and that purpose. */
+  readonly clientName?: string;
+  /** For a server that is watched by address: the options with which redis-cli reaches it. */
+  readonly clientOptions?: readonly string[];
+  /** For a server in a pod: a shell word that expands to its password there. */
+  readonly passwordInPod?: string | undefined;
+  /** Its published port on the engine's host, or the address at which it is watched. */
+  readonly published?: Place;
+  /** Whether that is an address which the user gave, and not one that a server announced. */
+  readonly isGiven?: boolean;
+  /** Its address in the container network with id `network`, if the engine may be on this machine. */
+  readonly address?: Place & { readonly network?: string | undefined };
+  /** Connects to the server's port through a program in the container, so it cannot lead to another server. */
+  readonly tunnel?: () => Promise<Duplex>;
+  /** A tunnel to the container's network address instead of its loopback address. Only for engines on other machines. */
+  readonly networkTunnel?: (() => Promise<Duplex>) | undefined;
+  /**
+   * Runs commands in the container's own client and returns its output. If the image has no shell, which the tunnel
+   * needs, this identifies the server behind the other routes.
+   */
+  readonly ownClient?: (commands: readonly string[]) => Promise<string>;
+  /**
+   * Tests of a disconnected network must not bypass it. The tunnel may then only be used to verify the other routes.
+   */
+  readonly avoidsTunnel?: boolean;
+  /** Limits how many tunnels are opened at once. Time limits start when a tunnel's turn has come. */
+  readonly limitTunnels?: <T>(open: () => Promise<T>) => Promise<T>;
+  /** What is known about the direct routes. Undefined if they need no proof. */
+  readonly proofs?: RouteProofs;
+  /** Called for each new connection. Undefined if the server requires no login. */
+  readonly login?: () => Promise<Login | undefined>;
+  /** Called for each new connection. Undefined if the server does not use TLS. */
+  readonly tls?: () => Promise<TlsIdentity | undefined>;
+  /** Whether the server is blocked in a name lookup. Asked when it has not replied in time. */
+  readonly isWaitingForDns?: (() => Promise<boolean>) | undefined;
+  /** Set with `isWaitingForDns`: a blocked replica is worth waiting for, but a blocked sentinel is not. */
+  readonly isSentinel?: boolean;
+}
+
+/** The same server, but only by routes that fail while its container is disconnected from its network. */
+export const overNetwork = (target: Target): Target =>
+  target.networkTunnel ? { ...target, tunnel: target.networkTunnel } : { ...target, avoidsTunnel: true };
+
+/** A route to a server that does not go through its container. */
+export interface DirectRoute extends Place {
+  readonly route: Exclude<RouteName, 'tunnel'>;
+  /** Identifies the route among all known ones. */
+  readonly key: string;
+  /** Whether it is currently known to lead to the target's server and no other. */
+  readonly isProven: boolean;
+}
+
+/** The direct routes to a server that are available from this machine. */
+export function directRoutes({ address, published, proofs, key }: Target): DirectRoute[] {
+  const direct = (route: DirectRoute['route'], { host, port }: Place, isSure: boolean): DirectRoute => {
+    const name = `${key} ${host}:${port}`;
+    return { route, host, port, key: name, isProven: isSure || !proofs || proofs.holds(name) };
+  };
+  return [
+    ...(address && isNear(address.host) ? [direct('address', address, hasBridge(address.network))] : []),
+    ...(published ? [direct('published', published, false)] : []),
+  ];
+}
+
+/**
+ * Whether this machine is in the address's network. If not, as with Docker Desktop or in a container on another
+ * network, a container's address leads nowhere or to a different host.
+ */
+export function isNear(host: string): boolean {
+  if (process.platform !== 'linux') return false;
+  const near = new BlockList();
+  for (const { cidr, family } of Object.values(networkInterfaces()).flatMap((all) => all ?? [])) {
+    const [address = '', prefix] = cidr?.split('/') ?? [];
+    if (prefix !== undefined) near.addSubnet(address, Number(prefix), family === 'IPv6' ? 'ipv6' : 'ipv4');
+  }
+  return near.check(host, isIP(host) === 6 ? 'ipv6' : 'ipv4');
+}
+
+/**
+ * Docker names a network's bridge after the network's id, which is unique across engines. So if the bridge exists, the
+ * network is on this machine.
+ */
+export const hasBridge = (network: string | undefined): boolean =>
+  network !== undefined && `br-${network.slice(0, 12)}` in networkInterfaces();
+
+/**
+ * Retrying is worthwhile for a server that was just started: it is listening before a program in its container could
+ * ask it. ms
+ */
+const STARTING_MS = 150;
+
+/** Opens one of a target's routes, without TLS. @throws Error, Failure */
+export async function openRoute(target: Target, route: DirectRoute | 'tunnel'): Promise<Duplex> {
+  if (route === 'tunnel') {
+    if (!target.tunnel) throw new Error('no route to it');
+    return target.tunnel();
+  }
+  return retry(
+    () => dialTcp(route.host, route.port),
+    (error) => failedRoute(route.route, error).how === 'refused',
+    { timeoutMs: route.isProven ? STARTING_MS : 0, everyMs: 15 },
+  );
+}
+
+export function failedRoute(route: RouteName, error: unknown): FailedRoute {
+  const said = errorMessage(error);
+  // Which program a tunnel would have run there is of no use to a reader.
+  const stopped = /container ([\da-f]{12})\w* is not running/i.exec(said)?.[1];
+  const why = stopped ? `container ${stopped} is not running` : said;
+  // A tunnel runs a program such as nc in a container, which prints "Connection refused" rather than ECONNREFUSED.
+  const how = /refused/i.test(why)
+    ? 'refused'
+    : /ECONNRESET|reset by peer/i.test(why)
+      ? 'hungUp'
+      : 'unreachable';
+  return { route, why, how };
+}
+
+/** Opens a stream over the first route that leads to the server, without sending anything. @throws NoRoute */
+export async function dial(target: Target): Promise<Duplex> {
+  const tried: FailedRoute[] = [];
+  for (const route of [...directRoutes(target).filter((r) => r.isProven), 'tunnel'] as const) {
+    try {
+      return await openRoute(target, route);
+    } catch (error) {
+      tried.push(failedRoute(route === 'tunnel' ? route : route.route, error));
+    }
+  }
+  throw new NoRoute(target.name, tried);
+}

@@ -1,0 +1,51 @@
+import { once } from 'node:events';
+import type { Duplex } from 'node:stream';
+import type { Place } from '../model/addresses/server-url';
+import { errorMessage } from '../model/failure';
+import { timeLimits, withTimeout } from '../time-limits';
+import { NodeConnection } from './connection';
+import { dialTcp, type Target } from './dial';
+import { RouteProofs } from './route-proofs';
+import { secure } from './tls';
+
+/**
+ * Whether a server replies at a place. A connection proves nothing: a forwarder accepts it before it has one of its own.
+ * The port may be somebody else's, so no login is sent, and an error counts as a reply.
+ * @throws Failure if the certificates for TLS are not available
+ */
+export async function repliesAt(target: Target, { host, port }: Place): Promise<boolean> {
+  const identity = await target.tls?.();
+  let socket: Duplex | undefined;
+  try {
+    socket = await dialTcp(host, port);
+    const stream = identity ? await secure(socket, identity, timeLimits.handshake) : socket;
+    const closed = new AbortController();
+    for (const event of ['close', 'error']) stream.on(event, () => closed.abort());
+    stream.write('PING\r\n');
+    const [reply] = await withTimeout(timeLimits.quickReply, (timeout) =>
+      once(stream, 'data', { signal: AbortSignal.any([closed.signal, timeout]) }),
+    );
+    return /^[+-]/.test(String(reply));
+  } catch {
+    // Refused, dropped or silent: to a client, these are the same.
+    return false;
+  } finally {
+    socket?.destroy();
+  }
+}
+
+/** @returns undefined if a place is proven to lead to this very server; otherwise the cause, which may be empty */
+export async function whyUnproven(
+  { address: _, ...target }: Target,
+  place: Place,
+): Promise<string | undefined> {
+  const connection = new NodeConnection({ ...target, published: place, proofs: new RouteProofs() });
+  try {
+    await connection.run(['PING']);
+    return connection.route === 'published' ? undefined : '';
+  } catch (error) {
+    return errorMessage(error);
+  } finally {
+    connection.close();
+  }
+}

@@ -1,0 +1,154 @@
+import { createHash, createHmac, randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseServerAccess } from '../../model/config/acl';
+import { aclPermits } from '../../model/config/acl-rules';
+import {
+  type DeniedCommands,
+  REPLICA_COMMANDS,
+  SENTINEL_COMMANDS,
+  type ServerAccess,
+  WRITE_COMMANDS,
+} from '../../model/observed/evidence';
+import { NodeConnection } from '../connection';
+import type { Target } from '../dial';
+import { ServerError } from '../reply';
+
+// What a server would let clients and other nodes do, found out without changing anything.
+
+/** Never leaves this process, so a fingerprint is of no use for guessing a password. */
+const FINGERPRINT_KEY = randomBytes(32);
+
+const fingerprintOfHash = (sha256: string): string =>
+  createHmac('sha256', FINGERPRINT_KEY).update(sha256).digest('base64url');
+
+/** Lets rules compare passwords without seeing them. Undefined if decoding has replaced bytes that are not UTF-8. */
+export const passwordFingerprint = (password: string): string | undefined =>
+  password.includes('\uFFFD')
+    ? undefined
+    : fingerprintOfHash(createHash('sha256').update(password).digest('hex'));
+
+/** @param acl the lines of ACL LIST */
+export function accessIn(acl: readonly string[]): ServerAccess {
+  const passwords = acl.flatMap((line) => {
+    const [, user = '', ...rules] = line.split(' ');
+    return rules
+      .filter((rule) => rule.startsWith('#'))
+      .map((rule) => ({ user, fingerprint: fingerprintOfHash(rule.slice(1)) }));
+  });
+  return { ...parseServerAccess(acl), passwords };
+}
+
+const DATA_COMMANDS = [...SENTINEL_COMMANDS, ...REPLICA_COMMANDS, ...WRITE_COMMANDS, 'failover'];
+
+/** ACL DRYRUN checks the number of arguments and the channels, but runs nothing. */
+const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
+  subscribe: ['__sentinel__:hello'],
+  publish: ['__sentinel__:hello', ''],
+  slaveof: ['no', 'one'],
+  'client|kill': ['type', 'normal'],
+  'sentinel|is-master-down-by-addr': ['', '0', '0', '*'],
+  psync: ['?', '-1'],
+  set: ['key', ''],
+  hset: ['key', '', ''],
+  lpush: ['key', ''],
+  xadd: ['key', '*', '', ''],
+};
+
+const MAX_USERS = 50;
+
+const commandInfo = (commands: readonly string[]): string[] => [
+  'COMMAND',
+  'INFO',
+  ...commands.map((command) => command.split('|')[0] ?? ''),
+];
+
+/** Where a reply to COMMAND INFO has the ACL categories. */
+const CATEGORIES = 6;
+
+/**
+ * The commands that restricted users may not run. Undefined if the server does not say.
+ * @param version the server's
+ * @throws NoRoute, NoReply
+ */
+export async function askDeniedCommands(
+  connection: NodeConnection,
+  acl: readonly string[],
+  commands: readonly string[] = DATA_COMMANDS,
+  version = '',
+): Promise<DeniedCommands[] | undefined> {
+  const restricted = acl.filter((line) => !/ &\* (alldbs )?\+@all$/.test(line));
+  const users = (parseServerAccess(restricted).users ?? []).slice(0, MAX_USERS);
+  if (version.startsWith('6.') && users.length > 0) {
+    const [known] = await connection.batch([commandInfo(commands)]);
+    if (!Array.isArray(known)) return undefined;
+    return users.map((user) => {
+      const rules = acl.map((line) => line.split(' ')).find(([, name]) => name === user) ?? [];
+      const isDenied = (command: string, i: number): boolean => {
+        const entry = known[i];
+        const categories = Array.isArray(entry) ? entry[CATEGORIES] : undefined;
+        return (
+          Array.isArray(categories) &&
+          !aclPermits(rules.slice(2), command, categories.map(String), !version.startsWith('6.0.'))
+        );
+      };
+      return { user, commands: commands.filter(isDenied) };
+    });
+  }
+  const denied = await Promise.all(
+    users.map(async (user) => {
+      const replies = await connection.batch(
+        commands.map((command) => [
+          'ACL',
+          'DRYRUN',
+          user,
+          ...command.split('|'),
+          ...(ARGUMENTS[command] ?? []),
+        ]),
+      );
+      if (replies.every((reply) => reply instanceof ServerError)) return undefined;
+      // A user who is denied our sample key may have others.
+      const isDenied = (reply: unknown): boolean =>
+        typeof reply === 'string' && / (command|channel)$/.test(reply);
+      return { user, commands: commands.filter((_, i) => isDenied(replies[i])) };
+    }),
+  );
+  return denied.every((one) => one !== undefined) ? denied : undefined;
+}
+
+/** The commands for failovers that rename-command has removed; undefined if it does not say. @throws NoRoute, NoReply */
+export async function askMissingCommands(connection: NodeConnection): Promise<string[] | undefined> {
+  const commands = [...SENTINEL_COMMANDS, ...REPLICA_COMMANDS];
+  const [known] = await connection.batch([commandInfo(commands)]);
+  return Array.isArray(known) ? commands.filter((_, i) => known[i] === null) : undefined;
+}
+
+const PAUSED_MS = 300;
+
+/**
+ * Whether a master holds back writes, which Redis reports nowhere. PFCOUNT of a missing key changes nothing, but is held
+ * back like a write, so it gets a connection of its own.
+ * @param key a key that does not exist, in one of the master's slots
+ * @throws NoRoute, NoReply, ServerError
+ */
+export async function areWritesPaused(
+  shared: NodeConnection,
+  target: Target,
+  key: string,
+): Promise<boolean | 'unknown'> {
+  const own = new NodeConnection(target);
+  try {
+    await own.batch([['PING']]);
+    const reply = own.batch([['PFCOUNT', key]], 10_000);
+    const isLate = (): Promise<boolean> =>
+      Promise.race([reply.then(() => false), sleep(PAUSED_MS, true, { ref: false })]);
+    if (!(await isLate())) {
+      const [said] = await reply;
+      return said instanceof ServerError && /^NOPERM|unknown command/.test(said.message) ? 'unknown' : false;
+    }
+    // A server that is merely slow answers in order.
+    await shared.batch([['PING']]);
+    return await isLate();
+  } finally {
+    own.close();
+  }
+}

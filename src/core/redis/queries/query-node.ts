@@ -1,0 +1,201 @@
+import { errorMessage, Failure } from '../../model/failure';
+import { clusterView } from '../../model/parse/cluster-nodes';
+import { parseInfo, replicationFacts, serverFacts } from '../../model/parse/info';
+import { fieldsOf, sentinelView } from '../../model/parse/sentinel';
+import type { Answer, UnreachableReason } from '../../model/snapshot';
+import type { NodeConnection } from '../connection';
+import { NoRoute } from '../dial';
+import { ConnectionLost, NoReply, type Reply, ServerError } from '../reply';
+import { isUntrusted } from '../tls';
+import { UsageMeter } from '../usage-meter';
+
+/** The kind of server, which determines the commands to send. */
+export type ServerKind =
+  | { readonly kind: 'data'; readonly cluster: boolean }
+  | { readonly kind: 'sentinel'; readonly masters: readonly string[] }
+  /** Not known yet, so the server is asked first. */
+  | { readonly kind: 'unknown' };
+
+type KnownKind = Exclude<ServerKind, { kind: 'unknown' }>;
+
+const meters = new WeakMap<NodeConnection, UsageMeter>();
+
+/** A restarted server gets a new one, because its counters start again. */
+function meterOf(connection: NodeConnection, runId: string): UsageMeter {
+  const known = meters.get(connection);
+  const meter = known?.runId === runId ? known : new UsageMeter(runId);
+  meters.set(connection, meter);
+  return meter;
+}
+
+/**
+ * Asks a node for everything a snapshot contains about it, in one pipeline. Never throws: a node that does not respond
+ * yields an answer that says so.
+ * @param now returns the current time, ms
+ * @param timeoutMs how long to wait, ms
+ */
+export async function queryNode(
+  connection: NodeConnection,
+  asked: ServerKind,
+  now: () => number,
+  timeoutMs: number,
+): Promise<Answer> {
+  const began = now();
+  try {
+    const kind =
+      asked.kind === 'unknown'
+        ? await connection.sentinelStalls.briefly(() => findKind(connection, timeoutMs))
+        : asked;
+    const replies = await askAgainIfCut(connection, commandsFor(kind), timeoutMs);
+    const info = replies[0];
+    if (info instanceof ServerError) throw info;
+    const times = { at: now(), tookMs: now() - began };
+    const fields = parseInfo(String(info));
+    const server = serverFacts(fields);
+    const meter = meterOf(connection, server.runId);
+    const poll = { at: times.at, info: fields, server };
+    const ask = (commands: readonly (readonly string[])[]) => askAgainIfCut(connection, commands, timeoutMs);
+    if (kind.kind === 'sentinel') {
+      connection.sentinelStalls.observe(fields.get('sentinel_tilt') === '1');
+      return {
+        kind: 'sentinel',
+        ...times,
+        server: await meter.measure(poll, ask),
+        ...sentinelFacts(fields, replies, kind.masters),
+      };
+    }
+    if (server.loading) {
+      return { kind: 'unreachable', since: began, reason: 'loading', cause: loadingCause(fields) };
+    }
+    const replication = replicationFacts(fields);
+    if (!replication)
+      return {
+        kind: 'unreachable',
+        since: began,
+        reason: 'protocol',
+        cause: 'its reply to INFO names no role',
+      };
+    connection.stalls.observe(replication);
+    const [, stats, nodes, clusterInfo] = replies;
+    const cluster =
+      typeof nodes === 'string' && typeof clusterInfo === 'string'
+        ? clusterView(nodes, clusterInfo)
+        : undefined;
+    const refusal = server.failedSave === undefined ? {} : await askDiskError(connection, timeoutMs);
+    return {
+      kind: 'data',
+      ...times,
+      server: { ...(await meter.measure({ ...poll, stats, cluster }, ask)), ...refusal },
+      replication,
+      cluster,
+      ...(kind.cluster && !cluster && { refused: 'CLUSTER' }),
+    };
+  } catch (error) {
+    return {
+      kind: 'unreachable',
+      since: began,
+      reason: reasonFor(error),
+      cause: errorMessage(error),
+      ...(isUnanswered(error) && { unanswered: { forMs: now() - began } }),
+      ...(error instanceof Failure && { failure: { what: error.what, why: error.why, next: error.next } }),
+    };
+  }
+}
+
+/**
+ * A closed connection does not mean that the server is down: sentinels close the connections of a replica they
+ * reconfigure. So try once more over a new connection, which a stopped server refuses.
+ */
+async function askAgainIfCut(
+  connection: NodeConnection,
+  commands: readonly (readonly string[])[],
+  timeoutMs: number,
+): Promise<(Reply | ServerError)[]> {
+  try {
+    return await connection.batch(commands, timeoutMs);
+  } catch (error) {
+    if (error instanceof ConnectionLost && !isUntrusted(error)) return connection.batch(commands, timeoutMs);
+    throw error;
+  }
+}
+
+/** A server rejects PING exactly when a failed save makes it reject writes. */
+async function askDiskError(connection: NodeConnection, timeoutMs: number): Promise<{ diskError?: string }> {
+  const [reply] = await askAgainIfCut(connection, [['PING']], timeoutMs);
+  return reply instanceof ServerError && reply.code === 'MISCONF' ? { diskError: reply.message } : {};
+}
+
+/** Asks the server for its kind, and a sentinel for the masters it monitors. */
+async function findKind(connection: NodeConnection, timeoutMs: number): Promise<KnownKind> {
+  const [info] = await askAgainIfCut(connection, [['INFO', 'server']], timeoutMs);
+  if (info instanceof ServerError) throw info;
+  const fields = parseInfo(String(info));
+  // The name in Valkey since 8.0.
+  const mode = fields.get('redis_mode') ?? fields.get('server_mode');
+  if (mode !== 'sentinel') return { kind: 'data', cluster: mode === 'cluster' };
+  const masters = await connection.run(['SENTINEL', 'MASTERS'], timeoutMs);
+  const names = (Array.isArray(masters) ? masters : []).flatMap((m) => fieldsOf(m)?.get('name') ?? []);
+  return { kind: 'sentinel', masters: names };
+}
+
+/** The SENTINEL subcommands to send for each monitored master. */
+const ABOUT_MASTER = ['MASTER', 'REPLICAS', 'SENTINELS', 'CKQUORUM'] as const;
+
+function commandsFor(kind: KnownKind): string[][] {
+  if (kind.kind === 'data') {
+    const info = [['INFO'], ['INFO', 'commandstats']];
+    return kind.cluster ? [...info, ['CLUSTER', 'NODES'], ['CLUSTER', 'INFO']] : info;
+  }
+  const about = kind.masters.flatMap((name) => ABOUT_MASTER.map((what) => ['SENTINEL', what, name]));
+  return [['INFO'], ['SENTINEL', 'MYID'], ...about];
+}
+
+function sentinelFacts(
+  fields: ReadonlyMap<string, string>,
+  [, myId, ...about]: readonly (Reply | ServerError | undefined)[],
+  masters: readonly string[],
+) {
+  const isRefusal = (reply: unknown): reply is ServerError =>
+    reply instanceof ServerError && reply.code === 'NOPERM';
+  // Without these lists, it would seem to know nobody.
+  const refusal = about.find(
+    (reply, i) => isRefusal(reply) && ABOUT_MASTER[i % ABOUT_MASTER.length] !== 'CKQUORUM',
+  );
+  if (refusal) throw refusal;
+  const views = masters.flatMap((_, i) => {
+    const from = i * ABOUT_MASTER.length;
+    const [master, replicas, sentinels, quorum] = about.slice(from, from + ABOUT_MASTER.length);
+    const found = fieldsOf(master);
+    const verdict = quorum instanceof ServerError ? quorum.message : String(quorum ?? '');
+    return found ? [sentinelView(found, replicas, sentinels, verdict)] : [];
+  });
+  return {
+    myId: typeof myId === 'string' ? myId : '',
+    tilt: fields.get('sentinel_tilt') === '1',
+    views,
+    ...(about.some(isRefusal) && { refused: 'SENTINEL CKQUORUM' as const }),
+  };
+}
+
+function loadingCause(fields: ReadonlyMap<string, string>): string {
+  const percent = fields.get('loading_loaded_perc');
+  return percent === undefined ? 'LOADING' : `LOADING ${percent} %`;
+}
+
+const isUnanswered = (error: unknown): boolean =>
+  error instanceof NoRoute
+    ? error.how === 'unreachable' && !isUntrusted(error)
+    : error instanceof NoReply && !(error instanceof ConnectionLost);
+
+function reasonFor(error: unknown): UnreachableReason {
+  if (isUntrusted(error)) return 'trust';
+  if (error instanceof NoRoute) return error.how === 'refused' ? 'refused' : 'route';
+  if (error instanceof NoReply) return 'timeout';
+  if (error instanceof ServerError) {
+    if (error.code === 'LOADING' || error.code === 'MASTERDOWN') return 'loading';
+    return ['NOAUTH', 'WRONGPASS', 'NOPERM'].includes(error.code) || /password|AUTH/.test(error.message)
+      ? 'auth'
+      : 'protocol';
+  }
+  return 'protocol';
+}

@@ -1,0 +1,82 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage } from '../model/failure';
+import { Backoff } from '../model/util/backoff';
+import { timeLimits } from '../time-limits';
+import type { Target } from './dial';
+import { type Client, openClient } from './open-client';
+import { NoReply, within } from './reply';
+
+interface SentinelHandlers {
+  /** @param channel the event, such as `+sdown` */
+  onMessage(channel: string, payload: string): void;
+  /** The connection broke or could not be established. It is retried automatically. */
+  onTrouble(error: unknown): void;
+}
+
+/** All events start with a sign; the sentinels' own hello messages do not. */
+const PATTERNS = ['+*', '-*'];
+
+/** Detects connections that broke without notice. ms */
+const PING_EVERY_MS = 5000;
+
+/**
+ * Reports what a sentinel publishes until disposed. Uses a connection of its own, since a subscribed connection cannot
+ * do anything else. Messages published while disconnected are lost, but the nodes' own answers show the outcome.
+ */
+export function watchSentinel(target: Target, handlers: SentinelHandlers): { dispose(): void } {
+  const ended = new AbortController();
+  void watch(target, handlers, ended.signal);
+  return { dispose: () => ended.abort() };
+}
+
+/** Never rejects: errors go to `onTrouble`, and the loop ends with the signal. */
+async function watch(target: Target, handlers: SentinelHandlers, signal: AbortSignal): Promise<void> {
+  const backoff = new Backoff();
+  while (!signal.aborted) {
+    try {
+      await listen(await openClient(target, timeLimits.reply), handlers, signal, () =>
+        backoff.connected(performance.now()),
+      );
+    } catch (error) {
+      if (signal.aborted) return;
+      handlers.onTrouble(error);
+    }
+    // Rejects only if the watch is disposed, which the loop condition checks.
+    await sleep(backoff.pause(performance.now()), undefined, { signal }).catch(() => {});
+  }
+}
+
+/** Listens over one connection until it closes. Always rejects, with the connection closed. */
+async function listen(
+  { redis, broke }: Client,
+  handlers: SentinelHandlers,
+  signal: AbortSignal,
+  onListening: () => void,
+): Promise<never> {
+  let cause: unknown;
+  const close = () => redis.disconnect();
+  const closed = new Promise<void>((resolve) => redis.once('close', resolve));
+  signal.addEventListener('abort', close, { once: true });
+  let pings: NodeJS.Timeout | undefined;
+  try {
+    signal.throwIfAborted();
+    redis.on('pmessage', (_pattern: string, channel: string, payload: string) => {
+      if (!signal.aborted) handlers.onMessage(channel, payload);
+    });
+    await within(timeLimits.reply, redis.psubscribe(...PATTERNS));
+    onListening();
+    pings = setInterval(() => {
+      within(timeLimits.reply, redis.ping()).catch((error: unknown) => {
+        cause ??= error;
+        close();
+      });
+    }, PING_EVERY_MS);
+    await closed;
+    cause = broke() ?? cause;
+    throw new NoReply(cause === undefined ? 'connection lost' : errorMessage(cause), { cause });
+  } finally {
+    clearInterval(pings);
+    signal.removeEventListener('abort', close);
+    close();
+  }
+}

@@ -1,0 +1,136 @@
+import { CommandRate, programCalls } from '../model/health/command-rate';
+import { isInternal, isUndecided, parseClientList } from '../model/parse/client-list';
+import { SENDER_KEY, type Traffic, trafficOfSender } from '../model/sample-traffic';
+import { includesSlot } from '../model/slot-ranges';
+import { keySlot } from '../model/slots/key-slot';
+import type { ClusterView, ServerFacts } from '../model/snapshot';
+import { type Reply, ServerError } from './reply';
+
+type Ask = (commands: readonly (readonly string[])[]) => Promise<(Reply | ServerError)[]>;
+
+/** What a server has replied in one round of polling. */
+interface Poll {
+  /** ms */
+  readonly at: number;
+  readonly info: ReadonlyMap<string, string>;
+  readonly server: ServerFacts;
+  /** The reply to `INFO commandstats`, which sentinels do not have. */
+  readonly stats?: Reply | ServerError | undefined;
+  readonly cluster?: ClusterView | undefined;
+}
+
+/** What was learned from CLIENT LIST. */
+interface Listing {
+  readonly internal: number;
+  readonly sentinels: number;
+  readonly traffic?: Traffic | undefined;
+  readonly hasSampleData?: boolean;
+}
+
+/** Connections are listed when they have changed, and otherwise this often. ms */
+const RELIST_MS = 30_000;
+
+/** A list takes about 350 bytes per connection. Longer ones are requested only every {@link RELIST_MS}, or never. */
+const CONNECTIONS = { few: 100, most: 1000 };
+
+/** Polling, sentinels and replicas stay below this many commands per second. */
+const BACKGROUND_RATE = 20;
+
+const SENDER_SLOT = keySlot(SENDER_KEY);
+
+/** Tells how much programs use one server process, apart from what Topology Lab and other nodes do there. */
+export class UsageMeter {
+  readonly #rate = new CommandRate();
+  /** Besides writes, a master passes on messages and the frames of transactions. */
+  readonly #replicated = new Set(['publish', 'spublish', 'multi', 'exec']);
+  readonly #classified = new Set(['ping', ...this.#replicated]);
+  #listing: Listing = { internal: 1, sentinels: 0 };
+  #listedAt = Number.NEGATIVE_INFINITY;
+  /** The server's counters at the last listing; undefined if that has to be repeated. */
+  #listedFor: string | undefined;
+  #isRefused = false;
+
+  constructor(readonly runId: string) {}
+
+  /** The server's facts with only the programs' share. Usually asks nothing. @throws NoRoute, NoReply */
+  async measure(poll: Poll, ask: Ask): Promise<ServerFacts> {
+    const { at, info, server, stats } = poll;
+    const accepted = Number(info.get('total_connections_received') ?? 0);
+    const clients = await this.#countClients(poll, accepted, ask);
+    const { sentinels, traffic, hasSampleData } = this.#listing;
+    let rate: number | undefined;
+    if (typeof stats === 'string') {
+      const calls = programCalls(stats);
+      const replicated = info.get('role') === 'slave' ? await this.#findReplicated(calls, ask) : undefined;
+      rate = this.#rate.update({ at, calls, accepted, clients, sentinels, replicated });
+    }
+    // Until there are two readings, only the server's own figure tells whether it is busy.
+    const isBusy = (clients > 0 || traffic !== undefined) && server.opsPerSecond >= BACKGROUND_RATE;
+    return {
+      ...server,
+      connectedClients: clients,
+      opsPerSecond: rate ?? (isBusy ? server.opsPerSecond : 0),
+      ...(traffic && { sampleTraffic: traffic }),
+      ...(hasSampleData && { hasSampleData }),
+    };
+  }
+
+  async #countClients(poll: Poll, accepted: number, ask: Ask): Promise<number> {
+    const connections = poll.server.connectedClients;
+    const hasSenderSlot = mayHoldSenderKey(poll);
+    const counters = `${connections} ${accepted} ${hasSenderSlot}`;
+    const estimate = Math.max(0, connections - this.#listing.internal);
+    const hasChanged = counters !== this.#listedFor && connections <= CONNECTIONS.few;
+    if (this.#isRefused || (!hasChanged && poll.at - this.#listedAt < RELIST_MS)) return estimate;
+    if (connections > CONNECTIONS.most) {
+      this.#listing = { ...this.#listing, traffic: undefined, hasSampleData: false };
+      return estimate;
+    }
+    // Unlike EXISTS, this counts neither as a program's command nor as a cache miss.
+    const [list, bytes] = await ask([
+      ['CLIENT', 'LIST'],
+      ...(hasSenderSlot ? [['MEMORY', 'USAGE', SENDER_KEY]] : []),
+    ]);
+    if (list instanceof ServerError) {
+      // The command is renamed or denied. Asking again would fill the server's ACL LOG.
+      this.#isRefused = list.code === 'NOPERM' || list.code === 'ERR';
+      return estimate;
+    }
+    // As in connected_clients.
+    const all = parseClientList(String(list)).filter(({ kind }) => kind !== 'replica');
+    const internal = all.filter((client) => isInternal(client) || isUndecided(client)).length;
+    this.#listing = {
+      internal,
+      sentinels: all.filter(({ name }) => /^sentinel-[\da-f]+-cmd$/.test(name)).length,
+      traffic: all.flatMap(({ name }) => trafficOfSender(name) ?? []).at(-1),
+      hasSampleData: typeof bytes === 'number',
+    };
+    this.#listedAt = poll.at;
+    this.#listedFor = all.some(isUndecided) ? undefined : counters;
+    return all.length - internal;
+  }
+
+  /** Asks once for each command whether it writes. */
+  async #findReplicated(calls: ReadonlyMap<string, number>, ask: Ask): Promise<ReadonlySet<string>> {
+    const names = [...calls.keys()].filter((name) => !this.#classified.has(name));
+    if (names.length === 0) return this.#replicated;
+    const [described] = await ask([['COMMAND', 'INFO', ...names]]);
+    for (const [i, name] of names.entries()) {
+      this.#classified.add(name);
+      const [, , flags] = itemsOf(itemsOf(described)[i]);
+      if (itemsOf(flags).includes('write')) this.#replicated.add(name);
+    }
+    return this.#replicated;
+  }
+}
+
+const itemsOf = (reply: Reply | ServerError | undefined): Reply[] => (Array.isArray(reply) ? reply : []);
+
+/** Any other node would redirect us, and count that among the errors that its clients get. */
+function mayHoldSenderKey({ info, server, cluster }: Poll): boolean {
+  if (server.keys === 0 || info.get('role') !== 'master') return false;
+  if (!cluster) return true;
+  if (cluster.state !== 'ok' || cluster.open.some(({ slot }) => slot === SENDER_SLOT)) return false;
+  const slots = cluster.peers.find(({ id }) => id === cluster.myId)?.slots ?? [];
+  return includesSlot(slots, SENDER_SLOT);
+}

@@ -1,0 +1,52 @@
+import { Failure } from './model/failure';
+import { isRoleName, namesOf } from './model/node-names';
+import type { NodeSnapshot, TopologySnapshot } from './model/snapshot';
+import { text } from './model/text';
+import { findNodeByName, hasContainer, isPaused, observedRole } from './model/topology';
+
+/**
+ * Finds a node by one of its names, or the first that has the role `master`, `replica` or `sentinel`.
+ * @param wanted the first master if omitted
+ * @throws Failure that lists the nodes
+ */
+export function selectNode(topology: TopologySnapshot, wanted?: string): NodeSnapshot {
+  const role = wanted ?? 'master';
+  // Names come first: in many Compose files, a container is named "master", whatever its role is now.
+  if (!isRoleName(role) || topology.nodes.some(({ name }) => name === wanted))
+    return findNodeByName(topology, role);
+  const found = topology.nodes.find((node) => observedRole(node) === role);
+  if (found) return found;
+  throw new Failure(text('No {0} of {1} is responding', role, topology.name), {
+    why: `known: ${namesOf(topology.nodes) || 'none'}`,
+  });
+}
+
+/**
+ * Finds nodes in order to do something with their containers.
+ * @param wanted as for {@link selectNode}; if empty, all that have a container
+ * @throws Failure
+ */
+export function selectContainerNodes(topology: TopologySnapshot, wanted: readonly string[]): NodeSnapshot[] {
+  if (wanted.length === 0) return topology.nodes.filter(hasContainer);
+  const nodes = [...new Set(wanted.map((one) => selectNode(topology, one)))];
+  const absent = nodes.find(({ container }) => !container);
+  if (absent) throw new Failure(text('{0} has no container on this engine', absent.name));
+  return nodes;
+}
+
+/**
+ * `unpause master` undoes `pause master`, although another node may be master by now. So a role means a paused node.
+ * @returns its name; otherwise what was wanted
+ * @throws Failure if several could be meant
+ */
+export function pausedNodeFor({ nodes }: TopologySnapshot, wanted: string): string {
+  if (!isRoleName(wanted) || nodes.some(({ name }) => name === wanted)) return wanted;
+  const isSentinel = wanted === 'sentinel';
+  const names = nodes
+    .filter((node) => isPaused(node) && (node.intended === 'sentinel') === isSentinel)
+    .map(({ name }) => name);
+  if (names.length <= 1 || isSentinel) return names[0] ?? wanted;
+  throw new Failure(text('Several nodes are paused, and they cannot tell their roles'), {
+    next: text('Name the one that you mean: {0}.', names.join(', ')),
+  });
+}

@@ -1,0 +1,315 @@
+import { posix } from 'node:path';
+import { inspectContainer } from '../docker/containers/containers';
+import type { Engine } from '../docker/engine';
+import { readPlainFile } from '../docker/files/files';
+import { rememberPasswords } from '../known-passwords';
+import { serviceOf } from '../model/compose-labels';
+import { usualName } from '../model/config/directives';
+import { isSecretName } from '../model/mask';
+import { configString } from '../model/quoting';
+import type { Login } from '../model/secrets';
+import type { Persistence } from '../model/spec';
+import {
+  type Configuration,
+  type Directive,
+  directivesIn,
+  parsePort,
+  readConfiguration,
+  type TlsDirectives,
+  type TlsFilePaths,
+} from './configuration';
+import type { ConfigSource, ContainerAlias, Monitored } from './container';
+import { IMAGES } from './images';
+import type { Restart } from './next-restart';
+import type { KnownServer } from './read-start';
+import { fileOfCommand, isSentinelCommand, optionLines } from './server-command';
+import { isKnown, plainWord } from './traced';
+
+/**
+ * How a container's server was started, according to its command, environment, and configuration file. Where a script is
+ * not followed, these are only hints for connecting, and `follows` and `persistence` are undefined.
+ */
+export interface Startup {
+  /** Whether its command starts a server, rather than something merely related to one. */
+  readonly isServer: boolean;
+  /** Whether it may start several servers. */
+  readonly several: boolean;
+  readonly sentinel: boolean;
+  /** Whether the container was started just now, and not because it had crashed. */
+  readonly isStarting: boolean;
+  /** The absolute path of the server's configuration file in the container. Undefined if its command names none. */
+  readonly configFile: string | undefined;
+  readonly source: ConfigSource;
+  /** Its file's lines, then its options. Contains secrets. */
+  readonly directives: readonly Directive[];
+  /** The configured port. If there are two, the one to connect to. */
+  readonly port: number | undefined;
+  /** The second port if the server accepts connections both with and without TLS. Peers may refer to it by that one. */
+  readonly otherPort: number | undefined;
+  /** The port to try first: the configured one, or else the image's, or else the default. */
+  readonly expectedPort: number;
+  readonly login: Login | undefined;
+  /** Its names in its networks. */
+  readonly aliases: readonly string[];
+  /** The names that `--link` gives to other containers, for this one alone. */
+  readonly links: readonly ContainerAlias[];
+  /** The id of the container whose network it shares, if any. */
+  readonly joins?: string | undefined;
+  /** The masters in a sentinel's file. */
+  readonly monitors: readonly Monitored[];
+  /** The master that it certainly replicates when it starts. */
+  readonly follows: Configuration['follows'];
+  /** The same, or else the master that a script which is not followed seems to give it. */
+  readonly mayFollow: Configuration['follows'];
+  /** Whether a script may write its configuration file, or choose its arguments, at a start. */
+  readonly isScripted: boolean;
+  /** Whether its command does nothing but start the server, through its image's own entry point at most. */
+  readonly runsOnlyServer?: boolean;
+  /** Whether every start gives a sentinel an id, whatever its configuration file has until then. */
+  readonly getsIdAtStart?: boolean;
+  /** The file where a cluster node stores its view of the cluster. */
+  readonly clusterFile: string | undefined;
+  /** The file that holds its last snapshot, if it has saved one. */
+  readonly snapshotFile: string;
+  /** The file that lists the parts of its append-only file, if it has one and is Redis 7 or later. */
+  readonly appendOnlyManifest: string;
+  /** How it keeps its data on disk. Undefined unless that, and whether it starts as a replica, are certain. */
+  readonly persistence: Persistence | undefined;
+  /** Set if its data folder is emptied when it stops, or if its command may have chosen another one. */
+  readonly dataFolder?: 'tmpfs' | 'unknown' | undefined;
+  /** With absolute paths in the container. */
+  readonly tls: TlsDirectives | undefined;
+}
+
+const PORT_VARIABLES = ['PORT_NUMBER', 'SENTINEL_PORT_NUMBER', 'PORT'];
+
+const PASSWORD_VARIABLES = ['PASSWORD', 'SENTINEL_PASSWORD'];
+
+/** By then a server listens, even on a busy machine. ms */
+const STARTING_MS = 10_000;
+
+export const SENTINEL_PORT = 26_379;
+
+/** Reads how a container's server was started. @throws Failure, Cancelled */
+export async function readStartup(engine: Engine, id: string): Promise<Startup> {
+  const inspected = await inspectContainer(engine, id);
+  const { Config, HostConfig, NetworkSettings, State, RestartCount, Mounts } = inspected;
+  const env = new Map(
+    (Config.Env ?? []).map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
+  );
+  // The reader of scripts is large, and an engine without containers never needs it.
+  const { Restart } = await import('./next-restart');
+  const restart = new Restart(engine, inspected);
+  const read = async (path: string | undefined) => path && (await restart.read(path));
+  const known = await restart.server();
+  const { isServer, several, sentinel, configFile, options } = await commandOf(restart, known, env);
+  // Later settings override earlier ones: first the file, then the arguments.
+  const file = await read(configFile);
+  const content = [file ?? '', options].join('\n');
+  const told = readConfiguration(content);
+  const next = known && readConfiguration(linesOf(known));
+  const { folder, clusterFile, snapshotFile, appendOnlyManifest, follows } = next ?? told;
+  const isCertain = (...names: string[]) =>
+    known !== undefined && names.every((name) => isSettled(known, name));
+  const { tls } = told;
+  const plainPort = told.port ?? parsePort(variable(env, PORT_VARIABLES));
+  const usual = usualPort(Object.keys(Config.ExposedPorts ?? {}), sentinel);
+  const port = tls?.wanted ? tls.port : plainPort;
+  const other = tls?.wanted ? (plainPort ?? usual) : tls?.port;
+  const inFolder = (file: string) =>
+    posix.resolve(known?.folder ?? restart.container.folder, folder ?? '', file);
+  const networks: readonly (EndpointNames | undefined)[] = Object.values(NetworkSettings.Networks ?? {});
+  const inMemory = [
+    ...Object.keys(HostConfig?.Tmpfs ?? {}),
+    ...(Mounts ?? []).flatMap((one) => (one.Type === 'tmpfs' ? one.Destination : [])),
+  ];
+  const isTmpfs = inMemory.some((path) => posix.resolve('/', path) === inFolder('.'));
+  const directives = directivesIn(content);
+  const login =
+    readConfiguration(`${content}\n${(await read(told.aclFile)) ?? ''}`).login ??
+    (await loginElsewhere(env, read));
+  const aliases = networks.flatMap((n) => [...(n?.Aliases ?? []), ...(n?.DNSNames ?? [])]);
+  rememberPasswords(
+    [login?.password, ...passwordsIn(env, directives)],
+    [
+      posix.basename(inspected.Name ?? ''),
+      ...(Config.Image ?? '').split(/[/:]/),
+      ...aliases,
+      ...told.monitors.map(({ name }) => name),
+    ],
+  );
+  return {
+    isServer,
+    several,
+    sentinel,
+    isStarting:
+      State.Running &&
+      !RestartCount &&
+      Date.now() - engine.onOurClock(Date.parse(State.StartedAt)) < STARTING_MS,
+    configFile,
+    directives,
+    source: {
+      service: serviceOf({ rawLabels: Config.Labels ?? {} }),
+      entryPoint: [Config.Entrypoint ?? []].flat(),
+      options,
+      file: configFile === undefined ? undefined : { path: configFile, content: file ?? '' },
+    },
+    port,
+    otherPort: tls?.alone ? undefined : other,
+    expectedPort: port ?? usual,
+    login,
+    aliases,
+    links: [...(HostConfig?.Links ?? []), ...networks.flatMap((n) => n?.Links ?? [])].map(parseLink),
+    joins: /^container:(.+)$/.exec(HostConfig?.NetworkMode ?? '')?.[1],
+    monitors: sentinel ? told.monitors : [],
+    follows: isCertain('replicaof') ? follows : undefined,
+    mayFollow: follows?.ip ? follows : undefined,
+    isScripted: !known?.command || known.file?.isWritten === true,
+    runsOnlyServer: known?.command !== undefined && !runsMore([inspected.Path, ...inspected.Args]),
+    getsIdAtStart: known !== undefined && setsSentinelId(known),
+    clusterFile: clusterFile && inFolder(clusterFile),
+    snapshotFile: inFolder(snapshotFile),
+    appendOnlyManifest: inFolder(appendOnlyManifest),
+    persistence: isCertain('replicaof', 'appendonly', 'save') ? next?.persistence : undefined,
+    dataFolder: isTmpfs ? 'tmpfs' : isCertain(...DATA_PATHS) ? undefined : 'unknown',
+    tls: tls && { ...tls, files: withPaths(tls.files, inFolder) },
+  };
+}
+
+/** Whether a command names a script, or gives a shell more than one command. */
+const runsMore = (command: readonly string[]): boolean =>
+  command.some(
+    (word, i) =>
+      (/\.sh\b/.test(word) && !word.endsWith('docker-entrypoint.sh')) ||
+      (/^-\w*c$/.test(command[i - 1] ?? '') && /[;&|`\n]|\$\(/.test(word.replaceAll('\\\n', '').trim())),
+  );
+
+/** The passwords in a container's variables and settings. A reference to a variable is none. */
+function passwordsIn(env: ReadonlyMap<string, string>, directives: readonly Directive[]): string[] {
+  const inSettings = directives.flatMap(([name, ...values]) => {
+    if (name === 'user') return values.flatMap((rule) => (rule.startsWith('>') ? rule.slice(1) : []));
+    return isSecretName(name === 'sentinel' ? (values[0] ?? '') : name) ? values.slice(-1) : [];
+  });
+  return [
+    ...[...env].flatMap(([name, value]) => (isSecretName(name) ? value : [])),
+    ...inSettings.filter((value) => !/^\$\{?\w+\}?$/.test(value)),
+  ];
+}
+
+const DATA_PATHS = ['dir', 'dbfilename', 'appenddirname', 'appendfilename'];
+
+const isSettled = ({ directives }: KnownServer, name: string): boolean =>
+  directives.every(({ words }) => usualName(words[0]?.value ?? '') !== name || words.every(isKnown));
+
+const setsSentinelId = ({ directives, file }: KnownServer): boolean =>
+  directives.some(
+    ({ words: [name, setting, id] }) =>
+      `${name?.value} ${setting?.value}`.toLowerCase() === 'sentinel myid' &&
+      id !== undefined &&
+      isKnown(id) &&
+      !id.chars[0]?.spans.some((span) => span.file === file?.path),
+  );
+
+/** A value that is unknown is left empty. */
+const linesOf = ({ directives }: KnownServer): string =>
+  directives
+    .map(({ words }) => words.map((word) => configString(isKnown(word) ? word.value : '')).join(' '))
+    .join('\n');
+
+type Command = Pick<Startup, 'isServer' | 'several' | 'sentinel' | 'configFile'> & {
+  readonly options: string;
+};
+
+async function commandOf(
+  restart: Restart,
+  known: KnownServer | undefined,
+  env: ReadonlyMap<string, string>,
+): Promise<Command> {
+  const { image, folder } = restart.container;
+  const guess = known ? undefined : await restart.guess();
+  const command = known?.command ?? guess?.command;
+  const bitnami = image?.family === 'bitnami' ? image : undefined;
+  const named = command && fileOfCommand(command);
+  const written = named && isKnown(named) ? posix.resolve(folder, named.value) : undefined;
+  // An unknown image may be built on a known one, so we try the variables of all of those, such as REDIS_EXTRA_FLAGS.
+  const variables = known ? [known.extraFlags] : IMAGES.map(({ extraFlags }) => extraFlags);
+  const flags = variables.map((name) => env.get(name ?? '')).find(Boolean) ?? '';
+  const isServer = known !== undefined || guess !== undefined || bitnami !== undefined;
+  return {
+    isServer,
+    several: guess?.several ?? !isServer,
+    sentinel: known?.isSentinel ?? (isSentinelCommand(command ?? []) || bitnami?.kind === 'sentinel'),
+    configFile: bitnami && !named ? bitnami.configFile : known ? known.file?.path : written,
+    options: [
+      optionLines(command ?? []),
+      optionLines(flags.split(/\s+/).filter(Boolean).map(plainWord)),
+    ].join('\n'),
+  };
+}
+
+/** The server changes to its `dir` before it reads these files, so relative paths start there. */
+function withPaths({ authority, own, mutual }: TlsFilePaths, from: (file: string) => string): TlsFilePaths {
+  return {
+    authority: authority && from(authority),
+    own: own && { ...own, certificate: from(own.certificate), key: from(own.key) },
+    mutual,
+  };
+}
+
+interface EndpointNames {
+  readonly Aliases?: string[] | null;
+  readonly DNSNames?: string[] | null;
+  readonly Links?: string[] | null;
+}
+
+/** The engine writes `/main:/copy/master` for the default network, and `main:master` for others. */
+function parseLink(link: string): ContainerAlias {
+  const [container = '', alias = container] = link.split(':');
+  return { container: posix.basename(container), alias: posix.basename(alias) };
+}
+
+/** The default port, unless the image exposes exactly one port and it is a different one. */
+function usualPort(exposed: readonly string[], sentinel: boolean): number {
+  const usual = sentinel ? SENTINEL_PORT : 6379;
+  const inside = exposed.filter((port) => port.endsWith('/tcp')).map((port) => Number.parseInt(port, 10));
+  const [only] = inside;
+  // The official images expose the data port, also when they run a sentinel.
+  return only === 6379 || inside.length !== 1 ? usual : (only ?? usual);
+}
+
+type Read = (path: string | undefined) => Promise<string | undefined>;
+
+/** Finds a login in a variable, or in a file named by a variable, which is how Docker secrets are passed. */
+async function loginElsewhere(env: ReadonlyMap<string, string>, read: Read): Promise<Login | undefined> {
+  const files = PASSWORD_VARIABLES.map((name) => `${name}_FILE`);
+  const password =
+    variable(env, PASSWORD_VARIABLES) || ((await read(variable(env, files) || undefined)) ?? '').trim();
+  return password === '' ? undefined : { password };
+}
+
+/** The value of the first of these variables that is set, for Redis or Valkey. Empty if there is none. */
+function variable(env: ReadonlyMap<string, string>, names: readonly string[]): string {
+  return names.flatMap((name) => [env.get(`REDIS_${name}`), env.get(`VALKEY_${name}`)]).find(Boolean) ?? '';
+}
+
+/** Undefined also for a folder, which the engine creates in place of a mounted file that does not exist. */
+async function textOf(engine: Engine, id: string, path: string): Promise<string | undefined> {
+  return (await readPlainFile(engine, id, path))?.content.toString('utf8');
+}
+
+/**
+ * The id of a node that is not running, read from its `nodes.conf` (the line with `myself`) or `sentinel.conf`. Empty
+ * if there is no such file.
+ * @throws Failure, Cancelled
+ */
+export async function idsOnFile(
+  engine: Engine,
+  containerId: string,
+  { clusterFile, sentinel, configFile }: Startup,
+): Promise<readonly string[]> {
+  const [file, line] = sentinel
+    ? [configFile, /^sentinel myid "?([0-9a-f]{40})/m]
+    : [clusterFile, /^([0-9a-f]{40}) \S+ \S*\bmyself\b/m];
+  const own = file && line.exec((await textOf(engine, containerId, file)) ?? '')?.[1];
+  return own ? [own] : [];
+}

@@ -1,0 +1,59 @@
+/** How the reader gives up. Whatever it does not follow exactly makes the whole start unknown. */
+import { type Text, text } from '../model/text';
+import type { Span } from './traced';
+
+/** Why a start is not only unknown, but wrong. `lineBreak`: what was meant as further arguments is run as a command. */
+export type StartFault =
+  | { readonly kind: 'lineBreak' | 'foldedDocument' | 'carriageReturn' | 'byteOrderMark' }
+  | { readonly kind: 'noValue'; readonly option: string; readonly isLast: boolean }
+  | { readonly kind: 'unreadFile' | 'replacedMount'; readonly path: string };
+
+export class Unknown extends Error {
+  override readonly name = 'Unknown';
+
+  /** @param why contains no values, since any of them may be a password */
+  constructor(
+    readonly why: Text,
+    readonly span?: Span | undefined,
+    readonly fault?: StartFault | undefined,
+  ) {
+    super(why.key);
+  }
+}
+
+export const unlistedSyntax = (form: string, span: Span | undefined): Unknown =>
+  new Unknown(text('the script uses “{0}” in a way that is not followed', form), span);
+
+export const invalidSyntax = (span: Span | undefined): Unknown =>
+  new Unknown(text('the script has a syntax error, or syntax that is not followed'), span);
+
+export const unlistedCommand = (span: Span | undefined): Unknown =>
+  new Unknown(text('it runs a program whose effects are not known'), span);
+
+export const wouldFail = (span: Span | undefined, fault?: StartFault): Unknown =>
+  new Unknown(text('a command of the script would fail'), span, fault);
+
+export const tooComplex = (span?: Span): Unknown =>
+  new Unknown(text('its scripts or files are too large, or nested too deeply'), span);
+
+export const LIMITS = {
+  /** Characters in one script. */
+  script: 65_536,
+  /** Blocks, quotes and substitutions inside each other. */
+  nesting: 32,
+  /** Scripts, functions and wrappers that call each other, and files that include each other. */
+  calls: 12,
+  /** Commands, characters and lines that are handled for one start. A comment line is one step. */
+  steps: 500_000,
+} as const;
+
+/** Counts the work, since a short script can loop, call itself, or double a variable again and again. */
+export class Budget {
+  steps = 0;
+
+  /** @throws Unknown */
+  spend(steps: number): void {
+    this.steps += steps;
+    if (this.steps > LIMITS.steps) throw tooComplex();
+  }
+}

@@ -1,0 +1,52 @@
+import { LABEL } from '../docker/labels';
+import type { Backup, BackupShard } from '../model/backup';
+import { isNumber, isString, listOf, matching, objectWith, optional } from '../model/util/guards';
+import { isRecord, parseJson } from '../model/util/json';
+import { isShape, readSpec } from './spec';
+
+/** Version of the backup record's format. */
+const BACKUP_VERSION = 1;
+
+/**
+ * The labels of the volume that holds a backup's files. Without a record volume, they mean that the backup is
+ * unfinished.
+ */
+export function filesLabels(id: string, name: string, topology: string): Record<string, string> {
+  return { [LABEL.saved]: id, [LABEL.savedName]: name, [LABEL.savedFrom]: topology };
+}
+
+/** The labels of the record volume, which is created last: it marks the backup as complete and describes it. */
+export function recordLabels(backup: Backup): Record<string, string> {
+  const { id, name, topology } = backup;
+  return {
+    ...filesLabels(id, name, topology.name),
+    [LABEL.savedRecord]: JSON.stringify({ version: BACKUP_VERSION, ...backup }),
+  };
+}
+
+/** Reads a backup record. Anyone can write labels, so incomplete or invalid ones yield undefined, never an error. */
+export function readBackupLabel(labels: Readonly<Record<string, string>>): Backup | undefined {
+  const id = labels[LABEL.saved];
+  const record = parseJson(labels[LABEL.savedRecord]);
+  if (id === undefined || !isRecord(record) || record.version !== BACKUP_VERSION || record.id !== id)
+    return undefined;
+  const { name, topology, shape, server, at, shards } = record;
+  if (typeof name !== 'string' || typeof server !== 'string' || !isNumber(at)) return undefined;
+  if (!isOrigin(topology) || !isShape(shape)) return undefined;
+  if (!Array.isArray(shards) || shards.length === 0 || !shards.every(isShard)) return undefined;
+  const spec = readSpec(JSON.stringify(record.spec), shape);
+  return { id, name, topology, shape, spec, server, at, shards };
+}
+
+const isOrigin = objectWith<Backup['topology']>({ id: isString, name: isString });
+
+const isShard = objectWith<BackupShard>({
+  node: isString,
+  // It becomes part of a path, so it must not contain a folder.
+  file: matching(/^(?!\.+$)[\w.-]+$/),
+  keys: isNumber,
+  bytes: isNumber,
+  foreignSlots: optional(
+    listOf((range) => Array.isArray(range) && range.length === 2 && range.every(isNumber)),
+  ),
+});

@@ -1,0 +1,132 @@
+import { type Text, type TextArg, text } from '../model/text';
+
+/**
+ * What is observed of a topology, by the id under which it is stored. Reword freely: stored events show today's words. An
+ * id and the meaning of its arguments never change, so other arguments need a new id.
+ */
+const EVENT_TEXTS = {
+  // Containers
+  containerCreated: text('{0}: container created'),
+  containerRemoved: text('{0}: container removed'),
+  started: text('{0} started'),
+  signaled: text('{0} was sent a signal'),
+  stopped: text('{0} stopped'),
+  outOfMemory: text('{0} ran out of memory'),
+  paused: text('{0} paused'),
+  unpaused: text('{0} unpaused'),
+  disconnected: text('{0} was disconnected from its network'),
+  reconnected: text('{0} was reconnected to its network'),
+  killedByKernel: text('{0} was killed by the kernel: out of memory (exit code {1})'),
+  killed: text('{0} was killed (exit code {1})'),
+  terminated: text('{0} was terminated by a signal (exit code {1})'),
+  exited: text('{0} exited (exit code {1})'),
+
+  // Several containers
+  severalCreated: text('{0} containers created'),
+  severalRemoved: text('{0} containers removed'),
+  severalStarted: text('{0} nodes started'),
+  severalStopped: text('{0} nodes stopped'),
+  severalSignaled: text('{0} nodes were sent a signal'),
+  severalExited: text('{0} nodes exited'),
+  severalPaused: text('{0} nodes paused'),
+  severalUnpaused: text('{0} nodes unpaused'),
+  severalDisconnected: text('{0} nodes were disconnected from their network'),
+  severalReconnected: text('{0} nodes were reconnected to their network'),
+
+  // Servers
+  isMaster: text('{0} is master'),
+  isMasterInEpoch: text('{0} is master, epoch {1}'),
+  isReplica: text('{0} is now a replica'),
+  follows: text('{0} follows {1}'),
+  linkUp: text('{0} is connected to {1} again'),
+  linkDown: text('{0}: the connection to {1} is down'),
+  fullSync: text('{0} starts a full synchronization'),
+  syncRefused: text('{0} asked to synchronize, and was refused'),
+  newReplicationId: text('{0} has a new replication id, so its replicas may need a full sync'),
+  silent: text('{0} is not responding'),
+  silentBecause: text('{0} is not responding: {1}'),
+  loading: text('{0} is loading its data'),
+  responds: text('{0} responds again'),
+
+  // Clusters
+  mastersAgree: text('a majority of the masters agree that {0} is down'),
+  backInCluster: text('{0} is back in the cluster'),
+  clusterDown: text('the cluster is down'),
+  clusterUp: text('the cluster is up'),
+  moreSlots: text('{0} serves more slots'),
+  slotsMoved: text('{0}: {1} slots ({2})'),
+
+  // Sentinels
+  allSentinels: text('All sentinels'),
+  converted: text('{0} is turned back into a replica'),
+  repointed: text('{0} is pointed at the correct master'),
+  rebooted: text('{0} was restarted'),
+  reset: text('resets what it knows about {0}'),
+  monitored: text('monitors {0}'),
+  unmonitored: text('no longer monitors {0}'),
+  found: text('found {0}'),
+  downAfter: text('{0} is down (no reply for {1} s)'),
+  down: text('{0} is down'),
+  tilt: text('is in TILT mode (monitors, but takes no action) because its clock jumped or it ran too slowly'),
+  tiltEnded: text('is out of TILT mode'),
+
+  // The steps of a failover by sentinels
+  sentinelsAgree: text('enough sentinels agree that {0} is down ({1}, with a quorum of {2})'),
+  failoverRequested: text('requests a failover of {0}'),
+  voted: text('voted for {0} to lead the failover (epoch {1})'),
+  leads: text('leads the failover'),
+  failoverStarts: text('the failover is about to start'),
+  choosing: text('a replica is being chosen'),
+  chosen: text('{0} is chosen'),
+  chosenBehind: text('{0} is chosen: {1} behind the most up-to-date replica'),
+  promoting: text('{0} is being promoted'),
+  awaitingPromotion: text('waiting for {0} to become master'),
+  replicasTold: text('the other replicas are told to follow the new master'),
+  replicaTold: text('{0} is told to follow the new master'),
+  replicaFollows: text('{0} follows the new master'),
+  masterSaved: text('the sentinel saves the new master in its configuration'),
+  failoverComplete: text('the failover is complete'),
+  failoverTimedOut: text('the failover ended before all replicas were reconfigured'),
+  clientsNotified: text('clients are notified that {0} is master'),
+  aborts: text('aborts the failover of {0}: {1}'),
+  notElected: text('no sentinel got enough votes'),
+  noGoodReplica: text('no replica is suitable'),
+  promotionTimedOut: text('the chosen replica did not become master in time'),
+  masterBack: text('the master is back'),
+
+  // The headline of a failover
+  becameMaster: text('{0} became master'),
+  newMasterAfter: text('{0} → {1}: a new master after {2}'),
+  detached: text('{0} was detached from {1}'),
+  failedOverWithin: text('{0} → {1}: failed over within {2}'),
+  failedOver: text('{0} → {1}: failed over'),
+  theMaster: text('the master'),
+  failoverAborted: text('Failover of {0} aborted'),
+  failoverPending: text('Failover of {0}: no new master yet'),
+};
+
+export type EventId = keyof typeof EVENT_TEXTS;
+
+export const isEventId = (id: unknown): id is EventId =>
+  typeof id === 'string' && Object.hasOwn(EVENT_TEXTS, id);
+
+export const eventWords = (id: EventId, ...args: TextArg[]): Text => ({ ...EVENT_TEXTS[id], args });
+
+const IDS = new Map(Object.entries(EVENT_TEXTS).map(([id, { key }]) => [key, id as EventId]));
+
+/** Undefined unless these are today's words for an event. */
+export const idOfWords = ({ key }: Text): EventId | undefined => IDS.get(key);
+
+/** Releases up to 1.8 stored no ids. These are words that they had for the events that views tell apart. */
+const WITHOUT_ID: Readonly<Partial<Record<EventId, readonly string[]>>> = {
+  sentinelsAgree: ['agreed: {0} is down', 'agreed: {0} is down ({1} sentinels, {2} needed)'],
+  voted: ['vote for {0}, epoch {1}'],
+  replicasTold: ['the other replicas are being redirected'],
+  replicaTold: ['{0} is being redirected', '{0} connects to the new master'],
+  replicaFollows: ['{0} follows'],
+  masterSaved: ['the new master is adopted into the configuration'],
+};
+
+/** Whether a text, which may have been stored, tells one of these events. */
+export const tellsEvent = ({ key }: Text, ids: readonly EventId[]): boolean =>
+  ids.some((id) => EVENT_TEXTS[id].key === key || WITHOUT_ID[id]?.includes(key));

@@ -1,0 +1,81 @@
+/** A node's volume outlives its container, so it carries what is needed to create that container again. */
+
+import { isIP } from 'node:net';
+import type { ContainerSettings } from '../docker/containers/containers';
+import { LABEL, type NodeLabels, readNodeLabels, readTopologyLabels } from '../docker/labels';
+import type { VolumeRow } from '../docker/volumes/volumes';
+import type { MissingNode } from '../model/snapshot';
+import { isRecord, parseJson } from '../model/util/json';
+
+/** The labels for a node's volume. @param ofContainer those of its container */
+export const writeVolumeLabels = (
+  ofContainer: Readonly<Record<string, string>>,
+  { memoryMb, pidsLimit, publishOn, encryptNetwork }: ContainerSettings,
+): Record<string, string> => ({
+  ...ofContainer,
+  [LABEL.containerSettings]: JSON.stringify({ memoryMb, pidsLimit, publishOn, encryptNetwork }),
+});
+
+/** What a volume's name and labels say about its node. */
+export interface NodeVolume {
+  readonly volume: string;
+  readonly topology: string;
+  readonly node: string;
+  readonly container: string;
+  readonly isSentinel: boolean;
+  /** Undefined for a sentinel without {@link labels}. */
+  readonly port: number | undefined;
+  readonly machine: string | undefined;
+  readonly addition: string | undefined;
+  /** Those of its container. Undefined for volumes of versions before 1.3.0, as are the settings. */
+  readonly labels: NodeLabels | undefined;
+  readonly settings: ContainerSettings | undefined;
+}
+
+/** Undefined if it is not the volume of a node. Every version has named them `<container>-<beginning of the id>`. */
+export function readNodeVolume({ name: volume, labels: raw }: VolumeRow): NodeVolume | undefined {
+  const owner = readTopologyLabels(raw);
+  if (!owner) return undefined;
+  const { topology, name } = owner;
+  const [, container = '', port, sentinel] =
+    new RegExp(`^(${name}-(?:(\\d{1,5})|(sentinel-\\d+)))-${topology.slice(0, 8)}$`).exec(volume) ?? [];
+  if (container === '') return undefined;
+  const labels = readNodeLabels(raw);
+  return {
+    volume,
+    topology,
+    node: sentinel ?? container,
+    container,
+    isSentinel: sentinel !== undefined,
+    port: port === undefined ? labels?.port : Number(port),
+    machine: raw[LABEL.machine] || undefined,
+    addition: raw[LABEL.addition] || undefined,
+    labels,
+    settings: readSettings(raw[LABEL.containerSettings]),
+  };
+}
+
+/** Anyone can write labels, so an invalid one yields undefined, never an error. */
+function readSettings(json = ''): ContainerSettings | undefined {
+  const value = parseJson(json);
+  if (!isRecord(value)) return undefined;
+  const { memoryMb, pidsLimit, publishOn, encryptNetwork } = value;
+  if (typeof memoryMb !== 'number' || typeof pidsLimit !== 'number') return undefined;
+  if (typeof publishOn !== 'string' || isIP(publishOn) === 0) return undefined;
+  return { memoryMb, pidsLimit, publishOn, encryptNetwork: encryptNetwork === true };
+}
+
+/** The volumes of earlier versions do not tell their nodes' places, so these are approximate. */
+export function missingNode(from: NodeVolume, place: number): MissingNode {
+  const { topology, node, container, volume, machine, isSentinel, labels } = from;
+  return {
+    id: `${topology}/${node}`,
+    name: node,
+    intended: labels?.role ?? (isSentinel ? 'sentinel' : 'replica'),
+    shard: labels?.shard,
+    index: labels?.index ?? place,
+    port: from.port ?? 0,
+    remains: { containerName: container, volumeName: volume, machine },
+    answer: { kind: 'pending' },
+  };
+}

@@ -1,0 +1,67 @@
+import { containsPassword } from '../model/mask';
+import { APP_RIGHTS, type Shape, type Spec } from '../model/spec';
+import { type Guard, isNumber, isString, listOf, objectWith, oneOf, optional } from '../model/util/guards';
+import { isRecord, parseJson } from '../model/util/json';
+import {
+  extraConfigProblem,
+  imageProblem,
+  masterNameProblem,
+  nameProblem,
+  setsNodeTimeout,
+} from '../model/validate-spec';
+
+const SHAPES: readonly unknown[] = ['replication', 'sentinel', 'cluster'] satisfies Shape[];
+
+export const isShape = (value: unknown): value is Shape => SHAPES.includes(value);
+
+/**
+ * Reads the spec from a label's JSON. Returns undefined unless it is valid for the shape: callers rely on its fields
+ * being present, and on nothing reaching a file or command that the user could not have asked for. Never throws.
+ */
+export function readSpec(json: string | undefined, shape: Shape): Spec | undefined {
+  const value = parseJson(json);
+  // Version 1.0 accepted some passwords as extra configuration lines. Servers have the topology's own password without
+  // them, and from here they would reach files, exports, and the labels of new nodes. It also accepted a node timeout,
+  // which had no effect.
+  if (isRecord(value) && Array.isArray(value.extraConfig))
+    value.extraConfig = value.extraConfig.filter(
+      (line) => typeof line !== 'string' || !(containsPassword(line) || setsNodeTimeout(line)),
+    );
+  return isSpec(value, shape) ? value : undefined;
+}
+
+const NUMBERS: Readonly<Record<Shape, readonly string[]>> = {
+  replication: ['replicas'],
+  sentinel: [
+    'replicas',
+    'sentinels',
+    'quorum',
+    'firstSentinelPort',
+    'downAfterMs',
+    'failoverTimeoutMs',
+    'parallelSyncs',
+  ],
+  cluster: ['masters', 'replicasPerMaster', 'nodeTimeoutMs'],
+};
+
+const hasNoProblem =
+  (problem: (value: string) => unknown): Guard =>
+  (value) =>
+    isString(value) && problem(value) === undefined;
+
+const hasCommonFields = objectWith({
+  name: hasNoProblem((name) => nameProblem(name, [])),
+  image: hasNoProblem(imageProblem),
+  auth: oneOf(['none', 'password', 'users']),
+  appRights: optional(oneOf(APP_RIGHTS)),
+  tls: optional(oneOf([true])),
+  clients: optional(oneOf(['host', 'containers'])),
+  masterName: optional(hasNoProblem(masterNameProblem)),
+  persistence: oneOf(['none', 'aof', 'rdb']),
+  maxmemoryMb: optional(isNumber),
+  extraConfig: listOf(hasNoProblem(extraConfigProblem)),
+  firstPort: isNumber,
+});
+
+const isSpec = (value: unknown, shape: Shape): value is Spec =>
+  hasCommonFields(value) && value.shape === shape && NUMBERS[shape].every((field) => isNumber(value[field]));

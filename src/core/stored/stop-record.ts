@@ -1,0 +1,17 @@
+import type { StopRecord } from '../model/copies/stop-record';
+import { each, isNumber, isString, listOf, objectWith, oneOf, optional } from '../model/util/guards';
+import { isRecord } from '../model/util/json';
+
+const isPosition = objectWith({ replicationId: isString, offset: isNumber });
+
+/** Anyone can write labels. The records of 1.7.0 have neither `files` nor `keys`. */
+export const isStopRecord = objectWith<StopRecord & { kind: string }>({
+  kind: oneOf(['position']),
+  node: isString,
+  ...each(listOf(isPosition), 'reaches', 'endsAt'),
+  links: listOf(objectWith({ from: isPosition, to: isPosition })),
+  parts: listOf(isRecord),
+  files: optional(listOf(isRecord)),
+  keys: (keys) => isNumber(keys ?? 0),
+  killedAt: optional(isPosition),
+});

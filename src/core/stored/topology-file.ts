@@ -1,0 +1,13 @@
+import type { Spec } from '../model/spec';
+
+/**
+ * What a file meant by leaving a field out when a topology was created from it. Up to 1.7, the quorum was 2 for any number
+ * of sentinels.
+ */
+export const impliedByOlderFile = (
+  current: Spec,
+  given: Readonly<Record<string, unknown>>,
+): { quorum?: number } =>
+  current.shape === 'sentinel' && current.quorum === 2 && current.sentinels === given.sentinels
+    ? { quorum: 2 }
+    : {};

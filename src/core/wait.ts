@@ -1,0 +1,62 @@
+/** Waiting and polling. Deadlines are on the monotonic clock, so setting the time of day neither ends nor extends a wait. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cancelled } from './model/failure';
+
+export interface Pace {
+  /** ms */
+  readonly timeoutMs: number;
+  /** The pause between two looks. ms */
+  readonly everyMs: number;
+  /** Ends a pause with Cancelled. */
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Looks at once, and again until it finds what is awaited or a look ends after the deadline.
+ * @returns what the last look found, awaited or not
+ */
+export async function poll<T>(
+  look: () => T | Promise<T>,
+  isAwaited: (found: T) => boolean,
+  { timeoutMs, everyMs, signal }: Pace,
+): Promise<T> {
+  for (const end = performance.now() + timeoutMs; ; await rest(everyMs, signal)) {
+    const found = await look();
+    if (isAwaited(found) || performance.now() >= end) return found;
+  }
+}
+
+/** Returns when the condition no longer holds, or at the deadline. It is not checked after that. */
+export async function waitWhile(
+  holds: () => boolean | Promise<boolean>,
+  { timeoutMs, everyMs, signal }: Pace,
+): Promise<void> {
+  const end = performance.now() + timeoutMs;
+  while (performance.now() < end && (await holds())) await rest(everyMs, signal);
+}
+
+/** Tries again after an error that may pass. @throws any other error, or the last one after the deadline */
+export async function retry<T>(
+  attempt: () => Promise<T>,
+  mayPass: (error: unknown) => boolean,
+  { timeoutMs, everyMs, signal }: Pace,
+): Promise<T> {
+  for (const end = performance.now() + timeoutMs; ; await rest(everyMs, signal)) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!mayPass(error) || performance.now() >= end) throw error;
+    }
+  }
+}
+
+/** A timer that is set to more fires at once. ms */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/** Does nothing for a while. @throws Cancelled as soon as the signal is aborted */
+export async function rest(ms: number, signal?: AbortSignal): Promise<void> {
+  await sleep(Math.min(ms, MAX_TIMER_MS), undefined, { signal }).catch(() => {
+    throw new Cancelled();
+  });
+}

@@ -1,0 +1,24 @@
+import type { ServerUrl } from '../../core/model/addresses/server-url';
+import type { Login } from '../../core/model/secrets';
+
+/** Paths of PEM files, and the name to expect in certificates if it is not that of the host. */
+export interface TlsOptions {
+  readonly cacert?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly sni?: string | undefined;
+}
+
+/** What the user said about servers to watch. The editor stores it, so it holds no secret. */
+export interface AddressEntry extends ServerUrl, TlsOptions {
+  /** The announced addresses, as `host:port`, that may be sent the passwords. The seeds always may. */
+  readonly allowed: readonly string[] | 'all';
+  /** The servers that were last found from the seeds, as `host:port`. They are dialed if no seed answers. */
+  readonly known?: readonly string[];
+}
+
+export interface AddressAccess {
+  readonly entry: AddressEntry;
+  /** Tried in this order: sentinels may have another login than data nodes. */
+  readonly logins: readonly Login[];
+}

@@ -1,0 +1,130 @@
+import { createHash } from 'node:crypto';
+import { projectOf, serviceOf } from '../../core/model/compose-labels';
+import type { Group } from './grouping/group-servers';
+import type { ServerRecord } from './grouping/sighting';
+
+/** A discovered topology's stable id and display name. */
+interface TopologyIdentity {
+  readonly id: string;
+  readonly name: string;
+}
+
+/**
+ * Assigns ids that are the same in every window and after containers restart. An id is derived from a cluster's
+ * smallest node id, or else from the data nodes' first container name, and from the engine, since another engine may
+ * have containers with the same names. Within a window, a group keeps the id that most of its members had before.
+ * @param engine the engine's id
+ */
+export function identify(groups: readonly Group[], engine: string): ReadonlyMap<Group, TopologyIdentity> {
+  const names = namesOf(groups);
+  const taken = new Set<string>();
+  const bySize = [...groups].sort((a, b) => b.members.length - a.members.length);
+  return new Map(
+    bySize.map((group) => {
+      const fresh = newId(withoutContested(group, groups), engine);
+      const wanted = [...formerIds(group), fresh];
+      const id = wanted.find((one) => !taken.has(one)) ?? `${fresh}-${taken.size}`;
+      taken.add(id);
+      return [group, { id, name: names.get(group) ?? id }];
+    }),
+  );
+}
+
+/**
+ * The former ids of at least half of the members, most common first. Sentinels count only if there are no data nodes,
+ * as they may belong to several topologies.
+ */
+function formerIds({ members }: Group): string[] {
+  const known = placed(members).filter((s) => s.before !== undefined);
+  const votes = new Map<string, number>();
+  for (const { before = '' } of known) votes.set(before, (votes.get(before) ?? 0) + 1);
+  return [...votes]
+    .filter(([, count]) => count * 2 >= known.length)
+    .sort((a, b) => b[1] - a[1] || a[0].localeCompare(b[0]))
+    .map(([id]) => id);
+}
+
+/** A replica that the sentinels of another topology claim too changes sides every few seconds. */
+function withoutContested(group: Group, groups: readonly Group[]): Group {
+  const viewsOf = ({ members }: Group) =>
+    members.flatMap(({ told }) => (told?.kind === 'sentinel' ? told.views : []));
+  const own = new Set(viewsOf(group).map(({ masterRunId }) => masterRunId));
+  const claimed = groups
+    .flatMap(viewsOf)
+    .filter(({ masterRunId }) => !own.has(masterRunId))
+    .flatMap(({ replicas }) => replicas.map(({ runId }) => runId));
+  const members = group.members.filter(
+    ({ told }) => told?.kind !== 'data' || !claimed.includes(told.server.runId),
+  );
+  return own.size > 0 && members.length > 0 ? { ...group, members } : group;
+}
+
+function newId({ members, missing }: Group, engine: string): string {
+  const nodeIds = members.flatMap(({ told }) =>
+    told?.kind === 'data' && told.cluster
+      ? told.cluster.peers.flatMap((p) => (p.flags.includes('handshake') ? [] : p.id))
+      : [],
+  );
+  const [first] = placed(members)
+    .map((s) => s.id)
+    .sort();
+  const anchor = nodeIds.sort()[0] ?? first ?? missing.map((g) => `${g.ip}:${g.port}`).sort()[0] ?? '';
+  return `found-${createHash('sha256').update(`${engine} ${anchor}`).digest('hex').slice(0, 12)}`;
+}
+
+/** The members that identify a topology: its data nodes, or its sentinels if there are none. */
+function placed(members: readonly ServerRecord[]): readonly ServerRecord[] {
+  const found = members.filter((s) => !s.ours);
+  const data = found.filter((s) => s.kind !== 'sentinel');
+  return data.length > 0 ? data : found;
+}
+
+/**
+ * The Compose project's name, or else the common prefix of the container names. Duplicates get a distinguishing suffix.
+ */
+function namesOf(groups: readonly Group[]): ReadonlyMap<Group, string> {
+  const plain = new Map(groups.map((group) => [group, plainName(group)]));
+  const all = [...plain.values()];
+  return new Map(
+    groups.map((group) => {
+      const name = plain.get(group) ?? '';
+      const twice = all.indexOf(name) !== all.lastIndexOf(name);
+      return [group, twice ? `${name} (${distinction(group)})` : name];
+    }),
+  );
+}
+
+function plainName({ members }: Group): string {
+  const own = placed(members);
+  const projects = new Set(own.map((s) => projectOf(s.row)));
+  const [project] = projects;
+  if (projects.size === 1 && project) return project;
+  const names = [...new Set(own.map((s) => s.row.facts.name))].sort();
+  const [first = '', ...others] = names;
+  if (others.length === 0) return first;
+  return commonBeginning(names) || leader(own)?.name || first;
+}
+
+/** Distinguishes a group from another with the same name, by its service or its first member. */
+function distinction({ members }: Group): string {
+  const own = placed(members);
+  const services = [...new Set(own.map((s) => serviceOf(s.row)))];
+  const [service] = services;
+  return (services.length === 1 && service) || leader(own)?.name || '';
+}
+
+/** The common prefix of all names, up to a word boundary. Empty if it is too short to be useful. */
+function commonBeginning(names: readonly string[]): string {
+  const [first = '', ...others] = names;
+  let length = first.length;
+  for (const name of others) while (!name.startsWith(first.slice(0, length))) length--;
+  const whole = names.every((n) => n.length === length || /[-_.]/.test(n[length] ?? ''));
+  const beginning = whole ? first.slice(0, length) : first.slice(0, length).replace(/[^-_.]*$/, '');
+  const name = beginning.replace(/[-_.]+$/, '');
+  return name.length >= 3 ? name : '';
+}
+
+/** The member that the group is named after: the first by name, so that a failover does not rename the group. */
+function leader(members: readonly ServerRecord[]): ServerRecord | undefined {
+  return [...members].sort((a, b) => a.id.localeCompare(b.id))[0];
+}

@@ -1,0 +1,46 @@
+import type { Application } from '../../core/application';
+import { findStoppedTopology } from '../../core/docker/records/stopped-topologies';
+import { Failure } from '../../core/model/failure';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { refreshAll, topologyNamed } from '../../core/monitor/lookup';
+import { unknownTopology } from '../../topologies/find-topologies';
+
+/** The containers that stand for a discovered topology. Its sentinels may also monitor others. */
+export function containersOf({ nodes }: TopologySnapshot): string[] {
+  const data = nodes.filter(({ intended, container }) => container && intended !== 'sentinel');
+  return [...new Set((data.length > 0 ? data : nodes).flatMap(({ container }) => container?.name ?? []))];
+}
+
+/**
+ * Treats topologies and containers that were created elsewhere as one complete topology, for as long as this process
+ * runs. The list becomes its name, so that advice names it in a way that works in the next command.
+ * @param list their names, separated by commas
+ * @throws Failure if one of them does not exist, or was created here
+ */
+export async function nameMembers({ sessions, monitor }: Application, list: string): Promise<void> {
+  await refreshAll(sessions);
+  const names = list.split(',').flatMap((name) => name.trim() || []);
+  const containers = names.flatMap((name) => {
+    const topology = topologyNamed(sessions, name)?.topology;
+    if (topology?.origin === 'created')
+      throw new Failure(
+        text('{0} was created by Topology Lab, so other servers cannot be grouped with it', name),
+      );
+    if (topology) return containersOf(topology);
+    if (monitor.discovery.containerNamed(name)) return [name];
+    throw unknownTopology(sessions, name);
+  });
+  monitor.discovery.nameMembers(list, containers);
+}
+
+/**
+ * Puts together the containers of a topology that was stopped under this id or name.
+ * @returns its name; undefined if there is none
+ * @throws Failure
+ */
+export async function recallMembers({ monitor }: Application, idOrName: string): Promise<string | undefined> {
+  const stopped = await findStoppedTopology(await monitor.connect(), idOrName);
+  if (stopped) monitor.discovery.nameMembers(stopped.name, stopped.containers);
+  return stopped?.name;
+}

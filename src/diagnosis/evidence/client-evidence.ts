@@ -1,0 +1,75 @@
+import { BUILT_IN } from '../../core/docker/connection/endpoint';
+import type { Engine } from '../../core/docker/engine';
+import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
+import type { ClientEvidence, Settings } from '../../core/model/observed/evidence';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { containerOf } from '../../core/model/topology';
+import type { Target } from '../../core/redis/dial';
+import { type TlsFilePaths, tlsWords } from '../../core/startup/configuration';
+import { readStartup } from '../../core/startup/read-startup';
+
+interface ClientSources {
+  /** Undefined for a server that is watched by address. */
+  readonly engine: Engine | undefined;
+  readonly target: Target | undefined;
+  readonly settings: Settings | undefined;
+  /** Whether the extension created the node's certificates. */
+  readonly certified: boolean;
+}
+
+/** How the user reaches a node from a shell, as we do. @throws Failure */
+export async function clientEvidence(
+  node: NodeSnapshot,
+  { engine, target, settings, certified }: ClientSources,
+): Promise<ClientEvidence> {
+  const login = await target?.login?.();
+  const known = { user: login?.user, needsPassword: login !== undefined };
+  if (target?.passwordInPod)
+    return {
+      ...known,
+      needsPassword: false,
+      passwordInPod: target.passwordInPod,
+      docker: undefined,
+      options: target.clientOptions ?? [],
+    };
+  if (!engine) return { ...known, docker: undefined, options: target?.clientOptions ?? [] };
+  const container = containerOf(node);
+  let tls: Pick<TlsFilePaths, 'authority' | 'own'> | undefined;
+  if (certified) tls = { authority: `${DATA_DIR}/${CA_CERTIFICATE}`, own: undefined };
+  else if (node.tls) tls = (await readStartup(engine, container.id)).tls?.files;
+  return {
+    ...known,
+    docker: dockerCommand(engine, container.machine),
+    engineOptions: engineOptions(engine),
+    options: [
+      ...hostOption(settings?.bind),
+      '-p',
+      String(node.port),
+      ...(login?.user === undefined ? [] : ['--user', login.user]),
+      ...(tls ? tlsWords(tls) : []),
+    ],
+  };
+}
+
+/** The client connects to 127.0.0.1 by default, where a server may not listen. */
+function hostOption(bind = ''): string[] {
+  const hosts = bind.split(' ').map((host) => host.replace(/^-/, ''));
+  const isLocal = hosts.some((host) => ['', '*', '0.0.0.0', '127.0.0.1', 'localhost'].includes(host));
+  return isLocal ? [] : ['-h', hosts[0] === '::*' ? '::1' : (hosts[0] ?? '')];
+}
+
+/** Names the engine unless `docker` chooses the same by itself. */
+function dockerCommand(engine: Engine, machine: string | undefined): string[] {
+  const member =
+    machine === undefined
+      ? engine
+      : engine.members[engine.machineFacts.findIndex(({ name }) => name === machine)];
+  const { source, host, name, tls } = (member ?? engine).endpoint;
+  if (source !== 'setting' && source !== 'built-in' && machine === undefined) return ['docker'];
+  // `docker -H` would lack the TLS certificates, which are stored with the Docker context.
+  return tls && name !== host ? ['docker', '--context', name] : ['docker', '-H', host];
+}
+
+function engineOptions({ endpoint: { source, name } }: Engine): string[] {
+  return source === BUILT_IN ? ['--engine', BUILT_IN] : source === 'setting' ? ['--engine', name] : [];
+}

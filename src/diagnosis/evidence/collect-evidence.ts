@@ -1,0 +1,192 @@
+import { cpuUsage, inspectContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { maskedEntries } from '../../core/known-passwords';
+import { holdsIn } from '../../core/model/copies/take-down-record';
+import { errorMessage } from '../../core/model/failure';
+import type { NodeEvidence, StrandedKeys } from '../../core/model/observed/evidence';
+import { settingsIn } from '../../core/model/observed/evidence';
+import { startsWithIn } from '../../core/model/rules/owners-choice';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { sourceCan } from '../../core/model/sources';
+import { containerOf, observedRole, selfPeer, serversBeside } from '../../core/model/topology';
+import { leftContainerOf } from '../../core/monitor/listing/left-containers';
+import { readStartup, type Startup } from '../../core/startup/read-startup';
+import { foreignSentinels } from '../findings/sentinel/foreign-sentinels';
+import { isMeantAsMaster, mayBeByChoice } from './choice-evidence';
+import { clientEvidence } from './client-evidence';
+import {
+  certificateEvidence,
+  containerEvidence,
+  type Inspected,
+  modulesEvidence,
+} from './container-evidence';
+import type { EvidenceRound } from './evidence-round';
+import { hasNoLink, logEvidence, needsLog, readLogFile, readOutput } from './log-evidence';
+import { lookupEvidence } from './lookup-evidence';
+import { otherServer, serversNear, unreadConfig } from './mount-evidence';
+import { portsSearchMisses } from './search-evidence';
+import { pathInCommand, sentinelFile, sharesSentinelId } from './sentinel-evidence';
+import { probeWrites, risenErrors, serverEvidence, strandedKeysOf } from './server-evidence';
+
+/** Makes a failed question leave out its own piece of evidence, and no other. */
+function tryingFor(node: NodeSnapshot, round: EvidenceRound) {
+  return async <T>(what: string, asking: () => Promise<T>): Promise<T | undefined> => {
+    try {
+      return await asking();
+    } catch (error) {
+      round.log.debug(`evidence of ${node.name}, ${what}: ${errorMessage(error)}`);
+      return undefined;
+    }
+  };
+}
+
+/**
+ * Gathers the evidence that findings need about one node. Whatever is not available is omitted, and the cause is
+ * logged.
+ */
+export async function gatherEvidence(
+  node: NodeSnapshot,
+  before: NodeEvidence | undefined,
+  round: EvidenceRound,
+): Promise<NodeEvidence> {
+  const trying = tryingFor(node, round);
+  const { engine } = round;
+  const isMaster = observedRole(node) === 'master';
+  const mayProbe = sourceCan(round.topology, 'probe');
+  const askStartup = (from: Engine) => trying('startup', () => readStartup(from, containerOf(node).id));
+  // Reading a container's files is the slowest part, so it begins at once if it is certain to be needed.
+  const startupOfMaster = engine && isMaster ? askStartup(engine) : undefined;
+  const [inspected, server, writesPaused, strandedKeys] = await Promise.all([
+    engine && trying('container', () => inspectContainer(engine, containerOf(node).id)),
+    trying('server', () => serverEvidence(node, before, round)),
+    isMaster
+      ? mayProbe
+        ? trying('pause', () => probeWrites(node, round))
+        : ('unknown' as const)
+      : undefined,
+    isMaster && selfPeer(node)
+      ? trying('keys', async () => (mayProbe ? strandedKeysOf(node, before, round) : undefined)).then(
+          (found): StrandedKeys => found ?? { kind: 'unknown' },
+        )
+      : undefined,
+  ]);
+  const client = await trying('client', () =>
+    clientEvidence(node, { ...round, target: round.targetTo(node.id), settings: server?.evidence.settings }),
+  );
+  const newErrors = risenErrors(server?.evidence.errors, before?.errors);
+  if (!engine) {
+    const told = { at: round.now(), ...server?.evidence, newErrors, writesPaused, strandedKeys, client };
+    return { ...told, ...(await podLogEvidence({ ...node, evidence: told }, round)) };
+  }
+  const hasSettings = server?.evidence.settings !== undefined || Boolean(server?.configFile);
+  const isFirstProcess = 'server' in node.answer && node.answer.server.processId === 1;
+  const startup =
+    isMaster ||
+    hasNoLink(node) ||
+    !hasSettings ||
+    !isFirstProcess ||
+    sharesSentinelId(node, round.topology) ||
+    mayBeByChoice(node, server?.evidence, round.topology)
+      ? await (startupOfMaster ?? askStartup(engine))
+      : undefined;
+  const path = server?.configFile || startup?.configFile || pathInCommand(inspected?.Args);
+  const basics: NodeEvidence = {
+    at: round.now(),
+    ...server?.evidence,
+    newErrors,
+    settings: server?.evidence.settings ?? (startup?.isServer ? settingsIn(startup.directives) : undefined),
+    writesPaused,
+    strandedKeys,
+    client,
+    startsAsMaster: startup?.persistence !== undefined && startup.follows === undefined,
+    startsWith: startup?.isServer && !startup.several ? startsWithIn(startup.directives) : undefined,
+    isStartedByHand: startup && !isFirstProcess && !startsNode(startup, node),
+    getsIdAtStart: startup?.getsIdAtStart,
+    followsAtStart: isMaster ? startup?.follows : undefined,
+    persistenceAtStart: isMaster ? startup?.persistence : undefined,
+    container: inspected && containerEvidence(inspected, round.holders, node.port),
+    sharesContainerWith: serversBeside(node, round.allNodes).map(({ name }) => name),
+    ...(node.intended === 'sentinel' &&
+      path !== undefined &&
+      (await trying('file', () => sentinelFile(engine, node, path)))),
+    modules:
+      // Unknown for a server that does not respond.
+      inspected && (server?.hasModules ?? node.answer.kind !== 'sentinel')
+        ? await trying('modules', () => modulesEvidence(engine, inspected, node.answer.kind === 'data'))
+        : undefined,
+    searchMisses: server && (await trying('search', () => portsSearchMisses(engine, node, server.evidence))),
+    certificate: round.certified
+      ? await trying('certificate', () => certificateEvidence(engine, containerOf(node).id))
+      : undefined,
+    coreShare: isSilent(node)
+      ? await trying('processor', () => processorUse(engine, node, round))
+      : undefined,
+  };
+  const near = serversNear(node, basics, otherNodes(round), round).map((other) =>
+    trying(`files of ${other.name}`, () => otherServer(engine, other, round)),
+  );
+  const evidence: NodeEvidence = {
+    ...basics,
+    otherServers: (await Promise.all(near)).flatMap((other) => other ?? []),
+    unreadConfig:
+      inspected && (await trying('mounts', () => unreadConfig(engine, inspected, path, startup, basics))),
+    isMeantAsMaster: isMeantAsMaster(node, round.topology, round.rows),
+    left: leftContainerOf(node, basics, round.rows),
+    hold: holdsIn(round.records).find((hold) => hold.node === node.id),
+    isPausedByUs: round.pauses.some(({ sentinels }) => sentinels.includes(node.container?.id ?? '')),
+    foreignSentinels: node.answer.kind === 'sentinel' ? foreignSentinels(node, otherNodes(round)) : [],
+    lookup:
+      inspected &&
+      (await trying('lookup', () =>
+        lookupEvidence(engine, { ...node, evidence: basics }, inspected, round.topology, before?.lookup),
+      )),
+  };
+  return { ...evidence, ...(await containerLogEvidence(engine, { ...node, evidence }, inspected, round)) };
+}
+
+async function podLogEvidence(node: NodeSnapshot, round: EvidenceRound): Promise<Partial<NodeEvidence>> {
+  const { outputOf } = round;
+  const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
+  if (!outputOf || !node.pod || hasNoOutput || !needsLog(node, round.topology)) return {};
+  const output = await tryingFor(node, round)('log', () => outputOf(node.id));
+  return output === undefined ? { isLogUnreadable: true } : logEvidence(node, maskedEntries(output), []);
+}
+
+async function containerLogEvidence(
+  engine: Engine,
+  node: NodeSnapshot,
+  inspected: Inspected | undefined,
+  round: EvidenceRound,
+): Promise<Partial<NodeEvidence>> {
+  if (!needsLog(node, round.topology)) return {};
+  // If the engine could not start the container, the log is from an earlier run.
+  const [startError] = maskedEntries(inspected?.State.Running ? '' : (inspected?.State.Error ?? ''));
+  if (startError) return { fatalLine: startError.message };
+  const trying = tryingFor(node, round);
+  const [output, file = []] = await Promise.all([
+    trying('log', () => readOutput(engine, node)),
+    trying('log file', () => readLogFile(engine, node, inspected?.Config.WorkingDir ?? '')),
+  ]);
+  return output ? logEvidence(node, output, file) : { isLogUnreadable: true };
+}
+
+/** A sentinel that monitors several masters is a node of several topologies. */
+const otherNodes = ({ allNodes, topology }: EvidenceRound): NodeSnapshot[] =>
+  allNodes.filter(
+    ({ container, port }) =>
+      !topology.nodes.some((own) => own.container?.id === container?.id && own.port === port),
+  );
+
+const isSilent = ({ container, answer }: NodeSnapshot): boolean =>
+  container?.state === 'running' && answer.kind === 'unreachable' && answer.reason === 'timeout';
+
+/** Measuring takes two seconds, so it is left out if name lookups explain the silence. */
+async function processorUse(engine: Engine, node: NodeSnapshot, { connectionTo }: EvidenceRound) {
+  const { sentinelStalls } = await connectionTo(node.id);
+  return sentinelStalls.isStalling ? undefined : cpuUsage(engine, containerOf(node).id);
+}
+
+const startsNode = (
+  { isServer, several, expectedPort, otherPort }: Startup,
+  { port }: NodeSnapshot,
+): boolean => isServer && (several || port === expectedPort || port === otherPort);

@@ -1,0 +1,128 @@
+import { X509Certificate } from 'node:crypto';
+import type { inspectContainer } from '../../core/docker/containers/containers';
+import { readLogTail } from '../../core/docker/containers/logs';
+import { bundledModulesOf } from '../../core/docker/containers/start-server';
+import type { Engine } from '../../core/docker/engine';
+import { readFile, readPlainFile } from '../../core/docker/files/files';
+import { bundledLines } from '../../core/model/config/bundled-modules';
+import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
+import type {
+  CertificateEvidence,
+  ContainerEvidence,
+  ModulesEvidence,
+  NetworkEvidence,
+} from '../../core/model/observed/evidence';
+import { NODE_CERTIFICATE } from '../../topologies/create/tls';
+import type { PortHolder } from './evidence-round';
+import { mountsOf } from './mount-evidence';
+
+export const LOG_LINES = 60;
+
+export type Inspected = Awaited<ReturnType<typeof inspectContainer>>;
+
+/** @param port that of its server */
+export function containerEvidence(
+  inspected: Inspected,
+  holders: readonly PortHolder[],
+  port?: number,
+): ContainerEvidence {
+  const { HostConfig, State, NetworkSettings } = inspected;
+  const askedFor = (HostConfig.PortBindings ?? {}) as Record<string, { HostPort?: string }[] | null>;
+  return {
+    image: inspected.Config.Image,
+    imageId: inspected.Image,
+    restartPolicy: HostConfig.RestartPolicy?.Name || 'no',
+    restartCount: inspected.RestartCount ?? 0,
+    exitCode: State.Running && !State.Restarting ? undefined : State.ExitCode,
+    deletedOnceStopped: HostConfig.AutoRemove === true,
+    oomKilled: State.OOMKilled === true,
+    memoryLimit: HostConfig.Memory ?? 0,
+    networks: Object.entries(NetworkSettings.Networks ?? {}).map(
+      ([name, network]): NetworkEvidence => ({
+        name,
+        address: network?.IPAddress ?? '',
+        ipv6: network?.GlobalIPv6Address || undefined,
+        isFixed: Boolean((network?.IPAMConfig as { IPv4Address?: string } | null | undefined)?.IPv4Address),
+      }),
+    ),
+    networkOwner: /^container:(.+)/.exec(HostConfig.NetworkMode ?? '')?.[1],
+    names: [
+      inspected.Config.Hostname,
+      ...Object.values(NetworkSettings.Networks ?? {}).flatMap((network): string[] => network?.Aliases ?? []),
+    ],
+    mounts: mountsOf(inspected),
+    ports: Object.entries(NetworkSettings.Ports ?? {}).flatMap(([inside, bindings]) =>
+      (bindings ?? []).map(({ HostIp, HostPort }) => ({
+        inside: Number.parseInt(inside, 10),
+        outside: Number(HostPort),
+        on: HostIp,
+        ...(!askedFor[inside]?.some((asked) => asked.HostPort === HostPort) && { isRandom: true as const }),
+      })),
+    ),
+    portTaken: takenPort(inspected, holders, port),
+  };
+}
+
+/** A port that this container needs but another one has published. A running container has all of its ports. */
+function takenPort(
+  { Id, State, HostConfig }: Inspected,
+  holders: readonly PortHolder[],
+  port: number | undefined,
+) {
+  if (State.Running) return undefined;
+  const bindings = Object.values((HostConfig.PortBindings ?? {}) as Record<string, { HostPort?: string }[]>);
+  const wanted =
+    HostConfig.NetworkMode === 'host' ? [port] : bindings.flat().map((b) => Number(b?.HostPort ?? 0));
+  const holder = holders.find((h) => h.id !== Id && h.port !== undefined && wanted.includes(h.port));
+  return holder?.port === undefined ? undefined : { port: holder.port, by: holder.name };
+}
+
+/**
+ * Reads the certificate in a node's volume, even if the node is not running. Undefined if there is none.
+ * @throws Failure; Error if the files are not certificates
+ */
+export async function certificateEvidence(
+  engine: Engine,
+  containerId: string,
+): Promise<CertificateEvidence | undefined> {
+  const [own, authority] = await Promise.all(
+    [NODE_CERTIFICATE, CA_CERTIFICATE].map((file) => readFile(engine, containerId, `${DATA_DIR}/${file}`)),
+  );
+  if (!own || !authority) return undefined;
+  const certificate = new X509Certificate(own);
+  return {
+    until: Date.parse(certificate.validTo),
+    authorityUntil: Date.parse(new X509Certificate(authority).validTo),
+    addresses: [...(certificate.subjectAltName ?? '').matchAll(/IP Address:([^,]+)/g)].map(
+      ([, address = '']) => address,
+    ),
+  };
+}
+
+/**
+ * The modules that a container's server would load twice if anyone other than this extension started it. Undefined if
+ * there are none.
+ * @param answers whether its server responds, and thus has not exited
+ * @throws Failure
+ */
+export async function modulesEvidence(
+  engine: Engine,
+  container: Inspected,
+  answers: boolean,
+): Promise<ModulesEvidence | undefined> {
+  const modules = await bundledModulesOf(engine, container);
+  const file = modules && (await readPlainFile(engine, container.Id, modules.configFile));
+  const lines = file ? bundledLines(file.content.toString('utf8'), modules.from) : [];
+  if (!modules || lines.length === 0) return undefined;
+  return {
+    ...modules,
+    lines,
+    ended: answers ? undefined : refusedModule(await readLogTail(engine, container.Id, LOG_LINES)),
+  };
+}
+
+/** The server's last log message, if it was about a module that could not be loaded. */
+function refusedModule(log: string): string | undefined {
+  const since = log.slice(Math.max(0, log.lastIndexOf('Ready to accept connections')));
+  return /Can't load module from .*/.exec(since)?.[0].trim();
+}

@@ -1,0 +1,43 @@
+import type { ContainerRow } from '../../core/docker/containers/container-row';
+import type { Engine } from '../../core/docker/engine';
+import type { TakeDownRecord } from '../../core/model/copies/take-down-record';
+import type { Log } from '../../core/model/log';
+import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeConnection } from '../../core/redis/connection';
+import type { Target } from '../../core/redis/dial';
+
+/** What is needed to gather evidence about a topology's nodes. */
+export interface EvidenceRound {
+  readonly topology: TopologySnapshot;
+  /** Undefined for servers that are watched by address. */
+  readonly engine: Engine | undefined;
+  readonly log: Log;
+  readonly now: () => number;
+  readonly connectionTo: (nodeId: string) => Promise<NodeConnection>;
+  readonly targetTo: (nodeId: string) => Target | undefined;
+  /** Reads the end of a node's output, if the source has logs but no engine. */
+  readonly outputOf?: ((nodeId: string) => Promise<string>) | undefined;
+  /** The ids of the topology's running containers. */
+  readonly running: readonly string[];
+  /** All containers on the engine. */
+  readonly rows: readonly ContainerRow[];
+  readonly records: readonly TakeDownRecord[];
+  readonly pauses: readonly SentinelPause[];
+  readonly holders: readonly PortHolder[];
+  /** The nodes of all topologies on the engine. */
+  readonly allNodes: readonly NodeSnapshot[];
+  /** Slots whose keys are counted on every cluster node. */
+  readonly doubtfulSlots: readonly number[];
+  /** Whether the extension created the nodes' certificates. */
+  readonly certified: boolean;
+  /** Whether nobody has asked for this round. */
+  readonly isRoutine: boolean;
+}
+
+/** A container, and the port it publishes on the engine's host. */
+export interface PortHolder {
+  readonly id: string;
+  readonly name: string;
+  readonly port: number | undefined;
+}

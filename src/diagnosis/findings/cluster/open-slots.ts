@@ -1,0 +1,170 @@
+import { peerReportOn } from '../../../core/model/answers/peer-reports';
+import { repairWith } from '../../../core/model/rules/remedy';
+import {
+  type EvidenceLine,
+  evidenceLine,
+  type FindingSeverity,
+  type Match,
+  observation,
+  type Rule,
+} from '../../../core/model/rules/rule';
+import { formatSlots, rangesWhere } from '../../../core/model/slot-ranges';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import { groupBy } from '../../../core/model/util/group-by';
+import { type ClusterMember, claimedAt, membersIn, slotClaims } from './cluster-views';
+
+/**
+ * Slots whose migration started but never finished. Slots that are open in the same way between the same nodes share a
+ * finding.
+ */
+export const openSlotsRule: Rule = {
+  id: 'open-slots',
+  needs: ['cluster'],
+  summary: 'A slot migration was started but not completed',
+  severities: ['error', 'warning'],
+  repairs: ['closeSlots'],
+  afterMs: 15_000,
+  find: (snapshot) => {
+    const members = membersIn(snapshot);
+    const claims = slotClaims(snapshot);
+    const all = opened(members, (s) => claimedAt(claims, s)?.claimants ?? []);
+    const alike = groupBy(all, (open) =>
+      [wayOpen(open), ...[...open.migrating, ...open.importing].map((m) => m.node.id)].join(' '),
+    );
+    return alike.map((open) => finding(open, snapshot));
+  },
+};
+
+function finding(alike: readonly OpenedSlot[], snapshot: TopologySnapshot): Match {
+  const [first] = alike as readonly [OpenedSlot];
+  const slots = alike.map((o) => o.slot);
+  const ranges = formatSlots(rangesWhere((s) => slots.includes(s)));
+  const who = [...new Set([...first.migrating, ...first.importing])];
+  const { what, severity } = wordsFor(first, ranges);
+  const peerId = who[0]?.view.open.find(({ slot }) => slot === first.slot)?.peerId;
+  const unasked = snapshot.nodes.find((node) => peerId && peerReportOn(node, snapshot)?.id === peerId);
+  return {
+    about: `${wayOpen(first)} ${ranges}`,
+    severity,
+    what: unasked ? text('Slots {0} are open between {1} and {2}', ranges, names(who), unasked.name) : what,
+    why: text(
+      'While a slot’s migration is unfinished, multi-key commands on that slot are rejected, and the slot cannot be moved again.',
+    ),
+    nodes: who.map((m) => m.node.id),
+    evidence: alike.slice(0, 2).flatMap((open) => who.flatMap((m) => lines(m, open))),
+    remedy: repairWith({ kind: 'closeSlots', slots }),
+  };
+}
+
+function lines({ node, view }: ClusterMember, { slot }: OpenedSlot): EvidenceLine[] {
+  const keys = node.evidence?.strayKeys?.find((k) => k.slot === slot)?.keys;
+  const marks = view.open.filter((o) => o.slot === slot);
+  return marks.flatMap(({ kind, peerId }) => [
+    evidenceLine(node, `[${slot}-${kind === 'migrating' ? '>' : '<'}-${peerId.slice(0, 8)}…]`),
+    ...(keys === undefined ? [] : [observation(node, `keys in slot ${slot}: ${keys}`)]),
+  ]);
+}
+
+/** A slot that is open on at least one node. */
+interface OpenedSlot {
+  readonly slot: number;
+  readonly migrating: readonly ClusterMember[];
+  readonly importing: readonly ClusterMember[];
+  /** Masters that claim the slot. */
+  readonly owners: readonly ClusterMember[];
+}
+
+/** How a slot is open. Each way needs a different repair; redis-cli gives up on `severalWithKeys` and `notOwner`. */
+type WayOpen =
+  | 'moving'
+  | 'elsewhere'
+  | 'onlyMigrating'
+  | 'onlyImporting'
+  | 'several'
+  | 'severalWithKeys'
+  | 'notOwner';
+
+function opened(
+  members: readonly ClusterMember[],
+  ownersOf: (slot: number) => readonly ClusterMember[],
+): OpenedSlot[] {
+  const found = new Map<number, { migrating: ClusterMember[]; importing: ClusterMember[] }>();
+  for (const member of members) {
+    for (const { slot, kind } of member.view.open) {
+      if (isCopied(member, slot, members)) continue;
+      const at = found.get(slot) ?? { migrating: [], importing: [] };
+      at[kind].push(member);
+      found.set(slot, at);
+    }
+  }
+  return [...found].sort(([a], [b]) => a - b).map(([slot, at]) => ({ slot, ...at, owners: ownersOf(slot) }));
+}
+
+/** From version 8.0 on, Valkey replicates open slots. A replica merely repeats those of its master. */
+function isCopied({ self }: ClusterMember, slot: number, members: readonly ClusterMember[]): boolean {
+  const master = members.find((m) => m.view.myId === self.masterId);
+  return master?.view.open.some((o) => o.slot === slot) ?? false;
+}
+
+function wayOpen({ slot, migrating, importing, owners }: OpenedSlot): WayOpen {
+  const [source] = migrating;
+  const [target] = importing;
+  if (source && !owners.includes(source)) return 'notOwner';
+  if (importing.length > 1) return importing.some((m) => keysIn(m, slot) > 0) ? 'severalWithKeys' : 'several';
+  if (source && target) {
+    const to = source.view.open.find((o) => o.slot === slot)?.peerId;
+    return to === target.view.myId ? 'moving' : 'elsewhere';
+  }
+  return source ? 'onlyMigrating' : 'onlyImporting';
+}
+
+const keysIn = ({ node }: ClusterMember, slot: number): number =>
+  node.evidence?.strayKeys?.find((k) => k.slot === slot)?.keys ?? 0;
+
+const names = (members: readonly ClusterMember[]) => members.map((m) => m.node.name).join(', ');
+
+/** Describes slots that are open in the same way. @param ranges the slots, as text */
+function wordsFor(open: OpenedSlot, ranges: string): { what: Text; severity: FindingSeverity } {
+  const from = names(open.migrating);
+  const to = names(open.importing);
+  switch (wayOpen(open)) {
+    case 'moving':
+      return {
+        severity: 'warning',
+        what: text('The migration of slots {0} from {1} to {2} has stalled', ranges, from, to),
+      };
+    case 'elsewhere':
+      return {
+        severity: 'warning',
+        what: text(
+          '{2} is importing slots {0}, but {1} is migrating them to a different node',
+          ranges,
+          from,
+          to,
+        ),
+      };
+    case 'onlyMigrating':
+      return {
+        severity: 'warning',
+        what: text('{1} is migrating slots {0}, but no node is importing them', ranges, from),
+      };
+    case 'onlyImporting':
+      return {
+        severity: 'warning',
+        what: text('{1} is importing slots {0}, but no node is migrating them', ranges, to),
+      };
+    case 'several':
+      return { severity: 'warning', what: text('Several nodes are importing slots {0}: {1}', ranges, to) };
+    case 'severalWithKeys':
+      return {
+        severity: 'error',
+        what: text('Several nodes are importing slots {0} and already hold keys: {1}', ranges, to),
+      };
+    case 'notOwner':
+      return {
+        severity: 'error',
+        what: text('{1} is migrating slots {0}, which it does not own', ranges, from),
+      };
+  }
+}

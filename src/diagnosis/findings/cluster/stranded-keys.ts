@@ -1,0 +1,37 @@
+import { repairWith } from '../../../core/model/rules/remedy';
+import { observation, type Rule } from '../../../core/model/rules/rule';
+import { formatSlots, rangesOf } from '../../../core/model/slot-ranges';
+import { strandedOn } from '../../../core/model/slots/stranded-keys';
+import { text } from '../../../core/model/text';
+import { membersIn, unownedSlots } from './cluster-views';
+
+export const strandedKeysRule: Rule = {
+  id: 'stranded-keys',
+  needs: ['cluster', 'keys'],
+  summary: 'A master has keys in slots that it does not own',
+  severities: ['error'],
+  repairs: ['returnKeys'],
+  afterMs: 5000,
+  find: (snapshot) =>
+    membersIn(snapshot).flatMap(({ node }) => {
+      const stranded = strandedOn(node);
+      // Hidden keys may be those of the unassigned slots, which have a finding of their own.
+      if (!stranded || (!stranded.slots && unownedSlots(snapshot).length > 0)) return [];
+      const { keys, slots } = stranded;
+      const ranges = slots && formatSlots(rangesOf(slots.map(({ slot }) => slot)));
+      return {
+        about: node.id,
+        what: ranges
+          ? text('{0} has {1} keys in slots that it does not own: {2}', node.name, keys, ranges)
+          : text('{0} has {1} keys in slots that it does not own', node.name, keys),
+        why: text(
+          'Clients are sent to the owner of a slot, so they do not find these keys. Valkey and newer versions of Redis delete them when the master restarts, and Valkey 9 also at a failover.',
+        ),
+        nodes: [node.id],
+        evidence: slots
+          ? slots.slice(0, 6).map((one) => observation(node, `keys in slot ${one.slot}: ${one.keys}`))
+          : [observation(node, `INFO keyspace counts ${keys} keys more than CLUSTER SLOT-STATS`)],
+        remedy: repairWith({ kind: 'returnKeys', node: node.id }),
+      };
+    }),
+};

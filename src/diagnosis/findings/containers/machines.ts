@@ -1,0 +1,186 @@
+import { sentinelViews } from '../../../core/model/health/node-health';
+import { machinesOf } from '../../../core/model/machines';
+import { someNames } from '../../../core/model/node-names';
+import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { idsOf, type Match, type Rule } from '../../../core/model/rules/rule';
+import { majorityOf } from '../../../core/model/sizes';
+import { formatSlots, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { text } from '../../../core/model/text';
+import { ownSlots, topologyStructure, votingMasters } from '../../../core/model/topology';
+import { userAction } from '../../../core/model/user-actions';
+import { vitalMachines } from '../../../topologies/create/placement';
+import { unseenMachinesOf } from '../../../topologies/create/unseen-machines';
+
+/** A machine of a Swarm that does not respond. */
+export const machineAway: Rule = {
+  id: 'machine-away',
+  needs: ['container'],
+  summary: 'A machine of a Swarm is not responding',
+  severities: ['warning'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) => {
+    const away = snapshot.nodes.filter(({ container }) => container?.machineIsAway);
+    const unseen = unseenMachinesOf(snapshot).map((machine) =>
+      match(machine, 'unseen', [], {
+        what: text(
+          'The machine {0} is not responding, and more nodes of this topology may be on it',
+          machine,
+        ),
+        why: text('Any nodes on that machine are not shown, and are unavailable to the topology.'),
+        remedy: advise(
+          text(
+            'Start the machine. If it is gone permanently, remove it from the Swarm with "docker node rm".',
+          ),
+        ),
+      }),
+    );
+    const known = machinesOf(away).map((machine) => {
+      const there = away.filter(isOn(machine));
+      return match(machine, 'away', there, {
+        what: text('{0} is not responding, and neither are its nodes: {1}', machine, someNames(there)),
+        why: text('Until the machine responds again, these nodes are unavailable to the topology.'),
+        remedy: advise(
+          text('Start the machine or restore its network connection. Then start any stopped nodes on it.'),
+        ),
+      });
+    });
+    return [...known, ...unseen];
+  },
+};
+
+/** A machine of a Swarm that was switched off is back, but containers do not start by themselves. */
+export const machineStopped: Rule = {
+  id: 'machine-stopped',
+  needs: ['container'],
+  summary: 'All nodes on a machine of a Swarm are stopped',
+  severities: ['info'],
+  repairs: ['startNodes'],
+  afterMs: 5000,
+  find: ({ nodes }) => {
+    const isStopped = ({ container }: NodeSnapshot) =>
+      container?.state === 'exited' && !container?.machineIsAway;
+    // If nothing runs anywhere, that is deliberate.
+    const machines = nodes.some(({ container }) => container?.state === 'running') ? machinesOf(nodes) : [];
+    return machines.flatMap((machine) => {
+      const there = nodes.filter(isOn(machine));
+      if (!there.every(isStopped)) return [];
+      return match(machine, 'stopped', there, {
+        what: text('All nodes on {0} are stopped: {1}', machine, someNames(there)),
+        why: text(
+          'Containers do not start by themselves after their machine was switched off. Masters that were replaced in a failover come back as replicas.',
+        ),
+        remedy: repairWith({ kind: 'startNodes', nodes: idsOf(there) }),
+      });
+    });
+  },
+};
+
+/** With fewer masters or sentinels, any failure stops failover, wherever they are. */
+const MIN_VOTERS = 3;
+
+/** A machine of a Swarm without which the others could not go on. */
+export const vitalMachine: Rule = {
+  id: 'vital-machine',
+  needs: ['container'],
+  summary: 'If one machine of a Swarm fails, the others cannot take over',
+  severities: ['warning'],
+  repairs: ['spreadMasters'],
+  afterMs: 10_000,
+  find: (snapshot) => {
+    const machines = machinesOf(snapshot.nodes);
+    // While a machine is away, every other one may be vital. That ends when it returns.
+    if (machines.length < 2 || snapshot.nodes.some(({ container }) => container?.machineIsAway)) return [];
+    return [...shardsOnOne(machines, snapshot), ...mostMasters(snapshot), ...mostSentinels(snapshot)];
+  },
+};
+
+const isOn =
+  (machine: string) =>
+  ({ container }: NodeSnapshot): boolean =>
+    container?.machine === machine;
+
+const match = (
+  machine: string,
+  what: string,
+  nodes: readonly NodeSnapshot[],
+  said: Pick<Match, 'what' | 'why' | 'remedy'>,
+): Match => ({
+  about: `${what}:${machine}`,
+  nodes: idsOf(nodes),
+  // The engines say where a node is. The nodes themselves do not know.
+  evidence: [],
+  ...said,
+});
+
+/** Shards with replicas, all of which are on the machine of their master. */
+function shardsOnOne(machines: readonly string[], snapshot: TopologySnapshot): Match[] {
+  const shards = topologyStructure(snapshot).shards.flatMap(({ master, replicas }) =>
+    master && replicas.length > 0 ? [{ master, nodes: [master, ...replicas] }] : [],
+  );
+  return machines.flatMap((machine) => {
+    const there = shards.filter(({ nodes }) => nodes.every(isOn(machine)));
+    if (there.length === 0) return [];
+    const slots = there.reduce<SlotRange[]>((all, { master }) => uniteSlots(all, ownSlots(master)), []);
+    if (snapshot.shape === 'cluster' && slots.length === 0) return [];
+    return match(
+      machine,
+      'shards',
+      there.flatMap(({ nodes }) => nodes),
+      {
+        what:
+          snapshot.shape === 'cluster'
+            ? text('If {0} fails, slots {1} are not served', machine, formatSlots(slots))
+            : text('If {0} fails, no replica can take over', machine),
+        why: text('The master and all its replicas are on this machine.'),
+        remedy: advise(
+          text('Use {0}. The new replica will be created on another machine.', userAction('addReplica')),
+        ),
+      },
+    );
+  });
+}
+
+function mostMasters(snapshot: TopologySnapshot): Match[] {
+  const masters = votingMasters(snapshot);
+  if (masters.length < MIN_VOTERS) return [];
+  return vitalMachines(masters, majorityOf(masters.length)).map((machine) => {
+    const there = masters.filter(isOn(machine));
+    return match(machine, 'masters', there, {
+      what: text(
+        'If {0} fails, the cluster stops: {1} of {2} masters are on it',
+        machine,
+        there.length,
+        masters.length,
+      ),
+      why: text(
+        'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
+      ),
+      remedy: repairWith({ kind: 'spreadMasters' }),
+    });
+  });
+}
+
+function mostSentinels(snapshot: TopologySnapshot): Match[] {
+  const { sentinels } = topologyStructure(snapshot);
+  if (sentinels.length < MIN_VOTERS) return [];
+  const quorum = Math.max(0, ...sentinelViews(snapshot).map(({ view }) => view.quorum));
+  return vitalMachines(sentinels, Math.max(majorityOf(sentinels.length), quorum)).map((machine) => {
+    const there = sentinels.filter(isOn(machine));
+    return match(machine, 'sentinels', there, {
+      what: text(
+        'If {0} fails, the sentinels cannot fail over: {1} of {2} sentinels are on that machine',
+        machine,
+        there.length,
+        sentinels.length,
+      ),
+      why: text('A failover needs the quorum and a majority of all sentinels.'),
+      remedy: advise(
+        text(
+          'Use at least 3 machines. Each sentinel that you add is created on the machine with the fewest sentinels.',
+        ),
+      ),
+    });
+  });
+}

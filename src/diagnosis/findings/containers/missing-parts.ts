@@ -1,0 +1,115 @@
+import { describeMissing } from '../../../core/model/health/describe-missing';
+import { shellWord } from '../../../core/model/quoting';
+import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { observation, type Rule } from '../../../core/model/rules/rule';
+import type { RuleId } from '../../../core/model/rules/rule-id';
+import { text } from '../../../core/model/text';
+import { userAction } from '../../../core/model/user-actions';
+import { engineOf, ownCommand } from '../../repair/plans/by-hand';
+
+/** What follows when the other nodes look for one that is gone. Their own repairs would give it up, with its data. */
+const WITHOUT_A_NODE: readonly RuleId[] = [
+  'no-master',
+  'owner-away',
+  'lost-majority',
+  'leftovers',
+  'refuses-all',
+  'bare-master',
+  'no-replica',
+  'no-candidate',
+  'no-quorum',
+  'quorum-too-large',
+  'too-few-sentinels',
+  'too-few-good-replicas',
+  'too-few-masters',
+  'uneven-replicas',
+  'stale-replicas',
+  'stale-sentinels',
+  'unreachable-replica',
+  'sentinel-cannot-reach',
+  'ghost-failover',
+  'link-unexplained',
+  'link-refused',
+  'link-wrong-port',
+];
+
+const partsRemoved: Rule = {
+  id: 'parts-removed',
+  needs: ['container'],
+  summary: 'Containers or the network were removed, but the volumes are still there',
+  severities: ['error', 'warning'],
+  repairs: ['rebuild'],
+  // While a node is added or removed, its volume is without a container for a moment.
+  afterMs: 3000,
+  find: ({ name, nodes, missing }) => {
+    if (!missing) return [];
+    const isDown = missing.network || missing.holder || nodes.length === 0;
+    return [
+      {
+        about: 'parts',
+        severity: isDown ? 'error' : 'warning',
+        what: describeMissing(name, missing),
+        why: text(
+          '“docker system prune” removes stopped containers and unused networks. The nodes’ saved data is still in their volumes, so the repair can recreate the nodes. If you no longer need a node or its data, remove its volume.',
+        ),
+        nodes: [],
+        evidence: missing.nodes
+          .slice(0, 6)
+          .map((node) => observation(node, `volume ${node.remains.volumeName}`)),
+        remedy: repairWith({ kind: 'rebuild' }),
+        explains: [{ rules: [...WITHOUT_A_NODE, ...(isDown ? (['cut-off', 'exited'] as const) : [])] }],
+      },
+    ];
+  },
+};
+
+const unfinishedRestore: Rule = {
+  id: 'unfinished-restore',
+  needs: ['container'],
+  summary: 'A restore or an import was interrupted, so the data may be incomplete',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) => {
+    const { unfinishedRestore } = snapshot;
+    if (!unfinishedRestore) return [];
+    const { source, backup, volume, isDataWhole } = unfinishedRestore;
+    const common = {
+      about: 'data',
+      what: text('The restore or import of "{0}" has not finished', source),
+      nodes: [],
+      evidence: [],
+    };
+    if (isDataWhole)
+      return [
+        {
+          ...common,
+          why: text('No data is missing, but clients may still be unable to read or write it.'),
+          remedy: advise(text('The next operation on the topology lets them in again.')),
+        },
+      ];
+    const keep = [...(engineOf(snapshot).docker ?? ['docker']), 'volume', 'rm', volume]
+      .map(shellWord)
+      .join(' ');
+    return [
+      {
+        ...common,
+        why: text('The previous data may already have been deleted, and the new data may be incomplete.'),
+        remedy: advise(
+          backup === undefined
+            ? text('Run the restore or import again. To keep the data as it is now instead, run this:')
+            : text(
+                'Run the restore or import again. To keep the data as it is now instead, run “{0}”. To get the previous data back, use {1} with the backup "{2}":',
+                keep,
+                userAction('restore'),
+                backup,
+              ),
+        ),
+        commands: [backup === undefined ? keep : ownCommand(snapshot, 'restore', backup, '--yes')],
+      },
+    ];
+  },
+};
+
+/** These rules need no running node, and no container at all. */
+export const MISSING_PARTS: readonly Rule[] = [partsRemoved, unfinishedRestore];

@@ -1,0 +1,85 @@
+import { dataFilesOf } from '../../../core/model/config/data-files';
+import { someNames } from '../../../core/model/node-names';
+import type { DataFile } from '../../../core/model/observed/evidence';
+import { advise } from '../../../core/model/rules/remedy';
+import type { Match, Rule } from '../../../core/model/rules/rule';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { joinTexts, type Text, text } from '../../../core/model/text';
+import { groupBy } from '../../../core/model/util/group-by';
+
+/** A server's use of a file. Servers of other topologies have no id here. */
+interface Use extends DataFile {
+  readonly name: string;
+  readonly id?: string;
+}
+
+const CONSEQUENCES: Readonly<Record<DataFile['setting'], Text>> = {
+  dbfilename: text(
+    'Each snapshot overwrites the last one, so a server that restarts may load the keys of another and lose its own.',
+  ),
+  appendfilename: text(
+    'Their writes are mixed in one append-only file, and a rewrite by one server discards those of the others.',
+  ),
+  'cluster-config-file': text(
+    'They overwrite each other’s node id and slots, so a node that restarts may take itself for another.',
+  ),
+};
+
+function usesIn({ nodes }: TopologySnapshot): Use[] {
+  const own = nodes.flatMap((node) => {
+    const { id, name, evidence } = node;
+    return evidence?.container
+      ? dataFilesOf(node, evidence, evidence.container.mounts).map((file) => ({ ...file, id, name }))
+      : [];
+  });
+  const foreign = groupBy(
+    nodes.flatMap(({ evidence }) => evidence?.otherServers ?? []),
+    ({ id }) => id,
+  );
+  return [...own, ...foreign.flatMap(([{ name, files }]) => files.map((file) => ({ ...file, name })))];
+}
+
+export const sharedData: Rule = {
+  id: 'shared-data',
+  needs: ['container', 'config'],
+  summary: 'Several servers use the same snapshot, append-only or cluster configuration file',
+  // Nothing is lost until one of them restarts.
+  severities: ['info'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) => {
+    const shared = groupBy(usesIn(snapshot), ({ machine, place }) => `${machine} ${place}`).filter(
+      (uses) => uses.length > 1 && uses.some(({ writes }) => writes) && uses.some(({ id }) => id),
+    );
+    return groupBy(shared, (uses) => uses.map(({ name }) => name).join()).map((files): Match => {
+      const [servers] = files;
+      const ids = servers.flatMap(({ id }) => id ?? []);
+      const settings = files.map(([{ setting }]) => setting);
+      return {
+        about: [...ids, ...settings].join(' '),
+        what: text(
+          '{0} store their data in the same place: {1}',
+          someNames(servers),
+          files.map(([{ place }]) => place).join(', '),
+        ),
+        brief: text('shares its data files with another server'),
+        why:
+          joinTexts(
+            settings.map((setting) => CONSEQUENCES[setting]),
+            ' ',
+          ) ?? text(''),
+        nodes: ids,
+        evidence: files
+          .flat()
+          .slice(0, 6)
+          .map(({ name, setting, place }) => ({ node: name, words: `(${setting} → ${place})` })),
+        remedy: advise(
+          text(
+            'Back up their data before you restart any of them. Then give each server its own volume or folder, or its own value for {0}.',
+            settings.join(', '),
+          ),
+        ),
+      };
+    });
+  },
+};

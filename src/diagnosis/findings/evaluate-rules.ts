@@ -1,0 +1,371 @@
+import { advise, type Remedy } from '../../core/model/rules/remedy';
+import type { Finding, Rule } from '../../core/model/rules/rule';
+import { evidenceLine, type Match } from '../../core/model/rules/rule';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { joinTexts } from '../../core/model/text';
+import { containerOf } from '../../core/model/topology';
+import { adviceOf, commandsOf } from '../repair/plans/by-hand';
+import { repairRefusal } from '../repair/plans/plan-repair';
+import { arrangeByCause } from './causes';
+import { driftedAddress, misannounced } from './cluster/cluster-addresses';
+import { cutPeers, deafBus } from './cluster/cluster-bus';
+import { equalEpochs, leftovers, lostMajority, sameNodeId, strangers } from './cluster/cluster-membership';
+import {
+  bareMaster,
+  ownerAway,
+  refusesAll,
+  twoOwners,
+  unassignedSlots,
+  unevenReplicas,
+  unreachableRedirection,
+  viewsDiffer,
+} from './cluster/cluster-slots';
+import { openSlotsRule } from './cluster/open-slots';
+import { strandedKeysRule } from './cluster/stranded-keys';
+import { timeSeriesOneShard } from './cluster/time-series';
+import {
+  cutOff,
+  endingCertificate,
+  foreignCertificate,
+  hanging,
+  modulesTwice,
+  noVolume,
+  outOfMemory,
+  paused,
+  portTaken,
+} from './containers/containers';
+import { exited, notListening, restarting } from './containers/exits';
+import { machineAway, machineStopped, vitalMachine } from './containers/machines';
+import { MISSING_PARTS } from './containers/missing-parts';
+import { sharedData } from './containers/shared-data';
+import { unfinishedAddition, unfinishedChange, unfinishedCreation } from './containers/unfinished-work';
+import { expectedFindings } from './expected-in-exercise';
+import { runnableRules } from './inputs';
+import {
+  failoverDisabled,
+  failoverLogin,
+  failoverWrites,
+  noReplica,
+  shortNodeTimeout,
+  tooFewMasters,
+} from './outlook/failover-readiness';
+import { PODS, podsUnwell } from './pods/pods';
+import { sentinelsWithMaster, slowLookups } from './replication/master-loss';
+import { demotedMaster, noMaster, twoMasters, upstreamAway } from './replication/masters';
+import { NEVER_CONNECTED } from './replication/never-connected';
+import { replicaBehind, syncLoop } from './replication/replica-sync';
+import {
+  chainedReplica,
+  differingImages,
+  forgetfulMaster,
+  mixedVersions,
+  outdatedAtStart,
+  smallBacklog,
+  tooFewGoodReplicas,
+  unlimitedMemory,
+  writableReplica,
+} from './replication/replication';
+import {
+  linkOtherNetwork,
+  linkProtectedMode,
+  linkRefused,
+  linkRing,
+  linkToItself,
+  linkUnexplained,
+  linkWithoutPassword,
+  linkWrongPassword,
+  linkWrongPort,
+  syncFails,
+} from './replication/replication-links';
+import { mixedGroups } from './sentinel/foreign-sentinels';
+import { renamedSentinel } from './sentinel/renamed-sentinel';
+import { unwritableFile } from './sentinel/sentinel-file';
+import {
+  monitorsReplica,
+  sentinelCannotReach,
+  unreachableReplica,
+  unresolvedName,
+} from './sentinel/sentinel-reach';
+import {
+  noAuthPass,
+  noCandidate,
+  noQuorum,
+  oddTimes,
+  quorumTooLarge,
+  tilt,
+  tooFewSentinels,
+} from './sentinel/sentinel-settings';
+import {
+  ghostFailover,
+  idleSentinel,
+  mastersDiffer,
+  namesDiffer,
+  twoAddresses,
+  unmonitoredName,
+} from './sentinel/sentinel-views';
+import { staleReplicas, staleSentinels } from './sentinel/silent-peers';
+import { blockedCommands } from './servers/blocked-commands';
+import { settingsDiffer } from './servers/differing-settings';
+import { IDENTITY } from './servers/identity';
+import { heldBack, setAside } from './servers/left-behind';
+import {
+  busyScript,
+  loading,
+  loopbackOnly,
+  noHostname,
+  noUser,
+  protectedMode,
+  tooManyClients,
+} from './servers/refused-connections';
+import { cannotSave, memoryFull, writesDenied, writesPaused } from './servers/refused-writes';
+import { searchCutOff } from './servers/search';
+import { unreadConfig } from './servers/unread-config';
+import { wrongClients } from './servers/wrong-clients';
+
+/**
+ * Every rule, by what it is about. Among equally serious findings, the order here decides, and causes come before their
+ * consequences: the first repair on offer should be the one that helps.
+ */
+export const RULES: Readonly<Record<string, readonly Rule[]>> = {
+  containers: [
+    ...MISSING_PARTS,
+    unfinishedCreation,
+    unfinishedAddition,
+    unfinishedChange,
+    setAside,
+    exited,
+    restarting,
+    notListening,
+    modulesTwice,
+    outOfMemory,
+    portTaken,
+    hanging,
+    paused,
+    cutOff,
+    endingCertificate,
+    foreignCertificate,
+    noVolume,
+    unreadConfig,
+    sharedData,
+  ],
+  pods: PODS,
+  machines: [machineAway, machineStopped, vitalMachine],
+  clients: [
+    loopbackOnly,
+    protectedMode,
+    noUser,
+    tooManyClients,
+    busyScript,
+    loading,
+    cannotSave,
+    memoryFull,
+    writesPaused,
+    writesDenied,
+    noHostname,
+    wrongClients,
+  ],
+  setup: [...NEVER_CONNECTED, ...IDENTITY],
+  // First membership, then slot ownership, then the consequences.
+  cluster: [
+    sameNodeId,
+    driftedAddress,
+    misannounced,
+    deafBus,
+    cutPeers,
+    strangers,
+    lostMajority,
+    ownerAway,
+    unassignedSlots,
+    twoOwners,
+    viewsDiffer,
+    openSlotsRule,
+    strandedKeysRule,
+    refusesAll,
+    equalEpochs,
+    leftovers,
+    bareMaster,
+    unevenReplicas,
+    unreachableRedirection,
+    searchCutOff,
+    timeSeriesOneShard,
+  ],
+  sentinel: [
+    mixedGroups,
+    idleSentinel,
+    mastersDiffer,
+    namesDiffer,
+    noAuthPass,
+    monitorsReplica,
+    unresolvedName,
+    sentinelCannotReach,
+    unreachableReplica,
+    ghostFailover,
+    noCandidate,
+    noQuorum,
+    oddTimes,
+    quorumTooLarge,
+    staleSentinels,
+    staleReplicas,
+    tilt,
+    tooFewSentinels,
+    twoAddresses,
+    unmonitoredName,
+    unwritableFile,
+  ],
+  replication: [
+    chainedReplica,
+    demotedMaster,
+    differingImages,
+    forgetfulMaster,
+    linkOtherNetwork,
+    linkProtectedMode,
+    linkRefused,
+    linkRing,
+    linkToItself,
+    linkUnexplained,
+    linkWithoutPassword,
+    linkWrongPassword,
+    linkWrongPort,
+    mixedVersions,
+    noMaster,
+    outdatedAtStart,
+    replicaBehind,
+    smallBacklog,
+    syncFails,
+    syncLoop,
+    tooFewGoodReplicas,
+    twoMasters,
+    unlimitedMemory,
+    upstreamAway,
+    writableReplica,
+  ],
+  failover: [
+    heldBack,
+    blockedCommands,
+    failoverLogin,
+    failoverWrites,
+    failoverDisabled,
+    shortNodeTimeout,
+    noReplica,
+    tooFewMasters,
+    renamedSentinel,
+    sentinelsWithMaster,
+    slowLookups,
+    settingsDiffer,
+  ],
+};
+
+export const ALL_RULES = Object.values(RULES).flat();
+
+/** Findings of a single snapshot, including those that may resolve by themselves. Pure. @param now ms since 1970 */
+export function evaluateNow(
+  snapshot: TopologySnapshot,
+  now: number,
+  rules: readonly Rule[] = ALL_RULES,
+): readonly Finding[] {
+  const atOnce = rules.map((rule) => ({ ...rule, afterMs: 0 }));
+  return evaluateRules(snapshot, new Map(), now, atOnce).findings;
+}
+
+/** When each problem was first seen without interruption since, in ms, by finding id. */
+export type FirstSeen = ReadonlyMap<string, number>;
+
+interface Evaluation {
+  /** The worst cause first, each followed by its symptoms. */
+  readonly findings: readonly Finding[];
+  /** Pass this in with the next snapshot. */
+  readonly since: FirstSeen;
+}
+
+/**
+ * Finds problems that have persisted for as long as their rule requires. A single snapshot yields only rules with
+ * `afterMs: 0`.
+ * @param since the `since` of the previous evaluation; empty if the topology was not watched in between
+ */
+export function evaluateRules(
+  snapshot: TopologySnapshot,
+  since: FirstSeen,
+  now: number,
+  rules: readonly Rule[] = ALL_RULES,
+): Evaluation {
+  const seen = new Map<string, number>();
+  const findings: Finding[] = [];
+  const due = new Set<string>();
+  const expected = expectedFindings(snapshot);
+  for (const rule of runnableRules(applicable(rules, snapshot), snapshot)) {
+    if (expected.includes(rule.id)) continue;
+    for (const found of rule.find(snapshot)) {
+      const id = `${rule.id}/${found.about}`;
+      const first = since.get(id) ?? now;
+      seen.set(id, first);
+      if (now - first >= rule.afterMs) due.add(id);
+      const { severity = rule.severities[0] } = found;
+      findings.push({
+        ...found,
+        evidence: withoutRepeats(withStoppedNodes(found, snapshot)),
+        severity,
+        id,
+        rule: rule.id,
+        since: first,
+      });
+    }
+  }
+  const isExplained = findings.some(({ rule, severity }) => rule !== podsUnwell.id && severity !== 'info');
+  const told = isExplained ? findings.filter(({ rule }) => rule !== podsUnwell.id) : findings;
+  return {
+    findings: arrangeByCause(told, due).map((f) => ({ ...f, ...possibleNow(f.remedy, snapshot) })),
+    since: seen,
+  };
+}
+
+/** A rule that compares pairs of nodes quotes a node once for each pair. */
+const withoutRepeats = (lines: Match['evidence']): Match['evidence'] =>
+  lines.filter(
+    (line, i) => lines.findIndex(({ node, words }) => node === line.node && words === line.words) === i,
+  );
+
+/** If starting nodes would help, that they are stopped is evidence too. */
+function withStoppedNodes({ evidence, remedy }: Match, { nodes }: TopologySnapshot): Match['evidence'] {
+  const ids = remedy.kind === 'action' && remedy.repair.kind === 'startNodes' ? remedy.repair.nodes : [];
+  const unmentioned = nodes.filter(
+    ({ id, name }) => ids.includes(id) && !evidence.some(({ node }) => node === name),
+  );
+  return [
+    ...evidence,
+    ...unmentioned.slice(0, 3).map((node) => evidenceLine(node, containerOf(node).status)),
+  ];
+}
+
+/** Replaces a repair that would currently be refused with the refusal's own advice and commands. */
+function possibleNow(remedy: Remedy, snapshot: TopologySnapshot): Pick<Match, 'remedy' | 'commands'> {
+  const refusal = remedy.kind === 'action' && repairRefusal(remedy.repair, snapshot);
+  if (!refusal) return { remedy };
+  const commands = commandsOf(refusal, snapshot);
+  const next = adviceOf(refusal, commands);
+  return {
+    remedy: advise(
+      (next && joinTexts([refusal.why, next], refusal.why.key.endsWith('.') ? ' ' : '. ')) ?? refusal.why,
+    ),
+    ...(commands.length > 0 && { commands }),
+  };
+}
+
+/**
+ * An unfinished topology has no other finding than that, and a partial one only those about what it lacks.
+ * One in which nothing runs has only those that say why.
+ */
+function applicable(rules: readonly Rule[], { state, nodes }: TopologySnapshot): readonly Rule[] {
+  const always = rules.filter(({ id }) => MISSING_PARTS.some((rule) => rule.id === id));
+  if (state !== 'complete')
+    return state === 'partial' ? always : rules.filter(({ id }) => id === unfinishedCreation.id);
+  const isStopped = nodes.every((n) => n.container?.state === 'exited' || n.container?.state === 'created');
+  return isStopped
+    ? [
+        ...always,
+        ...rules.filter(({ id }) => [setAside.id, exited.id, modulesTwice.id, outOfMemory.id].includes(id)),
+        ...(nodes.some(({ evidence }) => evidence?.fatalLine)
+          ? rules.filter(({ id }) => id === portTaken.id)
+          : []),
+      ]
+    : rules;
+}

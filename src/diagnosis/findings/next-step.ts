@@ -1,0 +1,107 @@
+import { shellWord } from '../../core/model/quoting';
+import { advise, type Remedy } from '../../core/model/rules/remedy';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { isListed } from '../../core/model/sources';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { hostOf } from '../../core/model/topology';
+import { logLine, podClientLine } from '../kubernetes/kubectl-lines';
+import { setting, usesTls } from '../links/ends';
+import type { Link } from '../links/link';
+import { ruledOutFor } from '../links/ruled-out';
+import { clientProgram } from '../repair/plans/by-hand';
+
+// For problems whose cause no rule knows: what was ruled out, and a command that shows more.
+
+const shellLine = (words: readonly (string | number)[]): string => words.map(String).map(shellWord).join(' ');
+
+/** The `docker` command for a node's engine. */
+const dockerFor = ({ evidence }: NodeSnapshot): readonly string[] => evidence?.client?.docker ?? ['docker'];
+
+/** redis-cli where a node runs, or else on this machine. */
+const clientOn = (node: NodeSnapshot, ...execOptions: string[]): string[] =>
+  node.container
+    ? [...dockerFor(node), 'exec', ...execOptions, node.container.name, clientProgram(node)]
+    : node.pod
+      ? [
+          ...node.pod.kubectl,
+          'exec',
+          ...execOptions,
+          node.pod.name,
+          '-c',
+          node.pod.container,
+          '--',
+          clientProgram(node),
+        ]
+      : ['redis-cli'];
+
+const tlsOptions = ({ tls, evidence }: NodeSnapshot): string[] =>
+  tls || evidence?.settings?.port === '0' ? ['--tls', '--insecure'] : [];
+
+/** Sends a command to a node in the way that we reach it, and asks for the password if it needs one. */
+export function commandOn(node: NodeSnapshot, ...command: string[]): string {
+  const { client, access } = node.evidence ?? {};
+  const asks = client?.needsPassword === true || (access?.unnamed ?? 'open') !== 'open';
+  if (node.pod && client?.passwordInPod)
+    return `${podClientLine(node.pod, node, [clientProgram(node)])} ${shellLine(command)}`;
+  const host = isListed(node) ? [] : ['-h', hostOf(node) ?? node.name];
+  return shellLine([
+    ...clientOn(node, ...(asks ? ['-it'] : [])),
+    ...(client?.options ?? [...host, '-p', node.port, ...tlsOptions(node)]),
+    ...(asks ? ['--askpass'] : []),
+    ...command,
+  ]);
+}
+
+/** Shows the end of a node's log or, without a container, where that is. */
+export const logCommand = (node: NodeSnapshot): string =>
+  node.container
+    ? shellLine([...dockerFor(node), 'logs', '--tail', 50, node.container.name])
+    : node.pod
+      ? logLine(node.pod, ...(node.pod.state === 'restarting' ? ['--previous'] : []))
+      : commandOn(node, 'CONFIG', 'GET', 'logfile');
+
+/** @param ruledOut only what was really checked */
+export function nextStep(ruledOut: readonly Text[], next: Text): Remedy {
+  const list = joinTexts(ruledOut, ', ');
+  return advise(list ? text('Ruled out: {0}. {1}', list, next) : next);
+}
+
+export const tryCommand = (command: string): Text => text('Next, run: {0}', command);
+
+/** The options with which redis-cli makes the same handshake as a node does; undefined if it is not known to use TLS. */
+function handshakeOptions(link: Link): string[] | undefined {
+  const { from } = link;
+  if (!usesTls(from, link)) return undefined;
+  const as = setting(from, 'tls-client-cert-file') ? 'tls-client' : 'tls';
+  const files = [
+    ['--cacert', 'tls-ca-cert-file'],
+    ['--cacertdir', 'tls-ca-cert-dir'],
+    ['--cert', `${as}-cert-file`],
+    ['--key', `${as}-key-file`],
+  ] as const;
+  const dir = setting(from, 'dir');
+  return [
+    '--tls',
+    ...files.flatMap(([option, name]) => {
+      const path = setting(from, name);
+      return path ? [option, dir && !path.startsWith('/') ? `${dir}/${path}` : path] : [];
+    }),
+  ];
+}
+
+/** For a link that is down although `checkLink` finds no mismatch. */
+export function unexplainedLink(link: Link): Remedy {
+  const { from, to, dialed } = link;
+  const { host, port } = dialed ?? { host: hostOf(to) ?? to.name, port: to.port };
+  const tls = handshakeOptions(link) ?? tlsOptions(to);
+  const ping = shellLine([...clientOn(from), '-h', host, '-p', port, ...tls, 'PING']);
+  const next = isListed(from)
+    ? tryCommand(ping)
+    : text('Next, run this on the machine of {0}: {1}', from.name, ping);
+  return nextStep(
+    ruledOutFor(link),
+    tls.length > 0
+      ? text('Whether the nodes accept each other’s certificates was not checked. {0}', next)
+      : next,
+  );
+}

@@ -1,0 +1,34 @@
+import type { FailoverCondition } from '../../../core/model/rules/examination';
+import { type Text, text } from '../../../core/model/text';
+
+export const outcomeWords = ({ outcome }: FailoverCondition): Text =>
+  ({ confirmed: text('confirmed'), violated: text('violated'), notChecked: text('not checked') })[outcome];
+
+const countOf = (conditions: readonly FailoverCondition[], wanted: FailoverCondition['outcome']): number =>
+  conditions.filter(({ outcome }) => outcome === wanted).length;
+
+/** The condition that decides the outlook; undefined if all are confirmed. */
+export function decisiveCondition(conditions: readonly FailoverCondition[]): FailoverCondition | undefined {
+  const violated = conditions.filter(({ outcome }) => outcome === 'violated');
+  return (
+    violated.find(({ isSurvivable }) => !isSurvivable) ??
+    violated[0] ??
+    conditions.find(({ outcome }) => outcome === 'notChecked')
+  );
+}
+
+/** Yes, no or unknown, with the first reason. @param reason replaces that of the condition */
+export function failoverOutlook(conditions: readonly FailoverCondition[], reason?: Text): Text {
+  const decisive = decisiveCondition(conditions);
+  if (!decisive) return text('Would an automatic failover work? Yes');
+  const why = reason ?? decisive.reason ?? decisive.what;
+  return decisive.outcome === 'violated' && !decisive.isSurvivable
+    ? text('Would an automatic failover work? No: {0}', why)
+    : text('Would an automatic failover work? Unknown: {0}', why);
+}
+
+/** What has to be added to “healthy”, which would otherwise promise a failover. */
+export function failoverCaveat(conditions: readonly FailoverCondition[]): Text | undefined {
+  if (countOf(conditions, 'violated') > 0) return text('automatic failover is not assured');
+  return countOf(conditions, 'notChecked') > 0 ? text('failover was not fully checked') : undefined;
+}

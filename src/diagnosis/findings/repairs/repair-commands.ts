@@ -1,0 +1,190 @@
+import { backupNotice } from '../../../core/model/copies/compare-replies';
+import { configWord, shellWord } from '../../../core/model/quoting';
+import { advise, type Repair } from '../../../core/model/rules/remedy';
+import { repairText } from '../../../core/model/rules/repair-text';
+import type { Finding } from '../../../core/model/rules/rule';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { joinTexts, type Text, type TextArg, text } from '../../../core/model/text';
+import { addressOf, mastersOf, observedRole } from '../../../core/model/topology';
+import { type UserAction, userAction } from '../../../core/model/user-actions';
+import { REWRITE } from '../../../topologies/failover/failover-plan';
+import { fetchPassword, podClientLine, whatUndoes } from '../../kubernetes/kubectl-lines';
+import { ASK_FOR_LOGIN, askFor, clientProgram } from '../../repair/plans/by-hand';
+import { planRepair } from '../../repair/plans/plan-repair';
+import { PASSWORD, type RepairPlan, type RepairStep } from '../../repair/plans/repair-plan';
+import type { KeyCounts } from '../../repair/plans/settle-slots';
+import { tryCommand } from '../next-step';
+
+/** The options with which redis-cli reaches a node from this machine. */
+export type ClientOptions = (nodeId: string) => readonly string[];
+
+const GOSSIP_MS = 5000;
+
+const OPEN_SLOT = 'CLUSTER SETSLOT slot IMPORTING owner-id';
+
+/** Turns the repair of a finding into advice, with the commands that the user can run. */
+export function asCommands(finding: Finding, topology: TopologySnapshot, optionsOf: ClientOptions): Finding {
+  const advised = withoutOwnActions(asAdvice(finding, topology, optionsOf));
+  const { remedy, commands = [] } = advised;
+  const warning = remedy.kind === 'advice' && !finding.causedBy && whatUndoes(commands, topology);
+  if (!warning) return advised;
+  // The advice of a refusal ends by leading up to its commands.
+  const parts = finding.remedy.kind === 'advice' ? [warning, remedy.text] : [remedy.text, warning];
+  return { ...advised, remedy: advise(joinTexts(parts, ' ') ?? warning) };
+}
+
+/** Our own actions refuse servers that we only read. */
+const INSTEAD: Partial<Record<UserAction, TextArg>> = {
+  failover: '“REPLICAOF NO ONE”',
+  repair: userAction('showStatus'),
+};
+
+function withoutOwnActions(finding: Finding): Finding {
+  const replaced = (said: Text): Text => ({
+    ...said,
+    args: said.args.map((arg) =>
+      typeof arg === 'object' ? (INSTEAD[arg.action as UserAction] ?? replaced(arg)) : arg,
+    ),
+  });
+  const { remedy } = finding;
+  return remedy.kind === 'advice' ? { ...finding, remedy: advise(replaced(remedy.text)) } : finding;
+}
+
+function asAdvice(finding: Finding, topology: TopologySnapshot, optionsOf: ClientOptions): Finding {
+  const { withheld: _, remedy, ...rest } = finding;
+  if (remedy.kind === 'advice') return { ...rest, remedy };
+  const said = startFirst(remedy.repair, topology) ?? repairText(remedy.repair, topology.nodes);
+  // Sentinels would undo a change of roles that goes behind their backs.
+  if (topology.maybeSentinels && ['takeOver', 'repoint'].includes(remedy.repair.kind))
+    return { ...rest, remedy: advise(said) };
+  const planned = planRepair(remedy.repair, topology, keyCounts(topology));
+  const plan =
+    planned.kind === 'choose' ? planned.ways.find(({ name }) => name === planned.preferred)?.plan : planned;
+  if (plan?.kind === 'cannot') return { ...rest, remedy: advise(plan.why) };
+  const steps = plan?.steps.map((step) => linesOf(step, topology, optionsOf)) ?? [undefined];
+  // Who gets a slot depends on who has its keys.
+  const isGuess =
+    'slots' in remedy.repair &&
+    topology.nodes.some(({ intended, evidence }) => intended === 'master' && !evidence?.strayKeys);
+  // Half of a repair can do harm.
+  if (plan && !isGuess && !needsComparison(plan) && steps.every((lines) => lines !== undefined))
+    return {
+      ...rest,
+      remedy: advise(
+        joinTexts([said, joinTexts(plan.givesUp.map(withoutBackup), '; ') ?? []].flat(), ' ') ?? said,
+      ),
+      commands: [...questionsFor(steps.flat(), topology), ...steps.flat()],
+    };
+  const first = topology.nodes.find(observedRole);
+  const tool = `--cluster fix ${(first && addressOf(first)) ?? 'HOST:PORT'}`;
+  const fix = first?.pod
+    ? tryCommand(`${podClientLine(first.pod, first, [clientProgram(first)], true)} ${tool}`)
+    : text('Run “{0}” on a machine that can reach all nodes.', `redis-cli ${tool}`);
+  // `redis-cli --cluster fix` overlooks keys on the wrong master unless their slot is marked as importing or migrating.
+  const open = text('On the master that has the keys, open each slot with “{0}”.', OPEN_SLOT);
+  const next = remedy.repair.kind === 'returnKeys' ? [open, fix] : 'slots' in remedy.repair ? [fix] : [];
+  return { ...rest, remedy: advise(joinTexts([said, ...next], ' ') ?? said) };
+}
+
+/** A master that comes back loses no write, whereas a promotion may. */
+function startFirst({ kind }: Repair, { shape, nodes }: TopologySnapshot): Text | undefined {
+  const lost = nodes.find(({ intended, answer }) => intended === 'master' && answer.kind === 'unreachable');
+  return kind === 'takeOver' && shape !== 'sentinel' && lost && !lost.pod
+    ? text(
+        'Start {0} again only if it saves its data to disk, because a master that starts empty erases the data of its replicas. Otherwise, promote a replica.',
+        lost.name,
+      )
+    : undefined;
+}
+
+const hasPassword = ({ nodes }: TopologySnapshot): boolean =>
+  nodes.some(({ evidence }) => evidence?.access && evidence.access.unnamed !== 'open');
+
+/** The lines that ask for the passwords which commands need. */
+const questionsFor = (lines: readonly string[], topology: TopologySnapshot): string[] => [
+  ...(topology.nodes.some(({ evidence }) => evidence?.client?.needsPassword) ? [ASK_FOR_LOGIN] : []),
+  ...(lines.some((line) => line.startsWith(HAS_PASSWORD))
+    ? [fetchPassword('PASSWORD', mastersOf(topology)) ?? askFor('PASSWORD', 'Password of the master')]
+    : []),
+];
+
+const HAS_PASSWORD = 'test -n "$PASSWORD"';
+
+/** A plan's promise to compare and back up data, which commands cannot keep. */
+const isBackupNotice = ({ key }: Text): boolean => key === backupNotice([''])[0]?.key;
+
+const withoutBackup = (said: Text): Text =>
+  isBackupNotice(said) ? text('This overwrites the data of {0}: save a copy first.', ...said.args) : said;
+
+/** Whether only comparing the keys would show that the right copy survives. */
+const needsComparison = ({ overwrites = [], steps, givesUp }: RepairPlan): boolean =>
+  overwrites.some(({ needsConsent }) => needsConsent) ||
+  (steps.some(({ kind }) => kind === 'takeOver') && givesUp.some(isBackupNotice));
+
+const keyCounts = ({ nodes }: TopologySnapshot): KeyCounts =>
+  new Map(
+    nodes.map(({ id, evidence }) => [
+      id,
+      new Map(evidence?.strayKeys?.map(({ slot, keys }) => [slot, keys])),
+    ]),
+  );
+
+/** Undefined for a step that takes more than sending commands. */
+function linesOf(
+  step: RepairStep,
+  topology: TopologySnapshot,
+  optionsOf: ClientOptions,
+): string[] | undefined {
+  const { shape, nodes } = topology;
+  const client = (id: string, readsInput = false): string => {
+    const node = nodes.find((one) => one.id === id);
+    return node?.pod
+      ? podClientLine(node.pod, node, [clientProgram(node)], readsInput)
+      : ['redis-cli', ...optionsOf(id)].map(shellWord).join(' ');
+  };
+  const cli = client(step.node.id);
+  const reading = client(step.node.id, true);
+  if (step.kind === 'takeOver' && shape !== 'sentinel') {
+    // A master that we merely cannot reach may still be serving clients.
+    if (
+      nodes.some(
+        ({ answer }) =>
+          answer.kind !== 'data' && !(answer.kind === 'unreachable' && answer.reason === 'refused'),
+      )
+    )
+      return undefined;
+    if (shape === 'cluster') {
+      const promotion = step.shown.find((command) => command.startsWith('CLUSTER FAILOVER'));
+      return promotion === undefined ? undefined : [`${cli} ${promotion}`];
+    }
+    if (step.node.ip === '') return undefined;
+    const others = nodes.filter(({ id, answer }) => id !== step.node.id && answer.kind === 'data');
+    const follow = `REPLICAOF ${shellWord(step.node.ip)} ${step.node.port}`;
+    return [`${cli} REPLICAOF NO ONE`, ...others.map(({ id }) => `${client(id)} ${follow}`)];
+  }
+  if (step.kind !== 'command') return undefined;
+  // CONFIG REWRITE would make every temporary setting permanent.
+  const commands = [...step.commands, ...((hasPassword(topology) && step.withPassword) || [])].filter(
+    (command) => command !== REWRITE,
+  );
+  // A transaction needs one connection.
+  const lines = commands.some(([name]) => name === 'MULTI')
+    ? [
+        `printf '%s\\n' ${commands.map((words) => shellWord(words.map(configWord).join(' '))).join(' ')} | ${reading}`,
+      ]
+    : commands.map((words) => commandLine(words.includes(PASSWORD) ? reading : cli, words));
+  // A node cannot follow a master until gossip has told it of that one, and the next finding may ask for that.
+  const restMs = step.restMs ?? (step.until && commands[0]?.[1] === 'MEET' ? GOSSIP_MS : 0);
+  return restMs > 0 ? [...lines, `sleep ${Math.ceil(restMs / 1000)}`] : lines;
+}
+
+/** A password comes last, and goes through standard input, where other users cannot see it. */
+function commandLine(cli: string, words: readonly string[]): string {
+  const rest = words
+    .filter((word) => word !== PASSWORD)
+    .map(shellWord)
+    .join(' ');
+  return words.includes(PASSWORD)
+    ? `${HAS_PASSWORD} && printf %s "$PASSWORD" | ${cli} -x ${rest}`
+    : `${cli} ${rest}`;
+}

@@ -1,0 +1,280 @@
+import { isLoopback } from '../../../core/model/addresses/addresses';
+import { turnsUsAway } from '../../../core/model/answers/refusals';
+import { formatCount } from '../../../core/model/format';
+import { isBeingChecked, isBeingDemoted, isSilent } from '../../../core/model/health/node-health';
+import { namesOf, someNames } from '../../../core/model/node-names';
+import { isOutOfSight, placeOf } from '../../../core/model/rules/address-place';
+import { advise, type Remedy, repairWith } from '../../../core/model/rules/remedy';
+import {
+  evidenceLine,
+  idsOf,
+  linkFields,
+  mastersIn,
+  observation,
+  type Rule,
+  replicasIn,
+  sentinelsIn,
+  wakeNodes,
+} from '../../../core/model/rules/rule';
+import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { text } from '../../../core/model/text';
+import {
+  dataNodes,
+  isMasterElsewhere,
+  keysOf,
+  masterOf,
+  observedRole,
+  rightfulMaster,
+} from '../../../core/model/topology';
+import { groupBy } from '../../../core/model/util/group-by';
+import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
+import { failingOver } from '../../../topologies/failover/plan-failover';
+import { boundAddresses } from '../../links/ends';
+import { isProtected } from '../../links/handshake';
+import { LINK_INPUTS } from '../../links/link';
+import { masterPlace } from '../../repair/plans/repair-plan';
+import { unlessOutOfSight } from '../out-of-sight';
+import { failoverEvidence, stalledFailover } from '../sentinel/stalled-failover';
+import { brokenLinks, isInRing, onlyMaster } from './replication-links';
+
+/** Where other machines can reach a node that lets everyone in; undefined if there is no such place, or it is unknown. */
+function openAddressOf(node: NodeSnapshot): string | undefined {
+  const { publishedPort, publishedOn = '0.0.0.0' } = node.container ?? {};
+  if (publishedPort === undefined || isLoopback(publishedOn)) return undefined;
+  if (node.evidence?.config?.access.unnamed !== 'open' || isProtected(node)) return undefined;
+  const bound = boundAddresses(node);
+  if (bound.length > 0 && bound.every(isLoopback)) return undefined;
+  return `${publishedOn.includes(':') ? `[${publishedOn}]` : publishedOn}:${publishedPort}`;
+}
+
+export const demotedMaster: Rule = {
+  id: 'demoted-master',
+  needs: ['container'],
+  uses: LINK_INPUTS,
+  summary: 'A master was made a replica of an unknown server while it was running',
+  severities: ['error'],
+  repairs: ['takeOver'],
+  afterMs: 5000,
+  find: (snapshot) => {
+    if (snapshot.shape !== 'replication' || mastersIn(snapshot).length > 0) return [];
+    return brokenLinks(snapshot).flatMap(({ node, master, address, facts }) => {
+      const isUnknown = !master?.container;
+      // A replica that was set up by command has no master in its configuration either, but it was once connected.
+      if (!isUnknown || !node.evidence?.startsAsMaster || facts.linkDownSeconds !== -1) return [];
+      // An empty server that follows a machine of the same site is being set up as a replica.
+      if (
+        keysOf(node) === 0 &&
+        isOutOfSight(master, snapshot) &&
+        placeOf(facts.masterHost, snapshot) === 'unknown'
+      )
+        return [];
+      const open = openAddressOf(node);
+      return {
+        about: node.id,
+        what: text(
+          '{0} is configured as a master, but a client made it a replica of {1}',
+          node.name,
+          address,
+        ),
+        why: open
+          ? text(
+              'Writes fail with READONLY. Unless you sent REPLICAOF yourself, the likely cause is its open port: anyone who can reach {0} is let in without a password. Close the port to other machines or set a password, or this can happen again after the repair.',
+              open,
+            )
+          : text(
+              'Writes fail with READONLY. If you did not send REPLICAOF yourself, someone else can reach this node’s port. In that case, block outside access to the port and set a password.',
+            ),
+        nodes: [node.id],
+        evidence: [
+          evidenceLine(node, linkFields(facts)),
+          observation(node, 'no replicaof in its command or file'),
+          ...(open ? [observation(node, `reachable at ${open}; requirepass is not set`)] : []),
+        ],
+        remedy: repairWith({ kind: 'takeOver', replicas: [node.id] }),
+        explains: [{ rules: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'] }],
+      };
+    });
+  },
+};
+
+/** No node answers as master, and sentinels, if any, have not promoted one either. */
+export const noMaster: Rule = {
+  id: 'no-master',
+  needs: [],
+  uses: LINK_INPUTS,
+  summary: 'No master is responding',
+  severities: ['error'],
+  repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'takeOver'],
+  // A failover by sentinels takes down-after-milliseconds plus a few seconds. The health line reports it from the
+  // start.
+  afterMs: 15_000,
+  find: (snapshot) => {
+    const data = dataNodes(snapshot);
+    const replicas = replicasIn(snapshot);
+    if (snapshot.shape === 'cluster' || replicas.length === 0 || isBeingChecked(snapshot)) return [];
+    if (data.some((n) => observedRole(n) === 'master' || isMasterElsewhere(n, snapshot))) return [];
+    // A master that turns us away may well be serving others.
+    if (replicas.some(({ node }) => turnsUsAway(masterOf(node, snapshot)))) return [];
+    // Replicas in a ring have no master either, but that has its own finding.
+    if (brokenLinks(snapshot).some(({ cause }) => cause === 'ring' || cause === 'itself')) return [];
+    const masters = replicas.map(({ node }) => masterOf(node, snapshot));
+    const unseen = masters.find((master) => isOutOfSight(master, snapshot));
+    const cutOff = replicas.filter((_, i) => masters[i] === unseen).map(({ node }) => node);
+    return [
+      {
+        about: 'master',
+        what: unseen
+          ? text('{0} cannot connect to the master {1}', someNames(cutOff), unseen.name)
+          : text('No master is responding'),
+        why: unseen
+          ? text('Whether the master still serves other clients cannot be seen from here.')
+          : replicas.some(({ node }) => isInRing(node, snapshot))
+            ? text('When replicas replicate each other in a loop, none of them accepts writes.')
+            : text('Writes are not possible.'),
+        nodes: data.filter((n) => n.answer.kind !== 'data').map((n) => n.id),
+        evidence: [
+          ...replicas.map(({ node, facts }) => evidenceLine(node, `role:slave, ${linkFields(facts)}`)),
+          ...failoverEvidence(snapshot),
+        ],
+        ...unlessOutOfSight(masters, remedyFor(snapshot, data), snapshot),
+        explains: replicas.some(({ facts }) => facts.priority !== 0) ? [{ rules: ['no-candidate'] }] : [],
+      },
+    ];
+  },
+};
+
+function remedyFor(snapshot: TopologySnapshot, data: readonly NodeSnapshot[]): Remedy {
+  const woken = wakeNodes(data);
+  if (woken) return woken;
+  return snapshot.shape === 'replication'
+    ? repairWith({ kind: 'takeOver', replicas: replicasIn(snapshot).map((r) => r.node.id) })
+    : stalledFailover(snapshot);
+}
+
+export const upstreamAway: Rule = {
+  id: 'upstream-away',
+  needs: [],
+  uses: LINK_INPUTS,
+  summary: 'A replica replicates a node that is down, although there is a master',
+  severities: ['error'],
+  repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'repoint'],
+  // After a failover, sentinels redirect the replicas one by one.
+  afterMs: 15_000,
+  find: (snapshot) => {
+    const master = onlyMaster(snapshot);
+    if (snapshot.shape === 'cluster' || !master || failingOver(snapshot) !== undefined) return [];
+    const cutOff = brokenLinks(snapshot).flatMap(({ cause, master: upstream, ...replica }) =>
+      cause === 'masterAway' && upstream && isSilent(upstream) && !turnsUsAway(upstream)
+        ? { ...replica, upstream }
+        : [],
+    );
+    const history = mastersIn(snapshot).flatMap(({ facts }) => [facts.replicationId, facts.former?.id]);
+    // A master without the replicas' history may be a stranger. Then it is their own master that is down.
+    const related = cutOff.filter(({ facts }) => history.includes(facts.replicationId));
+    return groupBy(related, ({ upstream }) => upstream).map((links) => {
+      const [{ upstream }] = links;
+      const nodes = links.map(({ node }) => node);
+      // A former master would come back as a second one.
+      const woken = upstream.evidence?.startsAsMaster ? undefined : wakeNodes([upstream]);
+      return {
+        about: upstream.id,
+        what: text(
+          '{0} is down, which cuts {1} off from the master {2}',
+          upstream.name,
+          someNames(nodes),
+          master.name,
+        ),
+        why: text('A replica that is cut off returns outdated data, and cannot take over.'),
+        nodes: [upstream.id, ...idsOf(nodes)],
+        evidence: links.slice(0, 6).map(({ node, facts }) => evidenceLine(node, linkFields(facts))),
+        remedy: woken ?? repairWith({ kind: 'repoint', replicas: idsOf(nodes), master: master.id }),
+        explains: [
+          ...nodes.flatMap((node) => symptomsOfLostReplica(node, snapshot)),
+          { rules: ['no-candidate', 'too-few-good-replicas'] },
+        ],
+      };
+    });
+  },
+};
+
+/** The master that all the others left with REPLICAOF NO ONE: they still remember its replication id. */
+function abandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
+  const masters = mastersIn(snapshot);
+  return masters.find((one) =>
+    masters.every((other) => other === one || other.facts.former?.id === one.facts.replicationId),
+  )?.node;
+}
+
+export const twoMasters: Rule = {
+  id: 'two-masters',
+  needs: [],
+  uses: ['container', 'config'],
+  summary: 'Several nodes claim to be master',
+  severities: ['error'],
+  repairs: ['repoint'],
+  // Sentinels need about ten seconds to turn a returning old master into a replica.
+  afterMs: 20_000,
+  find: (snapshot) => {
+    // A pod that is being deleted has handed over, and needs no new role.
+    const masters = mastersIn(snapshot).filter(({ node }) => !node.pod?.isTerminating);
+    if (snapshot.shape === 'cluster' || masters.length < 2) return [];
+    const nodes = masters.map((m) => m.node);
+    const chosen = rightfulMaster(snapshot) ?? abandonedMaster(snapshot);
+    const others = nodes.filter((node) => node !== chosen);
+    // The health reports an old master that has just restarted, until the sentinels have had their time.
+    const hasJustReturned = (node: NodeSnapshot): boolean =>
+      isBeingDemoted(node, snapshot) &&
+      'server' in node.answer &&
+      (node.answer.server.uptimeSeconds ?? Infinity) < 20;
+    if (others.every(hasJustReturned)) return [];
+    const keys = text(
+      'Their keys: {0}.',
+      nodes.map((node) => `${node.name} ${formatCount(keysOf(node))}`).join(', '),
+    );
+    const isClear = masters.every(({ node, facts }) => node === chosen || facts.replicas.length === 0);
+    return [
+      {
+        about: idsOf(nodes).join(' '),
+        what: text('{0} nodes claim to be master: {1}', masters.length, namesOf(nodes)),
+        why: text(
+          '{0} {1}',
+          chosen && isClear
+            ? text(
+                'Each accepts writes that the others do not have. Running “{0}” on {1} restores replication, but discards any writes that {2} does not have.',
+                replicaOfCommand(masterPlace(snapshot, chosen)).join(' '),
+                namesOf(others),
+                chosen.name,
+              )
+            : text(
+                'Each accepts writes that the others do not have. When one becomes a replica, its own writes are lost.',
+              ),
+          keys,
+        ),
+        nodes: idsOf(nodes),
+        evidence: [
+          ...masters.map(({ node, facts }) =>
+            evidenceLine(
+              node,
+              `role:master, connected_slaves:${facts.replicas.length}, master_repl_offset:${facts.offset}`,
+            ),
+          ),
+          ...others
+            .filter(({ evidence }) => evidence?.startsAsMaster)
+            .map((node) => observation(node, 'no replicaof in its command or file')),
+          ...sentinelsIn(snapshot).flatMap(({ node, view }) =>
+            view ? [evidenceLine(node, `${view.masterName} ${view.masterIp}:${view.masterPort}`)] : [],
+          ),
+        ],
+        remedy:
+          chosen && isClear
+            ? repairWith({ kind: 'repoint', replicas: idsOf(others), master: chosen.id })
+            : advise(
+                text(
+                  'Compare their data, decide which one should be master, and make the others its replicas.',
+                ),
+              ),
+      },
+    ];
+  },
+};

@@ -1,0 +1,424 @@
+import { isLocalhost } from '../../../core/model/addresses/addresses';
+import { hasLostEveryone } from '../../../core/model/answers/peer-reports';
+import { someNames } from '../../../core/model/node-names';
+import { placeOf } from '../../../core/model/rules/address-place';
+import { areApart, commonNetwork, networkWords } from '../../../core/model/rules/networks';
+import { advise, repairWith } from '../../../core/model/rules/remedy';
+import {
+  evidenceLine,
+  idsOf,
+  linkFields,
+  type Match,
+  mastersIn,
+  observation,
+  type Rule,
+  replicasIn,
+  sentinelsIn,
+} from '../../../core/model/rules/rule';
+import type { RuleId } from '../../../core/model/rules/rule-id';
+import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
+import { homeOf, isListed } from '../../../core/model/sources';
+import { type Text, text } from '../../../core/model/text';
+import { addressOf, hostOf, isAt, keysOf, masterOf, nodeAt, onlyMaster } from '../../../core/model/topology';
+import { isOwnHost } from '../../links/ends';
+import type { Mismatch } from '../../links/link';
+import { LINK_INPUTS } from '../../links/link';
+import { bindMismatch, portMismatch } from '../../links/route';
+import { clusteredIn } from '../../repair/plans/cluster';
+import { isNeverCreated } from '../../repair/plans/create-cluster';
+import { commandOn } from '../next-step';
+import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
+
+const clusterNeverCreated: Rule = {
+  id: 'cluster-never-created',
+  needs: ['cluster'],
+  summary: 'Cluster nodes are running, but do not form a cluster',
+  severities: ['error'],
+  repairs: ['createCluster'],
+  afterMs: 5000,
+  find: (snapshot) => {
+    if (snapshot.origin === 'created' || snapshot.nodes.length < 2) return [];
+    const nodes = clusteredIn(snapshot);
+    if (!isNeverCreated(nodes)) return [];
+    const hasKeys = nodes.some(({ node }) => keysOf(node) > 0);
+    return [
+      {
+        about: 'cluster',
+        what: hasKeys
+          ? text(
+              'These {0} nodes have keys, but do not form a cluster: each knows only itself',
+              snapshot.nodes.length,
+            )
+          : text('These {0} nodes do not form a cluster: they do not know each other', snapshot.nodes.length),
+        why: hasKeys
+          ? text(
+              'They have lost their nodes.conf, or were never joined. “redis-cli --cluster create” refuses nodes with keys.',
+            )
+          : text(
+              '“cluster-enabled yes” only prepares a node. Until “redis-cli --cluster create” has succeeded, reads and writes fail with CLUSTERDOWN. A node that starts without its nodes.conf is alone again.',
+            ),
+        nodes: nodes.map(({ node }) => node.id),
+        evidence: nodes
+          .slice(0, 6)
+          .map(({ node, view }) =>
+            evidenceLine(
+              node,
+              `cluster_known_nodes:${view.peers.length}, cluster_slots_assigned:${view.slotsAssigned}`,
+            ),
+          ),
+        remedy: repairWith({ kind: 'createCluster' }),
+        explains: [
+          { rules: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'] },
+        ],
+      },
+    ];
+  },
+};
+
+/** What follows when sentinels do not know each other. */
+const NO_MAJORITY: readonly RuleId[] = ['quorum-too-large', 'no-quorum', 'sentinels-apart'];
+
+/** Sentinels find replicas and each other through the master. */
+const MASTER_NOT_REACHED: readonly RuleId[] = [
+  ...NO_MAJORITY,
+  'ghost-failover',
+  'masters-differ',
+  'two-addresses',
+  'sentinel-cannot-reach',
+  'unreachable-replica',
+];
+
+const unconnectedSentinels = (snapshot: TopologySnapshot): MonitoringSentinel[] =>
+  opinionsIn(snapshot).filter(
+    ({ view }) => view.flags.includes('disconnected') || view.flags.includes('s_down'),
+  );
+
+const viewLine = ({ node, view }: MonitoringSentinel) =>
+  evidenceLine(node, `${view.masterName} ${view.masterIp}:${view.masterPort} ${view.flags.join(',')}`);
+
+/** Whether a host leads a node to its own container, which is not the master's. */
+const isOwnContainer = (host: string, node: NodeSnapshot, master: NodeSnapshot | undefined): boolean =>
+  isListed(node) &&
+  isLocalhost(host) &&
+  // The built-in engine gives every container a loopback address.
+  host !== master?.container?.ip &&
+  host !== node.container?.ip &&
+  node.container?.networkName !== 'host' &&
+  homeOf(node) !== homeOf(master);
+
+/**
+ * Whether a sentinel waits for a stopped master that a replica has replaced. It cannot find that one by itself if it has
+ * started with an outdated file, and so knows no replicas.
+ */
+const hasMissedFailover = (
+  view: SentinelView,
+  monitored: NodeSnapshot,
+  master: NodeSnapshot | undefined,
+): boolean =>
+  monitored.container?.state === 'exited' &&
+  !view.masterRunId &&
+  view.replicas.length === 0 &&
+  master?.answer.kind === 'data' &&
+  master.answer.replication.former !== undefined;
+
+/**
+ * Whether the sentinels' master is at an address that the topology has left behind. Otherwise it may just be down, and
+ * the master that responds a stranger: then they have replicas to promote.
+ */
+const isAbandoned = (
+  there: NodeSnapshot | undefined,
+  view: SentinelView,
+  master: NodeSnapshot,
+  snapshot: TopologySnapshot,
+): boolean =>
+  !isListed(there) &&
+  !(there && 'server' in there.answer) &&
+  view.flags.includes('s_down') &&
+  replicasIn(snapshot).every(({ node }) => masterOf(node, snapshot) === master);
+
+const sentinelWrongAddress: Rule = {
+  id: 'sentinel-wrong-address',
+  needs: [],
+  uses: LINK_INPUTS,
+  summary: 'Sentinels monitor an address that is not the master’s, such as 127.0.0.1',
+  severities: ['error'],
+  repairs: ['monitorMaster'],
+  afterMs: 5000,
+  find: (snapshot) => {
+    const master = onlyMaster(snapshot);
+    const lost = unconnectedSentinels(snapshot).filter(({ node, view }) => {
+      const there = nodeAt(snapshot, view.masterIp, view.masterPort);
+      if (view.failoverState && !hasLostEveryone(view)) return false;
+      if (there?.container) return hasMissedFailover(view, there, master);
+      if (!node.container && !isOwnContainer(view.masterIp, node, master))
+        return master !== undefined && isAbandoned(there, view, master, snapshot);
+      return master !== undefined || (!view.masterRunId && isOwnContainer(view.masterIp, node, master));
+    });
+    const [first] = lost;
+    if (!first) return [];
+    // If other sentinels have the right address, `masters-differ` says as much and offers the same repair.
+    const areAllLost = lost.length === opinionsIn(snapshot).length;
+    if (!areAllLost && !isOwnContainer(first.view.masterIp, first.node, master)) return [];
+    const sentinels = idsOfSentinels(lost);
+    const forgotten = [
+      { ip: first.view.masterIp, port: first.view.masterPort },
+      ...first.view.replicas,
+    ].flatMap(({ ip, port }) => nodeAt(snapshot, ip, port) ?? []);
+    return [
+      {
+        about: sentinels.join(' '),
+        what: wrongAddress(first, someNames(lost.map(({ node }) => node)), snapshot),
+        why: text(
+          'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
+        ),
+        nodes: sentinels,
+        evidence: [...(mismatchAtMaster(first, master)?.evidence ?? []), ...lost.map(viewLine)],
+        remedy: master
+          ? repairWith({ kind: 'monitorMaster', sentinels, masterName: first.view.masterName })
+          : advise(
+              text(
+                'In “sentinel monitor”, use the master’s address on a network that it shares with the sentinels.',
+              ),
+            ),
+        explains: [
+          { rules: MASTER_NOT_REACHED },
+          { rules: ['stale-replicas', 'stale-sentinels'], on: sentinels },
+          ...(first.node.container
+            ? []
+            : [
+                { rules: ['no-candidate'] as const },
+                { rules: ['server-down'] as const, on: idsOf(forgotten) },
+              ]),
+        ],
+      },
+    ];
+  },
+};
+
+function wrongAddress({ node, view }: MonitoringSentinel, names: string, snapshot: TopologySnapshot): Text {
+  const master = onlyMaster(snapshot);
+  const former = nodeAt(snapshot, view.masterIp, view.masterPort);
+  if (master && former?.container)
+    return text(
+      'On {0}, “sentinel monitor” still points to the stopped {1}, but {2} has taken over',
+      names,
+      former.name,
+      master.name,
+    );
+  const address = `${view.masterIp}:${view.masterPort}`;
+  if (!master || isOwnContainer(view.masterIp, node, master))
+    return text(
+      'On {1}, “sentinel monitor” has the loopback address {0}, which is the sentinel’s own container',
+      address,
+      names,
+    );
+  if (hostOf(master) === undefined)
+    return text(
+      'On {1}, “sentinel monitor” points to {0}, which is not the master {2}',
+      address,
+      names,
+      master.name,
+    );
+  const mismatch = mismatchAtMaster({ node, view }, master);
+  if (mismatch?.aspect === 'bind')
+    return text('On {1}, “sentinel monitor” points to {0}, but {2}', address, names, mismatch.cause);
+  return text(
+    'On {3}, “sentinel monitor” points to {0}, but the master {1} is at {2}',
+    address,
+    master.name,
+    `${hostOf(master) ?? ''}:${master.port}`,
+    names,
+  );
+}
+
+/** Why nothing answers at an address that does lead to the master's container. */
+function mismatchAtMaster(
+  { node, view }: Pick<MonitoringSentinel, 'node' | 'view'>,
+  master: NodeSnapshot | undefined,
+): Mismatch | undefined {
+  if (!master || !isOwnHost(master, view.masterIp)) return undefined;
+  const dialed = { host: view.masterIp, port: view.masterPort };
+  const link = { kind: 'monitoring', from: node, to: master, dialed } as const;
+  return portMismatch(link) ?? bindMismatch(link);
+}
+
+const sentinelOtherNetwork: Rule = {
+  id: 'sentinel-other-network',
+  needs: ['container'],
+  summary: 'Sentinels share no network with their master',
+  severities: ['error'],
+  repairs: ['joinNetwork'],
+  afterMs: 5000,
+  find: (snapshot) => {
+    const master = onlyMaster(snapshot);
+    const network = master && commonNetwork([master]);
+    if (!master || network === undefined) return [];
+    const apart = unconnectedSentinels(snapshot).flatMap(({ node, view }) =>
+      // Through a published port, they need no common network.
+      areApart(node, master) &&
+      !(placeOf(view.masterIp, snapshot) === 'host' && isAt(master, view.masterIp, view.masterPort))
+        ? node
+        : [],
+    );
+    if (apart.length === 0) return [];
+    return [
+      {
+        about: idsOf(apart).join(' '),
+        what: text(
+          'These sentinels share no network with the master {0}: {1}',
+          master.name,
+          someNames(apart),
+        ),
+        why: text(
+          'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
+        ),
+        nodes: idsOf(apart),
+        evidence: [master, ...apart].map((node) => observation(node, networkWords(node))),
+        remedy: repairWith({ kind: 'joinNetwork', nodes: idsOf(apart), network }),
+        explains: [{ rules: [...MASTER_NOT_REACHED, 'sentinel-wrong-address'] }],
+      },
+    ];
+  },
+};
+
+const sameSentinelId: Rule = {
+  id: 'same-sentinel-id',
+  needs: [],
+  summary: 'Sentinels have the same id, because sentinel.conf was copied or is shared',
+  severities: ['error'],
+  repairs: ['renewSentinelIds'],
+  afterMs: 0,
+  find: (snapshot) => {
+    const sentinels = sentinelsIn(snapshot);
+    return [...new Set(sentinels.map(({ answer }) => answer.myId))].flatMap((id): Match[] => {
+      const nodes = sentinels.filter(({ answer }) => answer.myId === id).map(({ node }) => node);
+      if (id === '' || nodes.length < 2) return [];
+      return [
+        {
+          about: id,
+          what: text(
+            '{0} have the same sentinel id: their configuration file was copied or is shared',
+            someNames(nodes),
+          ),
+          why: text(
+            'Each sentinel mistakes the others’ messages for its own, so together they have only one vote.',
+          ),
+          nodes: idsOf(nodes),
+          evidence: nodes.map((node) => evidenceLine(node, id)),
+          remedy: repairWith({ kind: 'renewSentinelIds', sentinels: idsOf(nodes) }),
+          explains: [{ rules: NO_MAJORITY }],
+        },
+      ];
+    });
+  },
+};
+
+const sentinelsApart: Rule = {
+  id: 'sentinels-apart',
+  needs: [],
+  uses: LINK_INPUTS,
+  summary: 'Sentinels monitor the same master, but have not found each other',
+  severities: ['error'],
+  repairs: [],
+  // Sentinels announce themselves every two seconds.
+  afterMs: 10_000,
+  settleMs: 4000,
+  find: (snapshot) => {
+    const all = opinionsIn(snapshot);
+    const masterOf = ({ view }: MonitoringSentinel) =>
+      `${view.masterName} ${view.masterIp}:${view.masterPort}`;
+    const apart = all.filter(
+      (one) =>
+        one.view.otherSentinels.length < all.filter((other) => masterOf(other) === masterOf(one)).length - 1,
+    );
+    const [first] = apart;
+    if (!first) return [];
+    return [
+      {
+        about: 'sentinels',
+        what: text(
+          'These sentinels have not discovered all the other sentinels: {0}',
+          someNames(apart.map(({ node }) => node)),
+        ),
+        why: text('Only sentinels that know each other can agree on a failover.'),
+        nodes: idsOfSentinels(apart),
+        evidence: apart.map(({ node, view }) =>
+          evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
+        ),
+        remedy: advise(
+          text(
+            'Sentinels discover each other through a Pub/Sub channel on the master, where each must announce a unique address. This command shows what they announce: {0}',
+            commandOn(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
+          ),
+        ),
+        explains: [{ rules: ['quorum-too-large', 'no-quorum'] }],
+      },
+    ];
+  },
+};
+
+/** With its own port, the replica replicates itself, which `link-to-itself` reports. */
+const linkToLoopback: Rule = {
+  id: 'link-to-loopback',
+  needs: ['members'],
+  uses: ['container'],
+  summary: 'A replica looks for its master at 127.0.0.1, which is its own container',
+  severities: ['error'],
+  repairs: ['repoint'],
+  afterMs: 5000,
+  find: (snapshot) => {
+    if (snapshot.shape === 'cluster') return [];
+    return replicasIn(snapshot).flatMap(({ node, facts }): Match[] => {
+      const { link, masterHost, masterPort } = facts;
+      const master =
+        onlyMaster(snapshot) ??
+        (snapshot.exercise && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
+      // On the built-in engine such a link works, but a learner would take home an address that fails elsewhere.
+      if (!master || (link === 'up' && !snapshot.exercise) || masterPort === node.port) return [];
+      if (!isOwnContainer(masterHost, node, master) || nodeAt(snapshot, masterHost, masterPort)) return [];
+      const address = `${masterHost}:${masterPort}`;
+      return [
+        {
+          about: node.id,
+          what:
+            link === 'up'
+              ? text(
+                  '{0} replicates from the loopback address {1}, which works only without containers',
+                  node.name,
+                  address,
+                )
+              : text(
+                  '{0} replicates from the loopback address {1}, which points to its own container',
+                  node.name,
+                  address,
+                ),
+          why: text(
+            'Each container has its own loopback address. Other nodes reach {0} at {1}.',
+            master.name,
+            addressOf(master) ?? '?',
+          ),
+          nodes: [node.id],
+          evidence: [evidenceLine(node, linkFields(facts))],
+          remedy: repairWith({ kind: 'repoint', replicas: [node.id], master: master.id }),
+          explains: [
+            {
+              rules: ['link-refused', 'link-wrong-port', 'no-candidate', 'unreachable-replica'],
+              on: [node.id],
+            },
+          ],
+        },
+      ];
+    });
+  },
+};
+
+/** Nodes that were meant to form a topology, but have not connected. */
+export const NEVER_CONNECTED: readonly Rule[] = [
+  clusterNeverCreated,
+  // Repaired first: sentinels with one id would not find each other at the right address either.
+  sameSentinelId,
+  sentinelOtherNetwork,
+  sentinelWrongAddress,
+  sentinelsApart,
+  linkToLoopback,
+];

@@ -1,0 +1,364 @@
+import { isAddress } from '../../../core/model/addresses/addresses';
+import { MASTER_NAME } from '../../../core/model/exercise-steps';
+import { namesOf } from '../../../core/model/node-names';
+import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
+import { advise, repairWith } from '../../../core/model/rules/remedy';
+import {
+  evidenceLine,
+  linkFields,
+  type Match,
+  mastersIn,
+  observation,
+  type Rule,
+  replicasIn,
+  type SentinelNode,
+  sentinelsIn,
+} from '../../../core/model/rules/rule';
+import { exitsOf, MISSING_SENTINELS } from '../../../core/model/rules/symptoms';
+import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import { hostOf, nodeAt, observedRole } from '../../../core/model/topology';
+import { groupBy } from '../../../core/model/util/group-by';
+import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
+import { checkLink } from '../../links/check-link';
+import { LINK_INPUTS } from '../../links/link';
+import { unexplainedLink } from '../next-step';
+
+/** A responding sentinel that monitors a master. */
+export type MonitoringSentinel = SentinelNode & { readonly view: SentinelView };
+
+export const opinionsIn = (snapshot: TopologySnapshot): MonitoringSentinel[] =>
+  sentinelsIn(snapshot).filter((s): s is MonitoringSentinel => s.view !== undefined);
+
+const addressIn = ({ masterIp, masterPort }: SentinelView): string => `${masterIp}:${masterPort}`;
+
+/** What a sentinel's configuration says about this topology's master. It may monitor others as well. */
+export const monitoredIn = ({ evidence, monitors }: NodeSnapshot): readonly MonitoredEvidence[] | undefined =>
+  evidence?.monitored?.filter(({ name }) => monitors?.includes(name) ?? true);
+
+export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly string[] =>
+  sentinels.map((s) => s.node.id);
+
+/** Number of sentinels that this one knows, itself included. */
+export const knownSentinels = (view: SentinelView): number => 1 + view.otherSentinels.length;
+
+/** Once a replica may have been promoted, a reset would leave two masters. */
+const adviceOnSuspended = ({ node, view }: MonitoringSentinel): Text =>
+  isBeforePromotion(view.failoverState)
+    ? text(
+        '{0} goes on with its failover when TILT mode ends. To cancel it, send it “{1}” before then.',
+        node.name,
+        resetCommand(view.masterName).join(' '),
+      )
+    : text(
+        '{0} goes on with its failover when TILT mode ends. It is too late to cancel it safely, so keep your programs from writing until it has ended and there is only one master.',
+        node.name,
+      );
+
+export const ghostFailover: Rule = {
+  id: 'ghost-failover',
+  needs: [],
+  uses: LINK_INPUTS,
+  summary: 'Sentinels keep trying to replace a master that is responding',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 20_000,
+  find: (snapshot) => {
+    const failing = opinionsIn(snapshot).filter(({ view }) => {
+      const master = nodeAt(snapshot, view.masterIp, view.masterPort);
+      const wants = view.flags.includes('failover_in_progress') || view.flags.includes('o_down');
+      // By then, a replica has been promoted, and the failover ends by itself.
+      const isPromoted = view.failoverState === 'reconf_slaves';
+      return wants && !isPromoted && master !== undefined && observedRole(master) === 'master';
+    });
+    const [first] = failing;
+    const dialed = first && { host: first.view.masterIp, port: first.view.masterPort };
+    const to = dialed && nodeAt(snapshot, dialed.host, dialed.port);
+    if (!first || !to) return [];
+    const link = { kind: 'monitoring', from: first.node, to, dialed } as const;
+    const mismatch = checkLink(link, snapshot);
+    const suspended = failing.find(
+      ({ node: { answer }, view }) =>
+        answer.kind === 'sentinel' &&
+        answer.tilt &&
+        view.failoverState !== undefined &&
+        to.answer.kind === 'data' &&
+        view.masterRunId === to.answer.server.runId,
+    );
+    return [
+      {
+        about: addressIn(first.view),
+        what: text(
+          'Sentinels keep trying to replace a master that is responding: {0}',
+          addressIn(first.view),
+        ),
+        why: text(
+          'If this failover succeeds, the writes that the master accepts after the promotion are lost. No other failover can start in the meantime.',
+        ),
+        nodes: idsOfSentinels(failing),
+        evidence: failing.map(({ node, view }) =>
+          evidenceLine(node, `${view.flags.join(',')} ${view.failoverState ?? ''}`.trim()),
+        ),
+        remedy: mismatch
+          ? advise(text('The sentinels cannot reach {0}: {1}.', to.name, mismatch.cause))
+          : suspended
+            ? advise(adviceOnSuspended(suspended))
+            : unexplainedLink(link),
+        explains: [{ rules: ['sentinel-cannot-reach', 'unreachable-replica'] }],
+      },
+    ];
+  },
+};
+
+/** A sentinel that monitors nothing, for example after SENTINEL REMOVE. */
+export const idleSentinel: Rule = {
+  id: 'idle-sentinel',
+  needs: [],
+  summary: 'A sentinel does not monitor any master',
+  severities: ['error'],
+  repairs: ['monitorMaster'],
+  afterMs: 10_000,
+  find: (snapshot) => {
+    const [model] = opinionsIn(snapshot);
+    return sentinelsIn(snapshot)
+      .filter(({ node, answer }) => (node.evidence?.monitored ?? answer.views).length === 0)
+      .map(({ node }) => ({
+        about: node.id,
+        what: text('{0} does not monitor any master', node.name),
+        why: text('It does not vote. If one more sentinel fails, there may be no majority for a failover.'),
+        nodes: [node.id],
+        evidence: [observation(node, 'lists no master')],
+        remedy: model
+          ? repairWith({ kind: 'monitorMaster', sentinels: [node.id], masterName: model.view.masterName })
+          : advise(
+              text(
+                'First decide which node should be master, and which master name the sentinels should use.',
+              ),
+            ),
+      }));
+  },
+};
+
+export const mastersDiffer: Rule = {
+  id: 'masters-differ',
+  needs: [],
+  summary: 'Sentinels disagree about the master',
+  severities: ['error'],
+  repairs: ['monitorMaster'],
+  // Sentinels learn of a failover from each other's hello messages, sent every two seconds, and stick to an old master
+  // for ten.
+  afterMs: 15_000,
+  settleMs: 3000,
+  find: (snapshot) => {
+    // The leader of a failover lists the old master until all replicas follow, but gives clients the new one.
+    const opinions = opinionsIn(snapshot).filter(({ view }) => view.failoverState !== 'reconf_slaves');
+    // One sentinel may know a master by its name, and another by its address.
+    const alike = groupBy(
+      opinions,
+      ({ view }) => nodeAt(snapshot, view.masterIp, view.masterPort) ?? addressIn(view),
+    );
+    const groups = new Map<string, MonitoringSentinel[]>(
+      alike.map((same) => [addressIn(same[0].view), same]),
+    );
+    if (groups.size < 2) return [];
+    const wrong = astray(snapshot, groups);
+    const nodes = wrong.map((o) => o.node);
+    return [
+      {
+        about: [...groups.keys()].sort().join(' '),
+        what: text('Sentinels disagree about the master: {0}', [...groups.keys()].join(', ')),
+        why: text(
+          'Clients are sent to different masters, and each group of sentinels may fail over independently.',
+        ),
+        nodes: idsOfSentinels(wrong),
+        evidence: opinions.map(({ node, view }) =>
+          evidenceLine(node, `${view.masterName} ${addressIn(view)}`),
+        ),
+        remedy:
+          mastersIn(snapshot).length === 1 && nodes.length > 0
+            ? repairWith({
+                kind: 'monitorMaster',
+                sentinels: idsOfSentinels(wrong),
+                masterName: opinions[0]?.view.masterName ?? '',
+              })
+            : advise(
+                text(
+                  'First decide which node should be master. Sentinels that disagree: {0}',
+                  namesOf(nodes),
+                ),
+              ),
+        explains: [MISSING_SENTINELS, { rules: ['settings-differ'], on: idsOfSentinels(wrong) }],
+      },
+    ];
+  },
+};
+
+/** The sentinels that do not report the only responding master. Without one, those outside the largest group. */
+function astray(
+  snapshot: TopologySnapshot,
+  groups: ReadonlyMap<string, readonly MonitoringSentinel[]>,
+): MonitoringSentinel[] {
+  const [master, ...more] = mastersIn(snapshot);
+  if (master && more.length === 0) {
+    const isRight = ({ view }: MonitoringSentinel) =>
+      nodeAt(snapshot, view.masterIp, view.masterPort) === master.node;
+    return [...groups.values()].flat().filter((o) => !isRight(o));
+  }
+  const [, ...rest] = [...groups.values()].sort((a, b) => b.length - a.length);
+  return rest.flat();
+}
+
+/** Sentinels that monitor under different names never vote together. */
+export const namesDiffer: Rule = {
+  id: 'names-differ',
+  needs: [],
+  summary: 'Sentinels monitor the master under different names',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 5000,
+  find: (snapshot) => {
+    const told = sentinelsIn(snapshot).map(({ node, answer }) => ({
+      node,
+      names: (monitoredIn(node)?.map((m) => m.name) ?? answer.views.map((v) => v.masterName)).sort(),
+    }));
+    if (snapshot.exercise) return told.flatMap(({ node, names }) => mistypedNames(node, names));
+    const sets = new Set(told.filter((s) => s.names.length > 0).map((s) => s.names.join(', ')));
+    if (sets.size < 2) return [];
+    return [
+      {
+        about: [...sets].sort().join(' | '),
+        what: text('Sentinels use different master names: {0}', [...sets].join(' | ')),
+        why: text(
+          'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
+        ),
+        nodes: told.map((s) => s.node.id),
+        evidence: told.map(({ node, names }) => observation(node, `monitors ${names.join(', ') || '-'}`)),
+        remedy: advise(text('Choose one name, and use it on every sentinel.')),
+        explains: [MISSING_SENTINELS],
+      },
+    ];
+  },
+};
+
+/** In an exercise the right name is known, so even the first sentinel can be wrong. */
+const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
+  names
+    .filter((name) => name !== MASTER_NAME)
+    .map((name) => ({
+      about: `${node.id}/${name}`,
+      what: text(
+        '{0} monitors the master under the name “{1}” instead of “{2}”',
+        node.name,
+        name,
+        MASTER_NAME,
+      ),
+      why: text(
+        'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
+      ),
+      nodes: [node.id],
+      evidence: [observation(node, `monitors ${names.join(', ')}`)],
+      remedy: advise(
+        text(
+          'Run “SENTINEL REMOVE {0}” on this sentinel, then make it monitor the master under the name “{1}”.',
+          name,
+          MASTER_NAME,
+        ),
+      ),
+      explains: [MISSING_SENTINELS],
+    }));
+
+/**
+ * Sentinels that know the master by another address than its replicas do, for example the host's instead of the
+ * bridge's.
+ */
+export const twoAddresses: Rule = {
+  id: 'two-addresses',
+  needs: [],
+  summary: 'Sentinels and replicas use different addresses for the master',
+  severities: ['warning'],
+  repairs: [],
+  afterMs: 15_000,
+  find: (snapshot) => {
+    const opinions = opinionsIn(snapshot);
+    const named = new Set(opinions.map(({ view }) => addressIn(view)));
+    const [address] = named;
+    const linked = replicasIn(snapshot).filter(({ facts }) => facts.link === 'up');
+    // A name may well stand for the address that the others use.
+    const hosts = [...opinions.map((o) => o.view.masterIp), ...linked.map((r) => r.facts.masterHost)];
+    if (!hosts.every(isAddress)) return [];
+    const [master, ...others] = mastersIn(snapshot);
+    if (named.size !== 1 || address === undefined || !master || others.length > 0) return [];
+    // Only if the address belongs to no other node. Otherwise the sentinels mean another master, which is another
+    // problem.
+    const other = linked.filter(({ facts }) => `${facts.masterHost}:${facts.masterPort}` !== address);
+    const isElsewhere = snapshot.nodes.some(
+      (n) => n !== master.node && hostOf(n) !== undefined && `${hostOf(n)}:${n.port}` === address,
+    );
+    const [first] = other;
+    if (!first || other.length < linked.length || isElsewhere) return [];
+    const replicaSays = `${first.facts.masterHost}:${first.facts.masterPort}`;
+    return [
+      {
+        about: `${address} ${replicaSays}`,
+        what: text(
+          'Sentinels reach the master at {0}, but the replicas reach it at {1}',
+          address,
+          replicaSays,
+        ),
+        why: text(
+          'After a failover, either the sentinels or the replicas get addresses that only the other group can reach.',
+        ),
+        nodes: [master.node.id, ...idsOfSentinels(opinions)],
+        evidence: [
+          ...opinions.map(({ node, view }) => evidenceLine(node, `${view.masterName} ${addressIn(view)}`)),
+          ...other.map(({ node, facts }) => evidenceLine(node, linkFields(facts))),
+        ],
+        remedy: advise(
+          text('Put sentinels, master and replicas on one network, and use only addresses of that network.'),
+        ),
+      },
+    ];
+  },
+};
+
+/**
+ * A configuration file with settings for a master name that it does not monitor. The server refuses to start with it.
+ */
+export const unmonitoredName: Rule = {
+  id: 'unmonitored-name',
+  needs: ['file'],
+  uses: ['log'],
+  summary: 'A sentinel has settings for a master that it does not monitor',
+  severities: ['error', 'warning'],
+  repairs: ['moveSentinelFile'],
+  afterMs: 0,
+  find: ({ nodes }) =>
+    nodes.flatMap((node) => {
+      const file = node.evidence?.file;
+      const stray = file?.settings.filter(({ name }) => !file.monitors.includes(name)) ?? [];
+      const [first] = stray;
+      if (!file || !first) return [];
+      return [
+        {
+          about: node.id,
+          severity: node.answer.kind === 'sentinel' ? 'warning' : 'error',
+          what: text(
+            '{0} has a setting for the master name “{1}”, but monitors {2}',
+            node.name,
+            first.name,
+            file.monitors.join(', ') || '–',
+          ),
+          why: text('The setting has no effect, and most versions refuse to start with such a file.'),
+          nodes: [node.id],
+          evidence: stray.map(({ setting, name }) => evidenceLine(node, `sentinel ${setting} ${name} …`)),
+          remedy:
+            file.monitors.length === 1
+              ? repairWith({ kind: 'moveSentinelFile', sentinels: [node.id], path: file.path })
+              : advise(text('Correct the master name in {0}, then start the sentinel again.', file.path)),
+          explains: /No such \w+ with specified name/.test(node.evidence?.fatalLine ?? '')
+            ? exitsOf(nodes.filter((n) => n.evidence?.fatalLine?.includes('with specified name')))
+            : [],
+        },
+      ];
+    }),
+};

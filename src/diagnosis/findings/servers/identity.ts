@@ -1,0 +1,241 @@
+import { isAddress } from '../../../core/model/addresses/addresses';
+import { clientRefusal } from '../../../core/model/answers/refusals';
+import { someNames } from '../../../core/model/node-names';
+import { advise } from '../../../core/model/rules/remedy';
+import {
+  downOrMoved,
+  evidenceLine,
+  idsOf,
+  type Match,
+  mastersIn,
+  observation,
+  type Rule,
+} from '../../../core/model/rules/rule';
+import type { Doubt, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { sourceCan } from '../../../core/model/sources';
+import { type Text, text } from '../../../core/model/text';
+import { masterOf } from '../../../core/model/topology';
+import { howToSettle } from '../../repair/plans/fragment-guard';
+import { isRestarting } from '../containers/exits';
+import { logCommand, tryCommand } from '../next-step';
+import { announcesMaster } from '../replication/announces-master';
+import { masterLacksPassword } from '../replication/open-master';
+import { seenAtGateway } from '../replication/seen-at-gateway';
+import { hasRenamedSentinel } from '../sentinel/renamed-sentinel';
+
+function questionOf({ about, containers }: Doubt, name: string): Pick<Match, 'what' | 'why'> {
+  const names = someNames(containers.map((one) => ({ name: one })));
+  const what: Text =
+    containers.length > 0
+      ? text('Does {0} belong together with {1}?', name, names)
+      : text('Is {0} part of a larger cluster?', name);
+  switch (about) {
+    case 'cluster':
+      return {
+        what,
+        why: text(
+          'It knows no other cluster node, and does not serve all slots. If it were given all slots, it could no longer join a cluster.',
+        ),
+      };
+    case 'replica':
+      return {
+        what,
+        why: text(
+          'They are masters in the same Compose project, and one of them has neither keys nor replicas. That one may be missing a “replicaof” setting.',
+        ),
+      };
+    case 'master':
+      return {
+        what,
+        why: text(
+          'The replicas of this topology cannot reach their master, but a master is running that may be the one they are looking for.',
+        ),
+      };
+    case 'sentinels':
+      return {
+        what,
+        why: text('Their sentinels monitor the same master name, but some have not found that master.'),
+      };
+  }
+}
+
+function stateLine(node: NodeSnapshot): Match['evidence'] {
+  const { answer } = node;
+  if (answer.kind === 'sentinel')
+    return answer.views.map((view) =>
+      evidenceLine(node, `${view.masterName} ${view.masterIp}:${view.masterPort}`),
+    );
+  if (answer.kind !== 'data') return [];
+  const { cluster, replication, server } = answer;
+  return [
+    cluster
+      ? evidenceLine(
+          node,
+          `cluster_known_nodes:${cluster.peers.length}, cluster_slots_assigned:${cluster.slotsAssigned}`,
+        )
+      : observation(node, `${replication.role}, ${server.keys} keys`),
+  ];
+}
+
+const possibleFragment: Rule = {
+  id: 'possible-fragment',
+  needs: [],
+  summary: 'Other, unconnected servers may belong to this topology',
+  severities: ['warning', 'info'],
+  repairs: [],
+  // Servers that are started together find each other within seconds.
+  afterMs: 5000,
+  find: (snapshot) => {
+    const { doubt, name, nodes } = snapshot;
+    if (!doubt) return [];
+    return [
+      {
+        about: doubt.about,
+        ...(doubt.isUnlikely && { severity: 'info' }),
+        ...questionOf(doubt, name),
+        nodes: [],
+        evidence: nodes.flatMap(stateLine).slice(0, 6),
+        remedy: advise(howToSettle(snapshot, doubt)),
+        explains:
+          doubt.about === 'cluster' ? [{ rules: ['unassigned-slots', 'refuses-all', 'bare-master'] }] : [],
+      },
+    ];
+  },
+};
+
+const sharedAddress: Rule = {
+  id: 'shared-address',
+  needs: [],
+  summary: 'An address is a load balancer or DNS name for several servers',
+  severities: ['info'],
+  repairs: [],
+  afterMs: 0,
+  find: ({ sharedAddresses = [], shape }) =>
+    sharedAddresses.map((address) => ({
+      about: address,
+      what: text('{0} leads to several servers', address),
+      why:
+        shape === 'cluster'
+          ? text(
+              'This address is a load balancer, or a host name with several IP addresses. Cluster clients need it only to find the nodes.',
+            )
+          : text(
+              'This address is a load balancer, or a host name with several IP addresses. A write that reaches a replica fails with READONLY.',
+            ),
+      nodes: [],
+      evidence: [{ node: address, words: '(servers with different run ids answer there)' }],
+      remedy: advise(
+        shape === 'cluster'
+          ? text('Use this address only with a cluster client.')
+          : text(
+              'Send writes to an address that leads only to the master, or ask the sentinels for the master’s address.',
+            ),
+      ),
+    })),
+};
+
+const ifReplaced = (name: string): Text =>
+  text('If a replica was promoted manually to replace it, start {0} as a replica of the new master.', name);
+
+/** Sentinels and cluster nodes give a returning master its new role themselves. */
+const bringBack = (name: string, { shape }: TopologySnapshot): Text =>
+  shape === 'replication'
+    ? text('{0} {1}', downOrMoved(name), ifReplaced(name))
+    : text(
+        '{0} {1}',
+        downOrMoved(name),
+        text(
+          'If it is gone for good, make the other nodes forget it with {0}.',
+          shape === 'sentinel' ? 'SENTINEL RESET' : 'CLUSTER FORGET',
+        ),
+      );
+
+function describeSilence(node: NodeSnapshot, snapshot: TopologySnapshot): Pick<Match, 'what' | 'remedy'> {
+  const { name, pod } = node;
+  if (!pod)
+    return {
+      what: text('{0} is not responding', name),
+      remedy: advise(bringBack(name, snapshot)),
+    };
+  if (pod.isTerminating)
+    return {
+      what: text('{0} is not responding, because its pod is being deleted', name),
+      remedy: advise(text('Check again when the pod has been replaced or is gone.')),
+    };
+  return { what: text('{0} is not responding', name), remedy: advise(tryCommand(logCommand(node))) };
+}
+
+/**
+ * A master behind a published port or a forward is matched with its replicas' name for it by their link. Without a link,
+ * a name that only they can resolve may stand for a master that is responding.
+ */
+function unmatchedMaster(
+  node: NodeSnapshot,
+  snapshot: TopologySnapshot,
+): Pick<Match, 'what' | 'why' | 'remedy' | 'nodes'> | undefined {
+  const { answer, name, host = '' } = node;
+  const isOutOfReach = answer.kind === 'unreachable' && answer.reason === 'route';
+  if (node.pod || snapshot.shape !== 'replication' || !isOutOfReach) return undefined;
+  const replicas = snapshot.nodes.filter((other) => masterOf(other, snapshot) === node);
+  const candidate = mastersIn(snapshot).find(
+    (master) => master.node.port === node.port && (!isAddress(host) || !master.node.host),
+  );
+  if (!candidate || replicas.length === 0) return undefined;
+  const findOut = text(
+    'Read the log of {0}. If it says “Unable to AUTH” or NOAUTH, correct masterauth and masteruser there. Otherwise, check that {1} is running and has this address.',
+    someNames(replicas),
+    name,
+  );
+  return {
+    what: text(
+      '{0} cannot connect to the master {1}, which may be the server at {2}',
+      someNames(replicas),
+      name,
+      candidate.node.name,
+    ),
+    why: text(
+      '{0} cannot be reached from here, so it is unknown whether it is down, or is that server and turns its replicas away.',
+      name,
+    ),
+    remedy: advise(text('{0} {1}', findOut, ifReplaced(name))),
+    nodes: idsOf([node, ...replicas]),
+  };
+}
+
+/** For a server in a container, the engine says more (exits.ts). */
+const serverDown: Rule = {
+  id: 'server-down',
+  needs: [],
+  summary: 'A server outside Docker is not responding',
+  severities: ['warning'],
+  repairs: [],
+  afterMs: 1000,
+  find: (snapshot) =>
+    snapshot.nodes.flatMap((node): Match[] => {
+      const { answer, id, pod } = node;
+      if (sourceCan(snapshot, 'containers') || answer.kind !== 'unreachable' || answer.failure) return [];
+      // Other rules say why its container is not running.
+      if (pod && (pod.state !== 'running' || isRestarting(node))) return [];
+      if (answer.reason === 'loading' || clientRefusal(node) || hasRenamedSentinel(node)) return [];
+      return [
+        {
+          about: id,
+          ...describeSilence(node, snapshot),
+          why: text('It serves no clients, and takes no part in replication or a failover.'),
+          nodes: [id],
+          evidence: [evidenceLine(node, answer.cause)],
+          ...unmatchedMaster(node, snapshot),
+        },
+      ];
+    }),
+};
+
+/** Who is a server, and what belongs together. */
+export const IDENTITY: readonly Rule[] = [
+  announcesMaster,
+  seenAtGateway,
+  masterLacksPassword,
+  possibleFragment,
+  sharedAddress,
+  serverDown,
+];

@@ -1,0 +1,131 @@
+/** What one of our own operations leaves if it is interrupted, or cannot safely finish. */
+
+import { someNames } from '../../../core/model/node-names';
+import type { LeftContainer } from '../../../core/model/observed/evidence';
+import { HELD } from '../../../core/model/observed/hold';
+import { shellWord } from '../../../core/model/quoting';
+import { advise, repairWith } from '../../../core/model/rules/remedy';
+import {
+  evidenceLine,
+  idsOf,
+  type Match,
+  observation,
+  type Rule,
+  wakeNodes,
+} from '../../../core/model/rules/rule';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { text } from '../../../core/model/text';
+import { containerOf, masterOf } from '../../../core/model/topology';
+import { shardFor } from '../../../topologies/failover/plan-failover';
+import { isInEffect } from '../../../topologies/start-stop/succession';
+import { canPutBack } from '../../repair/plans/left-behind';
+
+export const setAside: Rule = {
+  id: 'set-aside',
+  needs: ['container'],
+  summary: 'Recreating a container was interrupted, and the previous container may hold the data',
+  severities: ['error', 'warning'],
+  repairs: ['settleContainers'],
+  // Both containers exist for as long as a repair is at work on them.
+  afterMs: 15_000,
+  find: ({ nodes }) =>
+    nodes.flatMap((node) => (node.evidence?.left ? [matchFor(node, node.evidence.left)] : [])),
+};
+
+function matchFor(node: NodeSnapshot, left: LeftContainer): Match {
+  const common = {
+    about: node.id,
+    nodes: [node.id],
+    evidence: [observation(node, `container ${left.name}: ${left.status}`)],
+    remedy: repairWith({ kind: 'settleContainers', nodes: [node.id] }),
+  };
+  if (left.kind === 'unreplaced')
+    return {
+      ...common,
+      severity: node.container?.state === 'running' ? 'warning' : 'error',
+      what: text('Recreating {0} was interrupted. Its data is in the container {1}', node.name, left.name),
+      why: text(
+        'The new container was never started, and may be empty. Do not start the new one, and do not remove the old one.',
+      ),
+      explains: [
+        { rules: ['no-master', 'owner-away', 'upstream-away', 'exited', 'link-refused', 'held-back'] },
+      ],
+    };
+  if (!left.hasOwnData)
+    return {
+      ...common,
+      severity: 'warning',
+      what: text('Recreating {0} was interrupted, and left the container {1}', node.name, left.name),
+      why: text('That container has no data of its own. If it is started, two servers use the same files.'),
+    };
+  const what = text('The container {1} may have data that {0} lacks', node.name, left.name);
+  const why = text('Recreating the node was interrupted before its data was found in the new container.');
+  if (canPutBack(node))
+    return { ...common, what, why, evidence: [...common.evidence, observation(node, 'no keys')] };
+  const docker = (node.evidence?.client?.docker ?? ['docker']).map(shellWord).join(' ');
+  const { dir = '/data', dbfilename = 'dump.rdb' } = node.evidence?.settings ?? {};
+  const file = shellWord(`./${left.name}.rdb`);
+  const name = shellWord(left.name);
+  return {
+    ...common,
+    severity: 'warning',
+    what,
+    why,
+    remedy: advise(
+      text(
+        'These commands save the snapshot of that container in the current folder, and remove the container. If keys are missing, import that file:',
+      ),
+    ),
+    commands: [
+      `${docker} cp ${shellWord(`${left.name}:${dir}/${dbfilename}`)} ${file} &&\n${docker} rm ${name}`,
+    ],
+  };
+}
+
+export const heldBack: Rule = {
+  id: 'held-back',
+  needs: ['container'],
+  summary: 'Topology Lab has held off a failover that would have lost data, and has not allowed it again',
+  severities: ['warning'],
+  repairs: ['releaseHolds', 'startNodes', 'unpauseNodes', 'joinNetwork'],
+  // A restart holds them for as long as it takes.
+  afterMs: 15_000,
+  find: (snapshot) => {
+    const held = snapshot.nodes.flatMap((node) => {
+      const hold = node.evidence?.hold;
+      return hold && isInEffect(hold, node) ? [{ node, setting: hold.setting }] : [];
+    });
+    if (held.length === 0) return [];
+    const nodes = held.map(({ node }) => node);
+    const away = nodes.flatMap((node) => absentMasterOf(node, snapshot) ?? []);
+    const wake = wakeNodes([...new Set(away)]);
+    return [
+      {
+        about: 'nodes',
+        what: text('Topology Lab is holding off a failover on {0}', someNames(nodes)),
+        why: wake
+          ? text(
+              'A replica lacks data that its master {0} has. If it were promoted, that data would be lost.',
+              someNames(away),
+            )
+          : text(
+              'The operation that did so has not set this back, so a master that fails may not be replaced.',
+            ),
+        nodes: idsOf(nodes),
+        evidence: held.map(({ node, setting }) => evidenceLine(node, `${setting} ${HELD[setting]}`)),
+        remedy: wake ?? repairWith({ kind: 'releaseHolds', nodes: idsOf(nodes) }),
+        explains: [
+          { rules: ['no-candidate', 'failover-disabled', 'sentinel-timeouts'] },
+          // Their repairs would promote the replica.
+          ...(wake ? [{ rules: ['no-master', 'owner-away'] as const }] : []),
+        ],
+      },
+    ];
+  },
+};
+
+function absentMasterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
+  if (shardFor(snapshot, node.id)?.master) return undefined;
+  const master = masterOf(node, snapshot);
+  return master?.container && containerOf(master).state !== 'running' ? master : undefined;
+}

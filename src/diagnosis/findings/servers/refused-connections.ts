@@ -1,0 +1,264 @@
+import { isBoundLocally, isLoopback } from '../../../core/model/addresses/addresses';
+import { clientRefusal } from '../../../core/model/answers/refusals';
+import { someNames } from '../../../core/model/node-names';
+import { networksOf } from '../../../core/model/rules/networks';
+import { advise } from '../../../core/model/rules/remedy';
+import { adviseRestart } from '../../../core/model/rules/restart-advice';
+import {
+  type EvidenceLine,
+  evidenceLine,
+  idsOf,
+  observation,
+  type Rule,
+  saidOnce,
+} from '../../../core/model/rules/rule';
+import { replicasOf, symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
+import { text } from '../../../core/model/text';
+import { isLocked } from '../../../core/model/topology';
+import { setting, settingLine } from '../../links/ends';
+import { isProtected } from '../../links/handshake';
+
+// Why a server turns clients away, whatever their commands: acceptCommonHandler and clientAcceptHandler in
+// networking.c, and processCommand in server.c.
+
+const replyOf = (node: NodeSnapshot): EvidenceLine[] =>
+  node.answer.kind === 'unreachable' ? [evidenceLine(node, node.answer.cause)] : [];
+
+const NEARLY_ALL = 0.9;
+
+/** With TLS, a full server cannot send its error: it hangs up before the handshake. */
+const seemsFull = (node: NodeSnapshot): boolean =>
+  node.answer.kind === 'unreachable' &&
+  node.answer.cause.includes('disconnected before secure TLS connection') &&
+  setting(node, 'maxclients') !== undefined &&
+  node.evidence?.fatalLine === undefined;
+
+export const tooManyClients: Rule = {
+  id: 'too-many-clients',
+  needs: [],
+  uses: ['config', 'log'],
+  summary: 'A server has reached maxclients, or is close to it',
+  severities: ['error', 'warning'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) =>
+    snapshot.nodes.flatMap((node) => {
+      const { used = 0, limit = Number.POSITIVE_INFINITY } =
+        ('server' in node.answer && node.answer.server.connections) || {};
+      const isRefused = clientRefusal(node) === 'maxclients' || seemsFull(node);
+      const isFull = isRefused || used >= limit;
+      if (!isFull && used < limit * NEARLY_ALL) return [];
+      return {
+        about: node.id,
+        severity: isFull ? 'error' : 'warning',
+        what: seemsFull(node)
+          ? text('{0} closes new connections at once: it has probably reached maxclients', node.name)
+          : isFull
+            ? text('{0} rejects new connections: it has reached maxclients', node.name)
+            : text('{0} is close to maxclients', node.name),
+        why: text(
+          'At the limit, the node keeps serving connected clients, but accepts no new connections from clients, replicas or sentinels.',
+        ),
+        nodes: [node.id],
+        evidence: isRefused ? replyOf(node) : [observation(node, `${used} connections, maxclients ${limit}`)],
+        remedy: advise(
+          text(
+            'Stop the program that leaves connections open, raise maxclients, or set “timeout” to close idle connections.',
+          ),
+        ),
+        explains: [
+          ...(isRefused ? symptomsOfAbsence([node], snapshot) : []),
+          ...(isFull ? symptomsOfRefusal([node], snapshot) : []),
+        ],
+      };
+    }),
+};
+
+export const busyScript: Rule = {
+  id: 'busy-script',
+  needs: [],
+  summary: 'A server rejects all commands while it runs a script',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) =>
+    snapshot.nodes
+      .filter((node) => clientRefusal(node) === 'busy')
+      .map((node) => ({
+        about: node.id,
+        what: text('{0} rejects all commands: it is busy with a script or module command', node.name),
+        why: text('Clients get BUSY errors until the script or command ends.'),
+        nodes: [node.id],
+        evidence: replyOf(node),
+        remedy: advise(
+          text(
+            'Wait, or send SCRIPT KILL or FUNCTION KILL. A script that has already written data can be stopped only with SHUTDOWN NOSAVE, which loses unsaved data.',
+          ),
+        ),
+        explains: symptomsOfAbsence([node], snapshot),
+      })),
+};
+
+export const loading: Rule = {
+  id: 'loading',
+  needs: [],
+  summary: 'A server is still loading its data',
+  severities: ['warning'],
+  repairs: [],
+  afterMs: 10_000,
+  settleMs: 2000,
+  find: (snapshot) =>
+    snapshot.nodes
+      .filter(({ answer }) => answer.kind === 'unreachable' && answer.reason === 'loading')
+      .map((node) => ({
+        about: node.id,
+        what: text('{0} is still loading its data', node.name),
+        why: text('Clients get LOADING errors until it is done.'),
+        nodes: [node.id],
+        evidence: replyOf(node),
+        remedy: advise(
+          text('Wait. If you restart the node, it has to load its data again from the beginning.'),
+        ),
+        explains: symptomsOfAbsence([node], snapshot),
+      })),
+};
+
+/** Whether others have to reach a running node at its container's address, rather than over a shared loopback. */
+function isReachedFromOutside(node: NodeSnapshot): boolean {
+  const { container, answer, evidence } = node;
+  if (node.pod) return 'server' in answer;
+  if (!('server' in answer) || !container?.ip || isLoopback(container?.ip)) return false;
+  const networks = networksOf(node) ?? [];
+  if (networks.length === 0 || networks.includes('host')) return false;
+  const replicas =
+    answer.kind === 'data' && answer.replication.role === 'master' ? answer.replication.replicas : [];
+  const sharesLoopback =
+    (evidence?.sharesContainerWith ?? []).length > 0 || replicas.some(({ ip }) => isLoopback(ip));
+  return !sharesLoopback || container?.publishedPort !== undefined;
+}
+
+const bindsLoopback = ({ evidence }: NodeSnapshot): boolean =>
+  isBoundLocally((evidence?.settings?.bind ?? '').split(' '));
+
+export const loopbackOnly: Rule = {
+  id: 'loopback-only',
+  needs: ['members', 'config'],
+  uses: ['container'],
+  summary: 'A server listens only on the loopback address of its container',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) => {
+    const nodes = snapshot.nodes.filter((node) => bindsLoopback(node) && isReachedFromOutside(node));
+    if (nodes.length === 0) return [];
+    return [
+      {
+        about: idsOf(nodes).join(' '),
+        what: text('The bind setting of {0} allows only loopback connections', someNames(nodes)),
+        why: text('Nothing outside the container can connect, not even through a published port.'),
+        nodes: idsOf(nodes),
+        evidence: nodes
+          .slice(0, 6)
+          .map((node) => evidenceLine(node, `bind ${node.evidence?.settings?.bind}`)),
+        remedy: adviseRestart(text('Change the line to “bind 0.0.0.0”, and set a password.'), nodes),
+        explains: [
+          ...symptomsOfRefusal(nodes, snapshot),
+          { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], on: idsOf(nodes) },
+          { rules: ['sync-fails'], on: idsOf(replicasOf(nodes, snapshot)) },
+          { rules: ['cut-peers', 'cluster-never-created', 'unreachable-redirection'] },
+        ],
+      },
+    ];
+  },
+};
+
+export const protectedMode: Rule = {
+  id: 'protected-mode',
+  needs: ['members', 'config'],
+  uses: ['container', 'acl'],
+  summary: 'A server in protected mode rejects everything outside its container',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) => {
+    const nodes = snapshot.nodes.filter((node) => isProtected(node) && isReachedFromOutside(node));
+    if (nodes.length === 0) return [];
+
+    return [
+      {
+        about: idsOf(nodes).join(' '),
+        what: text('Protected mode rejects connections to {0}', someNames(nodes)),
+        why: text('Without a password, protected mode accepts only clients from the same container.'),
+        nodes: idsOf(nodes),
+        evidence: nodes
+          .slice(0, 6)
+          .flatMap((node) => [
+            evidenceLine(node, 'protected-mode yes'),
+            observation(node, 'requirepass is not set'),
+          ]),
+        remedy: advise(text('Set a password on all nodes, or set “protected-mode no”.')),
+        explains: symptomsOfRefusal(nodes, snapshot),
+      },
+    ];
+  },
+};
+
+const hasNoUser = (node: NodeSnapshot): boolean =>
+  isLocked(node) &&
+  setting(node, 'user default') === 'off' &&
+  !(['user', 'aclfile', 'include'] as const).some((name) => setting(node, name));
+
+export const noUser: Rule = {
+  id: 'no-user',
+  needs: ['container'],
+  uses: ['config'],
+  summary: 'A server’s configuration lets nobody log in',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) =>
+    saidOnce(snapshot.nodes.filter(hasNoUser), (nodes) => ({
+      about: idsOf(nodes).join(' '),
+      what: text('The configuration of {0} has “user default off” and no other user', someNames(nodes)),
+      why: text('No client, replica or sentinel can log in.'),
+      nodes: idsOf(nodes),
+      evidence: nodes.slice(0, 3).flatMap((node) => [settingLine(node, 'user default'), ...replyOf(node)]),
+      remedy: advise(text('Add a user or remove that line, and restart the container.')),
+      explains: [...symptomsOfAbsence(nodes, snapshot), ...symptomsOfRefusal(nodes, snapshot)],
+    })),
+};
+
+export const noHostname: Rule = {
+  id: 'no-hostname',
+  needs: ['cluster', 'config'],
+  summary: 'A cluster redirects clients by host name, but a node announces none',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 10_000,
+  find: ({ shape, nodes }) => {
+    const redirecting = nodes.find(
+      ({ evidence }) => evidence?.settings?.['cluster-preferred-endpoint-type'] === 'hostname',
+    );
+    const nameless = nodes.filter(({ evidence }) => evidence?.config?.announceHostname === '');
+    if (shape !== 'cluster' || !redirecting || nameless.length === 0) return [];
+    return [
+      {
+        about: 'cluster',
+        what: text(
+          'Clients are redirected by host name, but no host name is set for {0}',
+          someNames(nameless),
+        ),
+        why: text('Redirections to these nodes name the host “?”, which clients cannot connect to.'),
+        nodes: idsOf(nameless),
+        evidence: [
+          evidenceLine(redirecting, 'cluster-preferred-endpoint-type hostname'),
+          ...nameless.slice(0, 5).map((node) => evidenceLine(node, 'cluster-announce-hostname ""')),
+        ],
+        remedy: advise(
+          text('Set cluster-announce-hostname on every node, or set “cluster-preferred-endpoint-type ip”.'),
+        ),
+      },
+    ];
+  },
+};

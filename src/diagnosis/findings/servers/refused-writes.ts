@@ -1,0 +1,147 @@
+import { DISK_MESSAGES, meaningOf } from '../../../core/logs/known-messages';
+import { saveErrorLine } from '../../../core/logs/log-causes';
+import { memoryPressure } from '../../../core/model/answers/refusals';
+import { WRITE_COMMANDS } from '../../../core/model/observed/evidence';
+import { advise } from '../../../core/model/rules/remedy';
+import { evidenceLine, mastersIn, observation, type Rule } from '../../../core/model/rules/rule';
+import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
+import { text } from '../../../core/model/text';
+
+// Why a server that responds does not accept writes (processCommand in server.c). NOREPLICAS and CLUSTERDOWN are with
+// the rules for replication and slots.
+
+export const cannotSave: Rule = {
+  id: 'cannot-save',
+  needs: [],
+  uses: ['log'],
+  summary: 'A server cannot write its snapshot or append-only file',
+  severities: ['error', 'warning'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) =>
+    snapshot.nodes.flatMap((node) => {
+      const { failedSave, diskError } = node.answer.kind === 'data' ? node.answer.server : {};
+      if (failedSave === undefined) return [];
+      const line = saveErrorLine(node.evidence?.log ?? []);
+      const meaning = meaningOf(line ?? diskError, DISK_MESSAGES);
+      const advice =
+        meaning?.advice ?? text('Check that its data folder exists, is writable and has free space.');
+      const file = failedSave.startsWith('rdb') ? text('snapshot') : text('append-only file');
+      const what =
+        diskError === undefined
+          ? text('{0} cannot save its {1}', node.name, file)
+          : text('{0} rejects writes because it cannot save its {1}', node.name, file);
+      return {
+        about: node.id,
+        severity: diskError === undefined ? 'warning' : 'error',
+        what: meaning ? text('{0}: {1}', what, meaning.cause) : what,
+        why: text(
+          'Unsaved data is lost when the node stops. Do not restart the node until it has saved its data.',
+        ),
+        nodes: [node.id],
+        evidence: [line, `${failedSave}:err`, diskError?.split('. ')[0]].flatMap((words) =>
+          words === undefined ? [] : evidenceLine(node, words),
+        ),
+        // A server retries a failed write every second. Before Redis 8.12, a rewrite in that state duplicates commands.
+        remedy: advise(
+          failedSave === 'aof_last_write_status'
+            ? text('{0} The server then writes what is missing by itself.', advice)
+            : text('{0} Then send {1}.', advice, failedSave.startsWith('rdb') ? 'BGSAVE' : 'BGREWRITEAOF'),
+        ),
+        // It also rejects PING, so replicas and sentinels consider it down.
+        explains: [
+          { rules: ['sync-loop'], on: [node.id] },
+          ...(diskError === undefined ? [] : symptomsOfRefusal([node], snapshot)),
+        ],
+      };
+    }),
+};
+
+/** A full server hovers around its limit, because the buffers of its clients count too. */
+const NEARLY_FULL = 0.9;
+
+export const memoryFull: Rule = {
+  id: 'memory-full',
+  needs: [],
+  uses: ['config'],
+  summary: 'A master has reached maxmemory, or is close to it, and has no keys to evict',
+  severities: ['error', 'warning'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) =>
+    mastersIn(snapshot).flatMap(({ node }) => {
+      if (node.answer.kind !== 'data' || memoryPressure(node.answer.server) < NEARLY_FULL) return [];
+      const { server } = node.answer;
+      const isFull = memoryPressure(server) > 1;
+      const policy = node.evidence?.settings?.['maxmemory-policy'];
+      return {
+        about: node.id,
+        severity: isFull ? 'error' : 'warning',
+        what: isFull
+          ? text('{0} rejects writes: it has reached maxmemory', node.name)
+          : text('{0} is close to maxmemory, and will reject writes at that limit', node.name),
+        why: text(
+          'Its eviction policy does not allow any of its keys to be evicted, so writes over the limit fail with OOM.',
+        ),
+        nodes: [node.id],
+        evidence: [
+          evidenceLine(node, `used_memory:${server.usedMemory}, maxmemory:${server.maxMemory}`),
+          ...(policy === undefined ? [] : [evidenceLine(node, `maxmemory-policy ${policy}`)]),
+        ],
+        remedy: advise(
+          text('Raise maxmemory or delete keys. For a cache, set “maxmemory-policy allkeys-lru”.'),
+        ),
+      };
+    }),
+};
+
+export const writesPaused: Rule = {
+  id: 'writes-paused',
+  needs: ['pause'],
+  summary: 'A master has paused all writes',
+  severities: ['error'],
+  repairs: [],
+  // Failovers and backups pause writes for a moment.
+  afterMs: 15_000,
+  settleMs: 3000,
+  find: (snapshot) =>
+    mastersIn(snapshot)
+      .filter(({ node }) => node.evidence?.writesPaused === true)
+      .map(({ node }) => ({
+        about: node.id,
+        what: text('{0} has paused all writes', node.name),
+        why: text(
+          'Clients that write get no reply. The cause is CLIENT PAUSE, or a failover or shutdown that is waiting for a replica.',
+        ),
+        nodes: [node.id],
+        evidence: [observation(node, 'replies to PING, but holds back PFCOUNT')],
+        remedy: advise(text('Unless an operation is in progress, send CLIENT UNPAUSE or FAILOVER ABORT.')),
+        // Sentinels publish their hello messages through the master, and PUBLISH is paused too.
+        explains: symptomsOfRefusal([node], snapshot),
+      })),
+};
+
+export const writesDenied: Rule = {
+  id: 'writes-denied',
+  needs: ['acl'],
+  summary: 'No user of a master is allowed to write',
+  severities: ['error'],
+  repairs: [],
+  afterMs: 0,
+  find: (snapshot) =>
+    mastersIn(snapshot).flatMap(({ node }) => {
+      const { access, deniedCommands = [] } = node.evidence ?? {};
+      const readers = deniedCommands.filter(({ commands }) =>
+        WRITE_COMMANDS.every((name) => commands.includes(name)),
+      );
+      if (readers.length === 0 || readers.length !== access?.users?.length) return [];
+      return {
+        about: node.id,
+        what: text('No user is allowed to write to {0}', node.name),
+        why: text('Its ACL makes writes fail with NOPERM.'),
+        nodes: [node.id],
+        evidence: readers.slice(0, 6).map(({ user }) => observation(node, `${user} may not run SET`)),
+        remedy: advise(text('Give your application’s user the ACL permission +@write.')),
+      };
+    }),
+};

@@ -1,0 +1,31 @@
+import { FAR_BEHIND_MS, lastingLag } from '../../core/model/health/replica-lag';
+import { causesIn, type Finding, replicasIn } from '../../core/model/rules/rule';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { lagBytes } from '../../core/model/topology';
+import { ALL_RULES } from './evaluate-rules';
+
+/**
+ * How long after the first sample a single diagnosis should keep sampling, given the latest one. 0 if there is nothing
+ * that more samples could change.
+ */
+export function settleTimeMs(
+  first: TopologySnapshot,
+  latest: TopologySnapshot,
+  findings: readonly Finding[],
+): number {
+  const times = causesIn(findings).map(({ rule }) => ALL_RULES.find(({ id }) => id === rule)?.settleMs ?? 0);
+  return Math.max(isCatchingUp(first, latest) ? FAR_BEHIND_MS + 1000 : 0, ...times);
+}
+
+/** Whether a replica still lacks writes that its master had in the first sample, but not for long enough to report it. */
+function isCatchingUp(first: TopologySnapshot, latest: TopologySnapshot): boolean {
+  const targets = new Map(
+    replicasIn(first).map(({ node, facts }) => [node.id, facts.offset + (lagBytes(node, first) ?? 0)]),
+  );
+  return replicasIn(latest).some(
+    ({ node, facts }) =>
+      facts.link === 'up' &&
+      facts.offset < (targets.get(node.id) ?? 0) &&
+      lastingLag(node, latest) === undefined,
+  );
+}

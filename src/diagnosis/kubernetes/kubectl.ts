@@ -1,0 +1,191 @@
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { Failure } from '../../core/model/failure';
+import { text } from '../../core/model/text';
+import { timeLimits } from '../../core/time-limits';
+
+/** The cluster has understood a request, and does not allow it. */
+export class Forbidden extends Failure {}
+
+/** The user has to log in, or did not finish doing so. */
+export class NotLoggedIn extends Failure {}
+
+const LOGIN =
+  /Unauthorized|must be logged in|getting credentials|provide credentials|(token|certificate) has expired|open the following|to sign in|visit the following/i;
+
+/** Explains what kubectl or the API server has said. */
+export function kubernetesFailure(said: string): Failure {
+  const lines = said.split('\n').flatMap((line) => line.replace(/^[EWI]\d{4} [^\]]*\] /, '').trim() || []);
+  const why = [...new Set(lines)].slice(-3).join('; ').slice(0, 500);
+  if (/ENOENT|kubectl:( command)? not found/.test(said))
+    return new Failure(text('kubectl was not found'), {
+      next: text('Install kubectl, and make sure that it is on the PATH.'),
+    });
+  if (LOGIN.test(said))
+    return new NotLoggedIn(
+      text('You are not logged in to the Kubernetes cluster, or your login has expired'),
+      {
+        why,
+        next: text('Log in again, until “{0}” works in a terminal.', 'kubectl get pods'),
+      },
+    );
+  if (/forbidden/i.test(said))
+    return new Forbidden(text('You lack a permission in Kubernetes'), {
+      why,
+      next: text('Ask for the Role that the manual lists under “Kubernetes”.'),
+    });
+  if (/current-context|context was not found|cannot locate context|error loading config/.test(said))
+    return new Failure(text('kubectl has no such context'), {
+      why,
+      next: text('Choose one of those that “{0}” lists.', 'kubectl config get-contexts'),
+    });
+  return new Failure(text('The request to Kubernetes failed'), {
+    why,
+    next: text('Check that “{0}” works in a terminal.', 'kubectl get pods'),
+  });
+}
+
+export const noReply = (limitMs: number): string => `no reply within ${limitMs / 1000} s`;
+
+/**
+ * Runs the user's kubectl to its end.
+ * @param limitMs long by default: the kubectl of the Google Cloud CLI logs in before any command, even `config view`
+ * @throws Failure
+ */
+export async function runKubectl(
+  args: readonly string[],
+  limitMs = timeLimits.kubernetesLogin,
+): Promise<string> {
+  const kubectl = new RunningKubectl(args);
+  const pieces: Buffer[] = [];
+  kubectl.child.stdout.on('data', (piece: Buffer) => pieces.push(piece));
+  const signal = AbortSignal.timeout(limitMs);
+  const code = await Promise.race([kubectl.ended, once(signal, 'abort').then(() => undefined)]);
+  kubectl.stop();
+  if (code === 0) return Buffer.concat(pieces).toString();
+  throw kubernetesFailure(code === undefined ? `${kubectl.errors}\n${noReply(limitMs)}` : kubectl.errors);
+}
+
+/**
+ * kubectl outlives a parent that is killed, and would go on lending the user's rights. This shell ends it when the pipe
+ * from us closes, and removes the folder in $0. kubectl may be a wrapper, so it ends all processes of its group that have
+ * its last argument. A browser that a login plugin has opened is in that group too, and has to stay.
+ */
+const TIED = `exec 3<&0
+for last; do :; done
+kubectl "$@" </dev/null 3<&- & child=$!
+{
+  read -r _ <&3
+  [ -z "$0" ] || rm -rf "$0"
+  kill $child $(ps -A -ww -o pid= -o pgid= -o args= | while read -r pid group words; do
+    [ "$group" = $$ ] && [ "\${words#/bin/sh -c exec 3}" = "$words" ] && [ "\${words%"$last"}" != "$words" ] && echo "$pid"
+  done)
+} >/dev/null 2>&1 &
+wait $child`;
+
+/** A kubectl that runs until it is stopped, and no longer than this process. */
+export class RunningKubectl {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** Resolves with the exit code once all output has been read. */
+  readonly ended: Promise<number>;
+  hasEnded = false;
+  #errors = '';
+
+  /** @param folder is removed afterwards */
+  constructor(args: readonly string[], folder = '') {
+    this.child =
+      process.platform === 'win32'
+        ? spawn('kubectl', args, { windowsHide: true })
+        : // Ctrl-C would end the shell before it has cleaned up.
+          spawn('/bin/sh', ['-c', TIED, folder, ...args], { detached: true });
+    // A plugin that asks for a login would wait for an answer that nobody can give.
+    if (process.platform === 'win32') this.child.stdin.end();
+    this.child.stderr.on('data', (piece: Buffer) => {
+      this.#errors = `${this.#errors}${piece}`.slice(-2000);
+    });
+    this.ended = new Promise<number>((resolve) => {
+      this.child.on('error', (error) => {
+        this.#errors += error.message;
+        resolve(1);
+      });
+      this.child.once('close', (code) => resolve(code ?? 1));
+    }).finally(() => {
+      this.hasEnded = true;
+    });
+  }
+
+  /** The end of its error output. */
+  get errors(): string {
+    return this.#errors;
+  }
+
+  /** Waits for its first line, with which it says that it listens. Later output is dropped. @throws Failure */
+  async firstLine(limitMs: number): Promise<string> {
+    const signal = AbortSignal.timeout(limitMs);
+    const line = await Promise.race([
+      once(createInterface(this.child.stdout), 'line', { signal }).then(String, () => undefined),
+      this.ended.then(() => undefined),
+    ]);
+    if (line !== undefined) return line;
+    this.stop();
+    throw kubernetesFailure(signal.aborted ? `${this.errors}\n${noReply(limitMs)}` : this.errors);
+  }
+
+  stop(): void {
+    // A shim such as Chocolatey's would leave the real kubectl running.
+    if (process.platform === 'win32' && !this.hasEnded)
+      execFile('taskkill', ['/pid', String(this.child.pid), '/t', '/f'], { windowsHide: true }, (error) => {
+        if (error) this.child.kill();
+      });
+    // A login plugin that is still running has the other ends of these pipes.
+    for (const pipe of [this.child.stdin, this.child.stdout, this.child.stderr]) pipe.destroy();
+  }
+}
+
+/** The names of the user's contexts, the current one first. Contacts no cluster. @throws Failure */
+export async function listContexts(): Promise<string[]> {
+  const names = await runKubectl([
+    'config',
+    'view',
+    '-o',
+    'jsonpath={.current-context}{range .contexts[*]}{"\\n"}{.name}{end}',
+  ]);
+  const [current = '', ...all] = names.split(/\r?\n/);
+  return all.filter(Boolean).sort((a, b) => Number(b === current) - Number(a === current));
+}
+
+/** @throws Failure, also if the user may not list them */
+export async function listNamespaces(context: string): Promise<string[]> {
+  const names = await runKubectl([
+    `--context=${context}`,
+    'get',
+    'namespaces',
+    `--request-timeout=${timeLimits.kubernetes}ms`,
+    '-o',
+    'jsonpath={.items[*].metadata.name}',
+  ]);
+  return names.split(' ').filter(Boolean);
+}
+
+export interface KubePlace {
+  /** Undefined in a pod, where kubectl needs none. */
+  readonly context: string | undefined;
+  readonly namespace: string;
+}
+
+/** Fills in kubectl's defaults, so that a later change of the current context changes nothing. @throws Failure */
+export async function resolvePlace({ context, namespace }: Partial<KubePlace>): Promise<KubePlace> {
+  if (namespace !== undefined && !/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(namespace))
+    throw new Failure(text('“{0}” is not the name of a namespace', namespace));
+  const chosen = context === undefined ? [] : [`--context=${context}`];
+  const fields = 'jsonpath={.current-context}{"\\n"}{..namespace}';
+  const config = await runKubectl(['config', 'view', '--minify', ...chosen, '-o', fields]).catch(
+    (error: unknown) => {
+      if (process.env.KUBERNETES_SERVICE_HOST && context === undefined && namespace !== undefined) return '';
+      throw error;
+    },
+  );
+  const [current, usual] = config.split(/\r?\n/);
+  return { context: context ?? (current || undefined), namespace: namespace ?? (usual || 'default') };
+}

@@ -1,0 +1,77 @@
+import { errorMessage } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import { parseJson } from '../../core/model/util/json';
+import type { ApiPod, ApiService, NamespaceListing } from './api-types';
+import { kubernetesFailure } from './kubectl';
+import type { NamespaceClient } from './namespace-client';
+
+/** How old a list may be while changes are being followed, and otherwise. Services are not followed. ms */
+const MAX_AGE_MS = { watched: 30_000, unwatched: 3000 };
+
+interface List<Item> {
+  readonly items: readonly Item[];
+  readonly metadata: { readonly resourceVersion: string };
+}
+
+/** The pods and Services of a namespace, kept current. */
+export class PodList {
+  #listing: NamespaceListing | undefined;
+  #listedAt = Number.NEGATIVE_INFINITY;
+  #watch: AbortController | undefined;
+  #version = '';
+  #mayWatch = true;
+
+  constructor(
+    private readonly client: NamespaceClient,
+    private readonly log: Log,
+  ) {}
+
+  /** The same object for as long as nothing changes. @throws Failure */
+  async current(now: number): Promise<NamespaceListing> {
+    // A single question needs no watch.
+    if (this.#listing && this.#mayWatch && !this.#watch && this.#version !== '') this.#follow();
+    if (this.#listing && now - this.#listedAt < MAX_AGE_MS[this.#watch ? 'watched' : 'unwatched'])
+      return this.#listing;
+    this.#watch?.abort();
+    this.#watch = undefined;
+    this.#listing = undefined;
+    // One after the other: without the proxy, each request could ask the user to log in.
+    const pods = await this.#list<ApiPod>('pods');
+    const services = await this.#list<ApiService>('services');
+    const { place, options } = this.client;
+    this.#listedAt = now;
+    this.#version = pods.metadata.resourceVersion;
+    const kubectl = ['kubectl', ...options];
+    this.#listing = { namespace: place.namespace, kubectl, pods: pods.items, services: services.items };
+    return this.#listing;
+  }
+
+  async #list<Item>(kind: string): Promise<List<Item>> {
+    const list = parseJson(await this.client.read(kind)) as List<Item> | undefined;
+    if (!Array.isArray(list?.items)) throw kubernetesFailure(`the reply is not a list of ${kind}`);
+    return list;
+  }
+
+  #follow(): void {
+    const watch = new AbortController();
+    const path = `pods?watch=1&resourceVersion=${encodeURIComponent(this.#version)}`;
+    this.#watch = watch;
+    this.#version = '';
+    void this.client
+      .follow(path, watch.signal, (line) => this.#apply(line))
+      .catch((error: unknown) => {
+        this.log.debug(`watching pods: ${errorMessage(error)}`);
+        this.#mayWatch = !/forbidden/i.test(errorMessage(error));
+      })
+      .finally(() => {
+        if (this.#watch === watch) this.#watch = undefined;
+      });
+  }
+
+  #apply(line: string): void {
+    const { type, object } = (parseJson(line) ?? {}) as { type?: string; object?: ApiPod };
+    if (!this.#listing || !object?.metadata.uid) return;
+    const others = this.#listing.pods.filter(({ metadata }) => metadata.name !== object.metadata.name);
+    this.#listing = { ...this.#listing, pods: type === 'DELETED' ? others : [...others, object] };
+  }
+}

@@ -1,0 +1,47 @@
+import { type PodFacts, withoutNamespace } from '../../core/model/observed/pod-facts';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+
+/** Why the cluster's DNS has no such name, although it means this pod; undefined if it may have. */
+export function missingName(
+  host: string,
+  { name, namespace, isPublished, hosts }: PodFacts,
+): Text | undefined {
+  const short = withoutNamespace(host, namespace) ?? host;
+  if (short === name && hosts.filter((one) => one === name).length === 1)
+    return text(
+      'The name of a pod alone resolves only inside that pod. Others need the name of its headless Service after it.',
+    );
+  return short.startsWith(`${name}.`) && !isPublished
+    ? text(
+        'Its headless Service does not publish a pod that is not ready, unless it has “publishNotReadyAddresses: true”.',
+      )
+    : undefined;
+}
+
+/** What follows `.svc.` in a name, if that is not the usual domain. A namespace does not show which one the cluster has. */
+export function unusualDomain(host: string): string | undefined {
+  const domain = /\.svc\.(.+?)\.?$/.exec(host)?.[1];
+  return domain === 'cluster.local' ? undefined : domain;
+}
+
+/** The likely reason why a server could not look up a name that means this pod. */
+export function whyUnresolved(host: string, pod: PodFacts): Text | undefined {
+  const domain = unusualDomain(host);
+  return (
+    missingName(host, pod) ??
+    (domain === undefined
+      ? undefined
+      : text('Check that {0} is the domain of this cluster, which charts call clusterDomain.', domain))
+  );
+}
+
+/** DNS caches the absence of a name for 30 s, and a log keeps its last failure for as long again. */
+const NEW_POD_SECONDS = 60;
+
+/** Whether a failed lookup of a pod's name may be from the time before that pod was there. */
+export const mayBeOver = (host: string, { pod, answer }: NodeSnapshot): boolean =>
+  pod !== undefined &&
+  whyUnresolved(host, pod) === undefined &&
+  'server' in answer &&
+  (answer.server.uptimeSeconds ?? 0) < NEW_POD_SECONDS;

@@ -1,0 +1,77 @@
+import { mkdtemp } from 'node:fs/promises';
+import { type IncomingMessage, request } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Failure } from '../../core/model/failure';
+import { parseJson } from '../../core/model/util/json';
+import type { ClusterAccess } from './cluster-access';
+import { kubernetesFailure, RunningKubectl } from './kubectl';
+
+/** sun_path holds 104 bytes on macOS. */
+const MAX_FOLDER = 75;
+
+/**
+ * `kubectl proxy` on a socket in a folder that only the user can enter. It lets through nothing but lists, logs and port
+ * forwards of one namespace, so not even a defect of ours could change the cluster.
+ */
+export class ApiProxy {
+  private constructor(
+    readonly socket: string,
+    readonly kubectl: RunningKubectl,
+  ) {}
+
+  /** Undefined where there are no such sockets. A TCP port would lend the user's rights to every program. @throws Failure */
+  static async start(
+    options: readonly string[],
+    namespace: string,
+    { path, limitMs }: ClusterAccess,
+  ): Promise<ApiProxy | undefined> {
+    if (process.platform === 'win32' || Buffer.byteLength(tmpdir()) > MAX_FOLDER || tmpdir().includes(':'))
+      return undefined;
+    // Without a writable folder, port forwards still work.
+    const folder = await mkdtemp(join(tmpdir(), 'topology-lab-')).catch(() => undefined);
+    if (folder === undefined) return undefined;
+    const socket = join(folder, 'api');
+    const kubectl = new RunningKubectl(
+      [
+        ...options,
+        'proxy',
+        `--unix-socket=${socket}`,
+        // kubectl has had this option only since 1.23.
+        ...(path === '' ? [] : ['--append-server-path']),
+        '--reject-methods=^(POST|PUT|PATCH|DELETE)$',
+        `--accept-paths=^/api/v1/namespaces/${namespace}/(services|pods(/[^/]+/(log|portforward))?)$`,
+      ],
+      folder,
+    );
+    try {
+      await kubectl.firstLine(limitMs);
+    } catch (error) {
+      if (kubectl.errors.match(/listen unix|unknown flag: --append-server-path/)) return undefined;
+      throw error;
+    }
+    return new ApiProxy(socket, kubectl);
+  }
+
+  /** @throws Failure unless the reply is a success; AbortError */
+  async get(path: string, signal: AbortSignal): Promise<IncomingMessage> {
+    const reply = await new Promise<IncomingMessage>((resolve, reject) => {
+      request({ socketPath: this.socket, path, signal, agent: false }, resolve).on('error', reject).end();
+    });
+    if (reply.statusCode !== 200) throw await this.refusal(reply);
+    return reply;
+  }
+
+  async refusal(reply: IncomingMessage): Promise<Failure> {
+    const body = await readText(reply);
+    const message = (parseJson(body) as { message?: unknown } | undefined)?.message;
+    if (typeof message === 'string') return kubernetesFailure(message);
+    // The proxy's own errors go to its output, through another pipe.
+    await sleep(50);
+    return kubernetesFailure(
+      body.trim() || this.kubectl.errors || `${reply.statusCode} ${reply.statusMessage}`,
+    );
+  }
+}

@@ -1,0 +1,309 @@
+// Whether the target of a connection accepts it.
+
+import { latestEntries } from '../../core/logs/log-causes';
+import { isDown } from '../../core/model/answers/peer-reports';
+import { blockingMount } from '../../core/model/config/data-files';
+import { versionOf } from '../../core/model/images/server-version';
+import {
+  entranceWords,
+  loginFault,
+  type ServerAccess,
+  type ShownLogin,
+} from '../../core/model/observed/evidence';
+import { advise, repairWith } from '../../core/model/rules/remedy';
+import { adviseRestart } from '../../core/model/rules/restart-advice';
+import { observation } from '../../core/model/rules/rule';
+import { recentRefusals, refusalLine } from '../../core/model/rules/server-records';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { ALLOW_PLAIN_BUS, protectsBus } from '../../topologies/create/cluster-bus';
+import {
+  haveOwnLoopbacks,
+  isOwnHost,
+  listenersOf,
+  setting,
+  settingLine,
+  tlsDirectiveOf,
+  usesTls,
+} from './ends';
+import type { Link, Mismatch } from './link';
+
+export function modeMismatch({ kind, to }: Link): Mismatch | undefined {
+  if (kind !== 'bus' || setting(to, 'cluster-enabled') !== 'no') return undefined;
+  const server = 'server' in to.answer ? versionOf(to.answer.server) : undefined;
+  const isProtected = server && protectsBus(server) && setting(to, 'tls-cluster') !== 'yes';
+  return {
+    aspect: 'mode',
+    cause: text('the target node is not in cluster mode (cluster-enabled no)'),
+    evidence: [settingLine(to, 'cluster-enabled')],
+    remedy: adviseRestart(
+      isProtected
+        ? text('Set “{0}” and “{1}” on {2}.', 'cluster-enabled yes', ALLOW_PLAIN_BUS, to.name)
+        : text('Set “{0}” on {1}.', 'cluster-enabled yes', to.name),
+      [to],
+    ),
+  };
+}
+
+export function tlsMismatch(link: Link): Mismatch | undefined {
+  const { kind, from, to, dialed } = link;
+  const isTls = usesTls(from, link);
+  const listeners = listenersOf(link);
+  const listener =
+    listeners.find(({ port }) => port === dialed?.port) ??
+    listeners.find((one) => one.isTls === isTls) ??
+    listeners[0];
+  if (isTls === undefined || !listener) return undefined;
+  if (listener.isTls === isTls) return isTls ? protocolMismatch(link) : undefined;
+  const directive = tlsDirectiveOf(link);
+  const evidence = [settingLine(from, directive), settingLine(to, kind === 'bus' ? directive : 'tls-port')];
+  if (kind === 'bus' || !isTls) {
+    const [plain, secure] = isTls ? [to, from] : [from, to];
+    return {
+      aspect: 'tls',
+      cause: text('{0} uses TLS, but {1} lacks “{2} yes”', secure.name, plain.name, directive),
+      evidence,
+      remedy: adviseRestart(text('Set “{0}” on {1}.', `${directive} yes`, plain.name), [plain]),
+    };
+  }
+  return {
+    aspect: 'tls',
+    cause: text(
+      'the connection uses TLS (tls-replication yes), but port {0} is not a tls-port',
+      listener.port,
+    ),
+    evidence,
+    remedy:
+      listeners.length > 1
+        ? advise(text('Use the tls-port of {0}, or set “tls-replication no”.', to.name))
+        : adviseRestart(
+            text('Give {0} a TLS port: set “tls-port {1}” and “port 0”.', to.name, listener.port),
+            [to],
+          ),
+  };
+}
+
+/** The servers' default. OpenSSL 3 refuses older versions, even if both ends allow them. */
+const PROTOCOLS = ['tlsv1.2', 'tlsv1.3'];
+
+function protocolMismatch({ from, to }: Link): Mismatch | undefined {
+  const allows = (node: NodeSnapshot, protocol: string): boolean =>
+    setting(node, 'tls-protocols')?.toLowerCase().includes(protocol) ?? true;
+  if (PROTOCOLS.some((protocol) => allows(from, protocol) && allows(to, protocol))) return undefined;
+  return {
+    aspect: 'tls',
+    cause: text('the nodes have no supported TLS version in common (tls-protocols)'),
+    evidence: [from, to].map((node) => settingLine(node, 'tls-protocols')),
+    remedy: advise(text('Remove tls-protocols, or allow TLSv1.2 and TLSv1.3 on every node.')),
+  };
+}
+
+/** A node that connects to another presents its server certificate, unless it has a second one for that. */
+export function purposeMismatch(link: Link): Mismatch | undefined {
+  const { kind, from, to } = link;
+  if (kind === 'redirection' || !usesTls(from, link) || !from.evidence?.isCertificateForServersOnly)
+    return undefined;
+  if (setting(from, 'tls-client-cert-file') || setting(from, 'include') || !to.evidence?.settings)
+    return undefined;
+  // The cluster bus always verifies certificates, and “optional” verifies those that it is shown.
+  if (kind !== 'bus' && setting(to, 'tls-auth-clients') === 'no') return undefined;
+  return {
+    aspect: 'tls',
+    cause: text(
+      'the certificate of {0} is for servers only, so it is rejected when that node connects as a client',
+      from.name,
+    ),
+    evidence: [
+      observation(from, 'the extendedKeyUsage of its tls-cert-file lacks clientAuth'),
+      settingLine(from, 'tls-client-cert-file'),
+      ...(kind === 'bus' ? [] : [settingLine(to, 'tls-auth-clients')]),
+    ],
+    remedy: advise(
+      text(
+        'On every node, use a certificate for both serverAuth and clientAuth, or set tls-client-cert-file and tls-client-key-file to one for clients.',
+      ),
+    ),
+  };
+}
+
+const DISTRUST =
+  /certificate verify failed|unknown ca|bad certificate|unsupported certificate|certificate expired/i;
+
+const showsDistrust = ({ answer, evidence }: NodeSnapshot): boolean =>
+  (answer.kind === 'unreachable' && answer.reason === 'trust') ||
+  latestEntries(evidence?.log ?? [], 5000).some(({ message }) => DISTRUST.test(message));
+
+/** Equal paths may hold different certificates, so only a failed handshake shows this. */
+export function trustMismatch(link: Link): Mismatch | undefined {
+  const ends = [link.from, link.to];
+  if (!usesTls(link.from, link) || !ends.some(showsDistrust)) return undefined;
+  return {
+    aspect: 'tls',
+    cause: text('a certificate is rejected in the TLS handshake'),
+    evidence: (['tls-ca-cert-file', 'tls-cert-file'] as const).flatMap((name) =>
+      ends.map((node) => settingLine(node, name)),
+    ),
+    remedy: advise(
+      text(
+        'Check that each node’s certificate is valid, also for clients (clientAuth), and is signed by a CA in the other node’s tls-ca-cert-file.',
+      ),
+    ),
+  };
+}
+
+/** A server that does not let us in cannot list its users, but its file may show that `default` is off. */
+const accessOf = (node: NodeSnapshot): ServerAccess | undefined =>
+  node.evidence?.config?.access ??
+  node.evidence?.access ??
+  (setting(node, 'user default') === 'off' ? { unnamed: 'closed', users: undefined } : undefined);
+
+export function isProtected(node: NodeSnapshot): boolean {
+  const { answer } = node;
+  if (
+    !('server' in answer) ||
+    setting(node, 'protected-mode') !== 'yes' ||
+    accessOf(node)?.unnamed !== 'open'
+  )
+    return false;
+  // Before 7.0, any bind setting turns protected mode off.
+  return Number.parseInt(answer.server.version, 10) >= 7 || !setting(node, 'bind');
+}
+
+export function protectionMismatch({ kind, from, to }: Link): Mismatch | undefined {
+  if (kind === 'bus' || !isProtected(to) || !haveOwnLoopbacks(from, to)) return undefined;
+  return {
+    aspect: 'protectedMode',
+    cause: text('the target node has “protected-mode yes” and no password'),
+    evidence: [settingLine(to, 'protected-mode')],
+    remedy: advise(text('Set a password on all nodes, or set “protected-mode no”.')),
+  };
+}
+
+interface Credentials {
+  readonly login: ShownLogin | undefined;
+  /** The directives that set it. */
+  readonly user: string;
+  readonly password: string;
+}
+
+const masterNameOf = ({ answer }: NodeSnapshot): string =>
+  (answer.kind === 'sentinel' && answer.views[0]?.masterName) || '';
+
+function hearsFromMaster({ answer }: NodeSnapshot): boolean {
+  const view = answer.kind === 'sentinel' ? answer.views[0] : undefined;
+  return view !== undefined && Boolean(view.masterRunId) && !isDown(view.flags);
+}
+
+/** Undefined if they are unknown, or the link needs none. */
+function credentialsOf({ kind, from }: Link): Credentials | undefined {
+  if (kind === 'bus' || kind === 'redirection') return undefined;
+  if (kind === 'replication') {
+    const config = from.evidence?.config;
+    return config && { login: config.masterLogin, user: 'masteruser', password: 'masterauth' };
+  }
+  const file = from.evidence?.file;
+  if (!file) return undefined;
+  if (kind === 'voting')
+    return { login: file.peerLogin, user: 'sentinel-user', password: 'sentinel-pass or requirepass' };
+  // What SENTINEL SET changes never reaches such a file, so the master's answers count for more.
+  if (blockingMount(from, file.path) && hearsFromMaster(from)) return undefined;
+  return {
+    login: file.logins.find(({ name }) => name === masterNameOf(from)),
+    user: 'auth-user',
+    password: 'auth-pass',
+  };
+}
+
+/** Needs no attempt, so it also judges the links that a failover would create. */
+export function loginMismatch(link: Link): Mismatch | undefined {
+  const { kind, from, to } = link;
+  const credentials = credentialsOf(link);
+  const access = credentials && accessOf(to);
+  if (!credentials || !access) return undefined;
+  const { login, user, password } = credentials;
+  const isOpen = access.unnamed === 'open';
+  // A sentinel ignores a rejected login, so it works anyway if the server lets everyone in. A replica gives up.
+  if (isOpen && kind !== 'replication') return undefined;
+  const aspect = isOpen && login && login.user === undefined ? 'unwantedPassword' : loginFault(access, login);
+  if (!aspect) return undefined;
+  const words = {
+    noPassword: `${password} is not set`,
+    unwantedPassword: `${password} is set`,
+    noName: `${password} is set, but ${user} is not`,
+    unknownName: `${user} is ${login?.user}`,
+    wrongPassword: `${password} is not the password of ${login?.user ?? 'default'} on ${to.name}`,
+  }[aspect];
+  const owner = access.passwords?.find(({ fingerprint }) => fingerprint === login?.fingerprint)?.user;
+  const unnamedUser = login?.user === undefined && owner !== 'default' ? owner : undefined;
+  const fault = unnamedUser ? `${password} is the password of ${unnamedUser}, but ${user} is not set` : words;
+  const evidence = [observation(from, fault), observation(to, entranceWords(access))];
+  const cause =
+    aspect === 'unwantedPassword'
+      ? text('the replica sends a password, but the master has none')
+      : text('the credentials that the target node requires are missing or wrong');
+  if (kind === 'replication')
+    return {
+      aspect,
+      cause,
+      evidence,
+      unnamedUser,
+      remedy: repairWith({ kind: 'setMasterPassword', nodes: [from.id] }),
+    };
+  const remedy =
+    kind === 'voting'
+      ? text('Use the same requirepass on all sentinels, or set sentinel-user and sentinel-pass on each.')
+      : text(
+          'Set the same requirepass and masterauth on every node, or remove both settings from every node.',
+        );
+  return { aspect, cause, evidence, remedy: advise(remedy) };
+}
+
+/** Whether the target is known to let the other end in. Passwords that could not be compared prove nothing. */
+export function isLoginAccepted(link: Link): boolean {
+  const credentials = credentialsOf(link);
+  const access = accessOf(link.to);
+  if (!credentials || !access || loginMismatch(link)) return false;
+  const { login } = credentials;
+  if (access.unnamed === 'open' && (!login || link.kind !== 'replication')) return true;
+  return (access.passwords ?? []).some(
+    ({ user, fingerprint }) => user === (login?.user ?? 'default') && fingerprint === login?.fingerprint,
+  );
+}
+
+/** For a login that cannot be read, as by address. The target of the link has recorded that it failed. */
+export function recordedLoginFailure(link: Link, { nodes }: TopologySnapshot): Mismatch | undefined {
+  const { kind, from, to, dialed } = link;
+  if (!dialed || kind === 'bus' || kind === 'redirection' || credentialsOf(link)) return undefined;
+  // A sentinel ignores a rejected login if the server lets everyone in.
+  if (kind !== 'replication' && accessOf(to)?.unnamed === 'open') return undefined;
+  // Failed logins with the same user name share an entry, which has the address of the latest.
+  const suspects = kind === 'replication' ? [from] : nodes.filter(({ intended }) => intended === 'sentinel');
+  const entry = recentRefusals(to).find(
+    // A replica tries again every second.
+    ({ reason, host, ageSeconds }) =>
+      reason === 'auth' &&
+      suspects.some((node) => isOwnHost(node, host)) &&
+      (kind !== 'replication' || ageSeconds < 2),
+  );
+  if (!entry) return undefined;
+  // A sentinel has one login for a master and its replicas. Changing it would lock the sentinel out of the master.
+  const view = kind === 'monitoring' && from.answer.kind === 'sentinel' ? from.answer.views[0] : undefined;
+  if (view && !isDown(view.flags))
+    return {
+      aspect: 'wrongPassword',
+      cause: text('that node rejects the login that its master accepts'),
+      evidence: [refusalLine(to, entry)],
+      remedy: advise(text('Give {0} the same requirepass and users as its master.', to.name)),
+    };
+  const directives = {
+    replication: 'masteruser, masterauth',
+    monitoring: 'sentinel auth-user, sentinel auth-pass',
+    voting: 'sentinel sentinel-user, sentinel sentinel-pass',
+  }[kind];
+  return {
+    aspect: 'wrongPassword',
+    cause: text('that node rejects the user name or password that it is sent'),
+    evidence: [refusalLine(to, entry)],
+    remedy: advise(text('Correct the login settings on {0} ({1}).', from.name, directives)),
+  };
+}

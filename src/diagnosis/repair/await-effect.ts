@@ -1,0 +1,66 @@
+import { exitReport } from '../../core/docker/containers/logs';
+import { existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import type { NodeRef } from '../../core/model/node-ref';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { containerOf, observedRole } from '../../core/model/topology';
+import { rest } from '../../core/wait';
+import { evaluateNow } from '../findings/evaluate-rules';
+import { type Obstacle, whyStuck } from '../findings/repairs/why-stuck';
+import type { Condition } from './plans/repair-plan';
+import type { RepairContext } from './repair-context';
+
+/** The topology as its nodes report it now. @throws Failure */
+export async function seen(
+  { monitor, diagnostics }: RepairContext,
+  topologyId: string,
+): Promise<TopologySnapshot> {
+  await monitor.askAll(topologyId);
+  return existing(diagnostics.examined(topologyId));
+}
+
+const LOOK_MS = 500;
+
+/** After this time, the progress says what is in the way: the caller's own time limit may be shorter than ours. ms */
+const EXPLAIN_MS = 10_000;
+
+/** @throws Failure with what was last missing and why, or as soon as the step's node has exited; Cancelled */
+export async function waitForCondition(
+  context: RepairContext,
+  topologyId: string,
+  { id, name }: NodeRef,
+  { what, lacks, withinMs, repeatsBecause }: Condition,
+  { signal, step }: OperationContext,
+  repeat?: () => Promise<void>,
+): Promise<void> {
+  const { monitor, diagnostics } = context;
+  const explain = async (): Promise<Obstacle> => {
+    await diagnostics.examine(topologyId);
+    const topology = existing(diagnostics.examined(topologyId));
+    return whyStuck(id, topology, evaluateNow(topology, monitor.now()));
+  };
+  const end = performance.now() + withinMs;
+  for (let explainAt = performance.now() + EXPLAIN_MS; ; await rest(LOOK_MS, signal)) {
+    throwIfCancelled(signal);
+    const topology = await seen(context, topologyId);
+    const lacking = lacks(topology);
+    if (lacking === undefined) return;
+    const silent = topology.nodes.find((node) => node.id === id && !observedRole(node));
+    const exit = silent && (await exitReport(await monitor.connect(), containerOf(silent).id, signal));
+    if (exit) throw new Failure(text('{0}: its server exited', name), { why: exit, remedies: ['showLog'] });
+    if (performance.now() >= end) {
+      const { evidence, next } = await explain();
+      throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(withinMs / 1000)), {
+        why: [lacking, ...evidence].join('; '),
+        next,
+        remedies: ['retry', 'showLog'],
+      });
+    }
+    if (performance.now() >= explainAt) {
+      step(text('Still waiting: {0}', repeatsBecause ?? (await explain()).what ?? lacking));
+      if (repeatsBecause) await repeat?.();
+      explainAt = performance.now() + EXPLAIN_MS;
+    }
+  }
+}

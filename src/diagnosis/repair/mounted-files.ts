@@ -1,0 +1,92 @@
+// Servers write to the files that are mounted from the user's machine: sentinels after every change, data nodes when a
+// sentinel or a repair tells them to. Which files that was is found by comparing them.
+import { posix } from 'node:path';
+import { inspectContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { readPlainFile } from '../../core/docker/files/files';
+import { mountAt, sourceOf } from '../../core/model/config/data-files';
+import { directivesIn } from '../../core/model/config/directives';
+import { Failure, withCause } from '../../core/model/failure';
+import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { hasContainer } from '../../core/model/topology';
+import { groupBy } from '../../core/model/util/group-by';
+import { readStartup } from '../../core/startup/read-startup';
+import { settleAll } from '../../topologies/nodes/wait';
+import { mountsOf } from '../evidence/mount-evidence';
+import { passwordsIn } from './link-logins';
+
+/** A file that a server may write to, and that is mounted from the engine's host. Contains secrets. */
+export interface MountedFile {
+  /** On the engine's host. */
+  readonly source: string;
+  /** By its container's name, which a recreated one keeps. */
+  readonly container: string;
+  readonly path: string;
+  /** Undefined if it does not exist. */
+  readonly content: string | undefined;
+}
+
+export interface ChangedFiles {
+  /** On the engine's host. */
+  readonly paths: readonly string[];
+  readonly remarks: readonly Text[];
+}
+
+/** The configuration and cluster files of servers that were created elsewhere, as they are now. @throws Failure */
+export async function readMountedFiles(
+  engine: Engine,
+  { origin, nodes }: TopologySnapshot,
+): Promise<MountedFile[]> {
+  if (origin !== 'discovered') return [];
+  const there = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
+  const files = await settleAll(there.map((node) => filesOf(engine, node)));
+  return groupBy(files.flat(), ({ source }) => source).map(([first]) => first);
+}
+
+async function filesOf(engine: Engine, { container, evidence }: ContainerNode): Promise<MountedFile[]> {
+  const mounts = evidence?.container?.mounts ?? mountsOf(await inspectContainer(engine, container.id));
+  if (!mounts.some(({ type, writable }) => type === 'bind' && writable)) return [];
+  const { configFile, clusterFile } = await readStartup(engine, container.id);
+  const files: MountedFile[] = [];
+  // A server that runs knows its file, whatever its start script does.
+  for (const named of [evidence?.configFile || evidence?.file?.path || configFile, clusterFile]) {
+    const path = named && posix.normalize(named);
+    const mount = path ? mountAt(path, mounts) : undefined;
+    if (!path || mount?.type !== 'bind' || !mount.writable) continue;
+    const content = await contentOf(engine, container.name, path);
+    files.push({ source: sourceOf(path, mount), container: container.name, path, content });
+  }
+  return files;
+}
+
+const contentOf = async (engine: Engine, container: string, path: string): Promise<string | undefined> =>
+  (await readPlainFile(engine, container, path))?.content.toString('utf8');
+
+/** Which of these files have changed since they were read. One that cannot be read again is named as unchecked. */
+export async function changedSince(engine: Engine, files: readonly MountedFile[]): Promise<ChangedFiles> {
+  const paths: string[] = [];
+  const remarks: Text[] = [];
+  for (const { source, container, path, content } of files) {
+    const now = await contentOf(engine, container, path).catch((error: unknown) => {
+      if (!(error instanceof Failure)) throw error;
+      remarks.push(text('It is not known whether {0} has changed: {1}', source, withCause(error)));
+      return undefined;
+    });
+    // A container that was recreated may no longer mount it.
+    if (now === undefined || now === content) continue;
+    paths.push(source);
+    const known = passwordsOf(content ?? '');
+    if (passwordsOf(now).some((password) => !known.includes(password)))
+      remarks.push(
+        text(
+          '{0} now contains a password that it did not contain before. Check it before you share it.',
+          source,
+        ),
+      );
+  }
+  const list = text('These files have changed during the repair of the servers: {0}', paths.join(', '));
+  return { paths, remarks: paths.length > 0 ? [list, ...remarks] : remarks };
+}
+
+const passwordsOf = (content: string): string[] => directivesIn(content).flatMap(passwordsIn).filter(Boolean);

@@ -1,0 +1,187 @@
+/** What the user can run in place of a repair that we refuse, and how that is written for a POSIX shell. */
+
+import type { ClientEvidence } from '../../../core/model/observed/evidence';
+import { shellLine, shellWord } from '../../../core/model/quoting';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { joinTexts, type Text, text } from '../../../core/model/text';
+import { mastersOf, observedRole } from '../../../core/model/topology';
+import { REWRITE, type RedisCommand } from '../../../topologies/failover/failover-plan';
+import { execLine, fetchPassword, podClientLine, scaleLine } from '../../kubernetes/kubectl-lines';
+import { type ManualStep, type NoRepair, PASSWORD, type RepairStep } from './repair-plan';
+
+/** Starts or unpauses those of the nodes that need it. Not with `docker start`, which would let an empty master wipe its replicas. */
+export function wakeSteps(nodes: readonly NodeSnapshot[]): ManualStep[] {
+  return (['start', 'unpause'] as const).flatMap((command): ManualStep[] => {
+    const state = command === 'start' ? 'exited' : 'paused';
+    const asleep = nodes.filter(({ container }) => container?.state === state && !container.machineIsAway);
+    return asleep.length > 0 ? [{ kind: 'lab', command, args: asleep.map(({ name }) => name) }] : [];
+  });
+}
+
+/**
+ * The steps of a plan as the user would run them; undefined if one takes more than a command.
+ * @param master the node to whose user a replica logs in, if it is given a password
+ */
+export function manualSteps(steps: readonly RepairStep[], master: NodeSnapshot): ManualStep[] | undefined {
+  const all = steps.map((step): ManualStep[] | undefined => {
+    const node = step.node.id;
+    if (step.kind === 'join') {
+      const address = step.address === undefined ? [] : ['--ip', step.address];
+      return [{ kind: 'docker', node, args: ['network', 'connect', ...address, step.network] }];
+    }
+    if (step.kind !== 'command') return undefined;
+    const user = master.evidence?.client?.user;
+    return step.commands.flatMap((command): ManualStep[] => [
+      ...(command.includes(PASSWORD) && user !== undefined
+        ? [{ kind: 'send', node, command: ['CONFIG', 'SET', 'masteruser', user] } as const]
+        : []),
+      { kind: 'send', node, command },
+    ]);
+  });
+  return all.every((some) => some !== undefined) ? all.flat() : undefined;
+}
+
+/**
+ * Asks for a password unless the variable has it. It is then in no argument list and no shell history.
+ * @param prompt plain words of our own
+ */
+export const askFor = (variable: string, prompt: string): string =>
+  `{ [ -n "$${variable}" ] || { printf %s ${shellWord(`${prompt}? `)}; stty -echo; IFS= read -r ${variable}; stty echo; echo; }; export ${variable}; }`;
+
+const LOGIN = 'REDISCLI_AUTH';
+
+export const ASK_FOR_LOGIN = askFor(LOGIN, 'Password');
+
+const LINK_PASSWORD = 'LINK_PASSWORD';
+
+/**
+ * The steps of a refusal as one shell command, which stops at the first error: data is never replaced after its copy
+ * has failed. Empty if there are none, or if one cannot be written, because half of a repair can do harm.
+ */
+export function commandsOf({ byHand = [] }: NoRepair, topology: TopologySnapshot): string[] {
+  // CONFIG REWRITE would make every temporary setting of the user's permanent.
+  const steps = byHand.filter(
+    (step) => topology.origin === 'created' || step.kind !== 'send' || step.command !== REWRITE,
+  );
+  const written = steps.map((step) => linesOf(step, topology));
+  if (steps.length === 0 || !written.every((lines) => lines !== undefined)) return [];
+  const logsIn = steps.some(
+    (step) =>
+      (step.kind === 'send' || step.kind === 'saveCopy') &&
+      (nodeOf(step, topology)?.evidence?.client?.needsPassword ||
+        (step.kind === 'send' && step.command.includes(PASSWORD) && !step.passwordOf)),
+  );
+  const [user] = steps.flatMap((step) => (step.kind === 'send' ? (step.passwordOf ?? []) : []));
+  const questions = [
+    ...(logsIn ? [fetchPassword(LOGIN, mastersOf(topology)) ?? ASK_FOR_LOGIN] : []),
+    ...(user === undefined ? [] : [askFor(LINK_PASSWORD, `Password of the user ${user}`)]),
+  ];
+  return [[...questions, ...written.flat()].join(' &&\n')];
+}
+
+/** What to do about a refusal, leading up to its commands if it has any. */
+export function adviceOf({ next, byHand = [] }: NoRepair, commands: readonly string[]): Text | undefined {
+  if (commands.length === 0) return next;
+  if (!next) return text('Run this first:');
+  const leadIn = byHand.some(({ kind }) => kind === 'saveCopy')
+    ? text(
+        'To do this by hand, run these commands, which first save a copy of the data in the current folder:',
+      )
+    : text('To do this by hand, run these commands:');
+  return joinTexts([next, leadIn], ' ');
+}
+
+/** Advice for where only one text can be shown. The commands begin on a new line, so that they can be copied. */
+export const adviceWithCommands = (advice: Text, commands: readonly string[]): Text =>
+  (commands.length > 0 && joinTexts([advice, ...commands], '\n')) || advice;
+
+const nodeOf = (step: { readonly node: string }, { nodes }: TopologySnapshot): NodeSnapshot | undefined =>
+  nodes.find(({ id }) => id === step.node);
+
+/** How the user reaches the engine of a topology from a shell. */
+export const engineOf = ({ nodes }: TopologySnapshot): Partial<ClientEvidence> =>
+  nodes.find(({ evidence }) => evidence?.client)?.evidence?.client ?? {};
+
+/** A call of our command line for a topology. */
+export const ownCommand = (topology: TopologySnapshot, command: string, ...args: readonly string[]): string =>
+  shellLine(
+    'redis-topology-lab',
+    command,
+    topology.name,
+    ...args,
+    ...(engineOf(topology).engineOptions ?? []),
+  );
+
+function linesOf(step: ManualStep, topology: TopologySnapshot): string[] | undefined {
+  if (step.kind === 'lab') return [ownCommand(topology, step.command, ...step.args)];
+  const node = nodeOf(step, topology);
+  const client = node?.evidence?.client;
+  if (!node || !client) return undefined;
+  switch (step.kind) {
+    case 'docker':
+      return (
+        client.docker && node.container && [shellLine(...client.docker, ...step.args, node.container.name)]
+      );
+    case 'addPod': {
+      const pods = new Set(
+        topology.nodes.flatMap(({ pod }) => (pod && pod.owner === node.pod?.owner ? pod.uid : [])),
+      );
+      return node.pod && [scaleLine(node.pod, pods.size + 1)];
+    }
+    case 'saveCopy':
+      return copyLines(node, client);
+    case 'send': {
+      const words = shellLine(...step.command.filter((word) => word !== PASSWORD));
+      if (!step.command.includes(PASSWORD)) return [`${clientLine(node, client)} ${words}`];
+      // A password comes last, and goes through standard input, where other users cannot see it.
+      const variable = step.passwordOf === undefined ? LOGIN : LINK_PASSWORD;
+      return [`printf %s "$${variable}" | ${clientLine(node, client, true)} -x ${words}`];
+    }
+  }
+}
+
+/** The client that comes with a node's image. */
+export const clientProgram = ({ answer }: NodeSnapshot): string =>
+  'server' in answer && answer.server?.product === 'valkey' ? 'valkey-cli' : 'redis-cli';
+
+/** With `-e`, the client fails if the server replies with an error. */
+function clientLine(
+  node: NodeSnapshot,
+  { docker, options, needsPassword }: ClientEvidence,
+  readsInput = false,
+): string {
+  const { container, pod } = node;
+  if (pod) return podClientLine(pod, node, [clientProgram(node), '-e'], readsInput);
+  if (!docker || !container) return shellLine('redis-cli', '-e', ...options);
+  const exec = ['exec', ...(readsInput ? ['-i'] : []), ...(needsPassword ? ['-e', LOGIN] : [])];
+  return shellLine(...docker, ...exec, container.name, clientProgram(node), '-e', ...options);
+}
+
+function copyLines(node: NodeSnapshot, client: ClientEvidence): string[] | undefined {
+  // With the time in its name, a second run does not overwrite the copy with the new data.
+  const file = `./${node.name.replace(/[^\w.-]/g, '-')}-"$(date +%s)".rdb`;
+  const { dir, dbfilename } = node.evidence?.settings ?? {};
+  const { container, pod } = node;
+  // “kubectl cp” needs tar in the container.
+  if (pod)
+    return dir && dbfilename
+      ? [
+          `${clientLine(node, client)} SAVE`,
+          `${execLine(pod)} ${shellLine('cat', `${dir}/${dbfilename}`)} > ${file}`,
+        ]
+      : undefined;
+  if (!client.docker || !container)
+    // A replica without a link refuses SYNC.
+    return observedRole(node) === 'master' ? [`${clientLine(node, client)} --rdb ${file}`] : undefined;
+  if (!dir || !dbfilename) return undefined;
+  return [
+    `${clientLine(node, client)} SAVE`,
+    `${shellLine(...client.docker, 'cp', `${container.name}:${dir}/${dbfilename}`)} ${file}`,
+  ];
+}
+
+export const send = ({ id }: { readonly id: string }, ...command: RedisCommand): ManualStep => ({
+  kind: 'send',
+  node: id,
+  command,
+});

@@ -1,0 +1,384 @@
+import { isAddress } from '../../../core/model/addresses/addresses';
+import { cleaningEntryPoint } from '../../../core/model/config/bundled-modules';
+import { mountAt } from '../../../core/model/config/data-files';
+import { usualName } from '../../../core/model/config/directives';
+import { isAnonymous, keptInVolume } from '../../../core/model/config/file-in-volume';
+import type { Mount } from '../../../core/model/observed/evidence';
+import { configWords, shellWord } from '../../../core/model/quoting';
+import { networksOf } from '../../../core/model/rules/networks';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { render, type Text, text } from '../../../core/model/text';
+import { masterOf, observedRole } from '../../../core/model/topology';
+import { userAction } from '../../../core/model/user-actions';
+import { groupBy } from '../../../core/model/util/group-by';
+import type { ConfigSource } from '../../../core/startup/container';
+import { imageNamed } from '../../../core/startup/images';
+import { setting as settingOf } from '../../links/ends';
+import { LastingAddresses, type Link, type NodeEdit, type Surroundings } from './lasting-addresses';
+import { settingsOfStep } from './planned-settings';
+import {
+  type ContainerChange,
+  type RepairPlan,
+  type RepairStep,
+  volumeNameFor,
+  writesFile,
+} from './repair-plan';
+
+type Sources = ReadonlyMap<string, ConfigSource>;
+
+/** A configuration line: the words that identify it, and its values. Without values, the line is to be removed. */
+interface Setting {
+  readonly name: string;
+  readonly values?: readonly string[] | undefined;
+  readonly isPassword?: boolean;
+}
+
+export interface LastingEdit {
+  readonly what: Text;
+  readonly nodeIds: readonly string[];
+  readonly line?: NodeEdit['line'];
+}
+
+/** A setting for a node. `step` is undefined if the repair leaves it as it is. */
+interface Wanted {
+  readonly node: NodeSnapshot;
+  readonly source: ConfigSource;
+  readonly setting: Setting;
+  readonly step?: RepairStep;
+}
+
+/**
+ * What to change in the files and commands from which containers would be recreated without the repair. It is worked out
+ * from the containers, for `docker run` and for Compose files that cannot be read.
+ * @param sources by node id
+ * @param subnets by network
+ */
+export function lastingEdits(
+  { repair, steps }: RepairPlan,
+  snapshot: TopologySnapshot,
+  sources: Sources,
+  subnets: Surroundings['subnets'] = new Map(),
+): LastingEdit[] {
+  const known = snapshot.nodes.flatMap((node) => {
+    const source = sources.get(node.id);
+    return source ? { node, source } : [];
+  });
+  const withId = (id: string) => known.filter(({ node }) => node.id === id);
+  const planned = steps.flatMap((step) =>
+    known.flatMap((one) =>
+      settingsOf(one.node, one.source, step, snapshot).map(
+        (setting): Wanted => ({ ...one, setting: asWritten(setting, one.source), step }),
+      ),
+    ),
+  );
+  const joins = steps.filter((step) => step.kind === 'join');
+  // An edit would be of no use if another link broke at the same start.
+  const isEdited =
+    steps.some(({ kind }) => kind === 'join' || kind === 'recreate') ||
+    planned.some((one) => linkOf(one) || !isSavedByServer(one));
+  const others = (isEdited ? known : [])
+    .flatMap((one) => writtenLinks(one.source).map((setting): Wanted => ({ ...one, setting })))
+    .filter(
+      ({ node, setting }) => !planned.some((one) => one.node === node && one.setting.name === setting.name),
+    )
+    .filter(({ node, setting }) => setting.name !== 'replicaof' || observedRole(node) === 'replica');
+  const wanted = [...planned, ...others];
+  const isCluster = snapshot.shape === 'cluster';
+  const isNew =
+    repair.kind === 'createCluster' && new Set(known.map(({ node }) => node.container?.id)).size > 1;
+  // Cluster nodes save each other's addresses, and so does a sentinel as soon as it can write its file.
+  const savesAddresses = isCluster ? isEdited || isNew : repair.kind === 'moveSentinelFile';
+  const keepsAll =
+    repair.kind === 'reintroduceNodes' ||
+    repair.kind === 'fixAddress' ||
+    (savesAddresses && known.some(({ node }) => isKnownByOwnAddress(node, planned, isCluster)));
+  const addresses = new LastingAddresses(
+    snapshot,
+    wanted.flatMap((one) => linkOf(one) ?? []),
+    {
+      subnets,
+      serviceOf: ({ id }) => sources.get(id)?.service,
+      networksAfter: (node) => [
+        ...(networksOf(node) ?? []),
+        ...joins.filter((step) => step.node.id === node.id).map(({ network }) => network),
+      ],
+    },
+    keepsAll,
+  );
+  const lines = wanted.flatMap((one) => editsFor(one, addresses));
+  // A master that was promoted would otherwise start as the replica of its own replica.
+  const promoted = repair.kind === 'repoint' && lines.length > 0 ? withId(repair.master) : [];
+  const placing = addresses.edits();
+  const forgetful =
+    isNew || (isCluster && keepsAll && placing.length > 0)
+      ? known.filter(({ node }) => !isKept(dataFolderOf(node), node))
+      : [];
+  const all: NodeEdit[] = [
+    ...placing,
+    ...forgetful.map(({ node }) => ({ node, edit: volumeEdit(node) })),
+    ...forgetful.map(({ node }) => ({ node, edit: formAgain() })),
+    ...lines,
+    ...promoted.flatMap((one) => editsFor({ ...one, setting: { name: 'replicaof' } }, addresses)),
+    ...steps.flatMap((step) =>
+      withId(step.node.id).flatMap(({ node, source }) =>
+        containerEdits(step, node, source).map((edit) => ({ node, edit })),
+      ),
+    ),
+  ].filter(({ node }) => sources.has(node.id));
+  return groupBy(all, ({ edit }) => render(edit)).map((same) => {
+    const names = new Set(same.map(({ node }) => sources.get(node.id)?.service ?? node.name));
+    return {
+      what: text('{0}: {1}', [...names].join(', '), same[0].edit),
+      nodeIds: [...new Set(same.map(({ node }) => node.id))],
+      line: same.find(({ line }) => line?.isRepaired)?.line ?? same[0].line,
+    };
+  });
+}
+
+/** Whether others reach a data node at its container's address after the repair, and not at one that it announces. */
+function isKnownByOwnAddress(node: NodeSnapshot, planned: readonly Wanted[], isCluster: boolean): boolean {
+  const name = isCluster ? 'cluster-announce-ip' : 'replica-announce-ip';
+  const change = planned.find((one) => one.node === node && one.setting.name === name);
+  const present = isCluster ? node.evidence?.config?.announceIp : settingOf(node, name);
+  const announced = change ? change.setting.values?.[0] : present;
+  return node.intended !== 'sentinel' && (!announced || announced === node.container?.ip);
+}
+
+function settingsOf(
+  node: NodeSnapshot,
+  source: ConfigSource,
+  step: RepairStep,
+  snapshot: TopologySnapshot,
+): Setting[] {
+  if (step.kind === 'takeOver' && snapshot.shape === 'replication')
+    return afterTakeOver(node, source, step.node, snapshot);
+  if (node.id !== step.node.id) return [];
+  return step.kind === 'renewSentinelId' ? [{ name: 'sentinel myid' }] : settingsOfStep(step);
+}
+
+/** Stopped nodes have to follow the successor too. The old master would otherwise come back as a second one. */
+function afterTakeOver(
+  node: NodeSnapshot,
+  { options, file }: ConfigSource,
+  { id, ip, port }: RepairStep['node'],
+  snapshot: TopologySnapshot,
+): Setting[] {
+  if (node.id === id) return [{ name: 'replicaof' }];
+  const has = (name: string): boolean => findLine(`${file?.content ?? ''}\n${options}`, name) !== undefined;
+  const follow: Setting = { name: 'replicaof', values: [ip, String(port)] };
+  const successor = snapshot.nodes.find((one) => one.id === id);
+  if (successor && masterOf(successor, snapshot)?.id === node.id) {
+    const { unnamed = 'open' } = successor.evidence?.config?.access ?? {};
+    const lacksLogin = unnamed !== 'open' && !has('masterauth');
+    return [follow, ...(lacksLogin ? [{ name: 'masterauth', values: [], isPassword: true }] : [])];
+  }
+  const role = observedRole(node);
+  return role === 'replica' || (role === undefined && has('replicaof')) ? [follow] : [];
+}
+
+/** In a file, the quorum is the last word of the monitor line. */
+function asWritten(setting: Setting, { options, file }: ConfigSource): Setting {
+  if (!setting.name.startsWith('sentinel quorum ')) return setting;
+  const name = setting.name.replace('quorum', 'monitor');
+  const line = findLine(options, name) ?? findLine(file?.content ?? '', name);
+  return { name, values: [...(line?.values.slice(0, 2) ?? ['<host>', '<port>']), ...(setting.values ?? [])] };
+}
+
+/** The masters that a source names. A sentinel that resolves names may have saved an address in place of one. */
+function writtenLinks({ options, file }: ConfigSource): Setting[] {
+  const content = `${file?.content ?? ''}\n${options}`;
+  const hidesNames = findLine(content, RESOLVES.name)?.values[0] === 'yes';
+  const monitors = hidesNames ? [] : (content.match(/^sentinel monitor \S+/gm) ?? []);
+  return ['replicaof', ...new Set(monitors)].flatMap((name) => {
+    const line = findLine(content, name);
+    return line ? { name, values: line.values } : [];
+  });
+}
+
+function linkOf({ node, source, setting: { name, values: [host, port] = [] } }: Wanted): Link | undefined {
+  if (!/^(replicaof|sentinel monitor)/.test(name) || host === undefined || port === undefined)
+    return undefined;
+  const path = source.file?.path ?? '';
+  // A sentinel replaces its file, which it cannot do if only that file is mounted.
+  const savesAddresses =
+    node.intended === 'sentinel' && isKept(path, node) && mountOf(path, node)?.destination !== path;
+  return { from: node, host, port: Number(port), savesAddresses };
+}
+
+const isSavedByServer = ({ node, source, step }: Wanted): boolean =>
+  step?.kind === 'command' &&
+  writesFile(step) &&
+  !step.obstacle &&
+  isKept(step.savesTo ?? source.file?.path ?? '', node);
+
+const RESOLVES: Setting = { name: 'sentinel resolve-hostnames', values: ['yes'] };
+
+function editsFor(wanted: Wanted, addresses: LastingAddresses): NodeEdit[] {
+  const { node, source, setting, step } = wanted;
+  const link = linkOf(wanted);
+  const host = link && addresses.hostFor(link);
+  const isSaved = isSavedByServer(wanted);
+  if (host === link?.host && (isSaved || (link && !step))) return [];
+  const lasting = host ? { ...setting, values: setting.values?.with(0, host) } : setting;
+  const needsLookup = host && setting.name !== 'replicaof' && !isAddress(host);
+  const edits = [
+    needsLookup ? lineEdit(RESOLVES, node, source) : undefined,
+    lineEdit(lasting, node, isSaved ? afterSaving(setting, source) : source),
+  ].filter((edit) => edit !== undefined);
+  const isInFile = edits.length > 0 && !findLine(source.options, setting.name);
+  const line = { name: setting.name, isRepaired: step !== undefined };
+  return [...edits, ...(isInFile ? afterFileEdit(node, source) : [])].map((edit) => ({ node, edit, line }));
+}
+
+/** Of the edits of several repairs: a link that one only gives a lasting host is left to another that changes it. */
+export const withoutOverruled = (edits: readonly LastingEdit[]): LastingEdit[] =>
+  edits.filter(({ line, nodeIds }) => {
+    const isRepairedOn = (id: string): boolean =>
+      edits.some((one) => one.line?.isRepaired && one.line.name === line?.name && one.nodeIds.includes(id));
+    return !line || line.isRepaired || !nodeIds.every(isRepairedOn);
+  });
+
+/** The source once the server has written a setting into its file. */
+function afterSaving({ name, values = [] }: Setting, source: ConfigSource): ConfigSource {
+  if (!source.file) return source;
+  const { path, content } = source.file;
+  const lines = content.trimEnd().split('\n');
+  const index = (findLine(content, name)?.number ?? lines.length + 1) - 1;
+  return {
+    ...source,
+    file: { path, content: lines.toSpliced(index, 1, [name, ...values].join(' ')).join('\n') },
+  };
+}
+
+/** What else it takes until an edit of a file that is not mounted from the host reaches the next container. */
+function afterFileEdit(node: NodeSnapshot, { file, service }: ConfigSource): Text[] {
+  const mount = file && mountOf(file.path, node);
+  const image = node.evidence?.container?.image;
+  if (!file || mount?.type === 'bind') return [];
+  const build = service ? 'docker compose up -d --build' : `docker build -t ${image} .`;
+  // Only Compose hands an anonymous volume on to the next container.
+  const isHandedOn = mount?.type === 'volume' && (service !== undefined || isKept(file.path, node));
+  return [
+    ...(image && !imageNamed(image)
+      ? [text('if that file is part of the image {0}, build the image again with “{1}”', image, build)]
+      : []),
+    ...(isHandedOn ? [keptInVolume(file.path, mount)] : []),
+  ];
+}
+
+/** Undefined if the source already says so. */
+function lineEdit(
+  { name, values, isPassword }: Setting,
+  node: NodeSnapshot,
+  source: ConfigSource,
+): Text | undefined {
+  const { options, file } = source;
+  // Options override the file.
+  const inFile = findLine(options, name) ? undefined : file;
+  const old = findLine(inFile?.content ?? options, name);
+  if (!isPassword && old?.values.join(' ') === values?.join(' ')) return undefined;
+  // The line may hold a password also if it is to be removed.
+  const isSecret = isPassword || /^(masterauth|requirepass|sentinel auth-pass)/.test(name);
+  const show = (setting: string, words: readonly string[]) =>
+    `${inFile ? '' : '--'}${setting} ${words.join(' ')}`;
+  const where = inFile ? placeOf(inFile.path, old?.number, node) : text('the command');
+  const before = old && show(old.name, isSecret ? ['…'] : old.values);
+  const after = values && show(name, isPassword ? ['<password>'] : values);
+  if (before && after) return text('in {0}, change “{1}” to “{2}”', where, before, after);
+  return after
+    ? text('in {0}, add “{1}”', where, after)
+    : text('in {0}, remove “{1}”', where, before ?? name);
+}
+
+/** The last line with a setting, which is the one that counts, under any of its names. */
+function findLine(
+  content: string,
+  name: string,
+): { readonly name: string; readonly values: readonly string[]; readonly number: number } | undefined {
+  const { length } = name.split(' ');
+  return content
+    .split('\n')
+    .map((line) => configWords(line))
+    .map((words, i) => ({
+      name: words.slice(0, length).join(' '),
+      values: words.slice(length),
+      number: i + 1,
+    }))
+    .findLast((line) => usualName(line.name) === usualName(name));
+}
+
+const mountOf = (path: string, { evidence }: NodeSnapshot): Mount | undefined =>
+  mountAt(path, evidence?.container?.mounts ?? []);
+
+/** Whether what a server writes there is found by its next container. */
+function isKept(path: string, node: NodeSnapshot): boolean {
+  const mount = mountOf(path, node);
+  return (
+    mount?.writable === true && (mount.type === 'bind' || (mount.type === 'volume' && !isAnonymous(mount)))
+  );
+}
+
+const dataFolderOf = ({ evidence }: NodeSnapshot): string => evidence?.config?.dir || '/data';
+
+const volumeEdit = (node: NodeSnapshot): Text => text('mount a volume at {0}', dataFolderOf(node));
+
+const formAgain = (): Text =>
+  text(
+    'a new volume is empty, so back up their keys first, and after their next start, use {0} once to form the cluster again',
+    userAction('repair'),
+  );
+
+/** Undefined unless the file is mounted from the host. */
+function onHost(path: string, node: NodeSnapshot): string | undefined {
+  const mount = mountOf(path, node);
+  return mount?.type === 'bind' ? mount.source + path.slice(mount.destination.length) : undefined;
+}
+
+/** A file that is not mounted from the host comes from the image or a start script. */
+function placeOf(path: string, line: number | undefined, node: NodeSnapshot): Text {
+  const file = onHost(path, node);
+  if (file === undefined) return text('the file or script from which {0} is generated', path);
+  return text('{0}', line === undefined ? file : `${file}:${line}`);
+}
+
+function containerEdits(step: RepairStep, node: NodeSnapshot, source: ConfigSource): Text[] {
+  if (step.kind === 'join') return [text('add {0} to its networks', step.network)];
+  return step.kind === 'recreate' ? [recreationEdit(step.change, node, source) ?? []].flat() : [];
+}
+
+/** The file's present folder may be one such as /etc, which a mount must not hide. */
+const SENTINEL_FOLDER = '/sentinel';
+
+function recreationEdit(change: ContainerChange, node: NodeSnapshot, source: ConfigSource): Text | undefined {
+  switch (change.kind) {
+    case 'sentinelFile': {
+      const file = onHost(change.path, node) ?? change.path;
+      return text(
+        'copy {0} into a new folder for each sentinel, make both writable for the server, mount that folder at {1}, and start the sentinel with {2}',
+        file,
+        SENTINEL_FOLDER,
+        `${SENTINEL_FOLDER}/${file.split(/[/\\]/).at(-1)}`,
+      );
+    }
+    case 'volume':
+      return text(
+        'mount the volume {0}, to which the repair moves its data, at {1}',
+        volumeNameFor(node),
+        dataFolderOf(node),
+      );
+    case 'fixedAddress':
+      // `LastingAddresses` fixes those of all nodes.
+      return undefined;
+    case 'publish':
+      return text('add “127.0.0.1:{0}:{0}” to its ports', node.port);
+    case 'modules': {
+      // To remove the lines once would help only until the server rewrites its file.
+      const [program = '', ...words] = cleaningEntryPoint(source.entryPoint ?? [], change.modules);
+      return text(
+        'so that each start removes the image’s modules from its file, give it the entry point “{0}”, and put “{1}” before its command',
+        program,
+        words.map(shellWord).join(' '),
+      );
+    }
+  }
+}

@@ -1,0 +1,92 @@
+import { namesOf } from '../../../core/model/node-names';
+import type { Repair } from '../../../core/model/rules/remedy';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import { masterOf, observedRole, viewsOf } from '../../../core/model/topology';
+import { nodeRef, REWRITE, type RedisCommand } from '../../../topologies/failover/failover-plan';
+import {
+  type CommandStep,
+  type Condition,
+  NO_FILE,
+  noRepair,
+  type Planned,
+  plan,
+  type RepairStep,
+} from './repair-plan';
+
+/** Sentinels ask the master for its replicas every ten seconds, and the replica may need a full sync. ms */
+const FOUND_MS = 60_000;
+
+/** Why a node must not be made master again. Sentinels may have made it its own replica. */
+export function whyNotHead(master: NodeSnapshot, now: TopologySnapshot): Text | undefined {
+  // A sentinel that keeps the wrong entry would make the master its own replica again.
+  const silent = now.nodes.find(({ answer }) => !('server' in answer));
+  if (silent)
+    return text('{0} is not responding, but this operation has to reconfigure every node', silent.name);
+  const heads = now.nodes.filter((n) => observedRole(n) === 'master' || masterOf(n, now) === n);
+  const isHead = heads.length === 1 && heads[0]?.id === master.id;
+  return isHead ? undefined : text('First decide which node should be the master.');
+}
+
+export const leadAgain = (master: NodeSnapshot): CommandStep => ({
+  kind: 'command',
+  what: text('{0} is master', master.name),
+  node: nodeRef(master),
+  commands: [['REPLICAOF', 'NO', 'ONE'], REWRITE],
+  forgives: NO_FILE,
+  unless: (now) => whyNotHead(master, now),
+});
+
+export const knownToSentinels = (replicas: readonly NodeSnapshot[]): Condition => ({
+  what: text('The sentinels know {0} and each other', namesOf(replicas)),
+  withinMs: FOUND_MS,
+  lacks: ({ nodes }) => {
+    const runIds = replicas.map(({ answer }) => answer.kind === 'data' && answer.server.runId);
+    const peers = nodes.filter(({ intended }) => intended === 'sentinel').length - 1;
+    const unaware = nodes.find(
+      ({ answer }) =>
+        answer.kind === 'sentinel' &&
+        !answer.views.every(
+          (view) =>
+            view.otherSentinels.length >= peers &&
+            runIds.every((runId) => view.replicas.some((one) => one.runId === runId && one.linkOk)),
+        ),
+    );
+    return unaware && `${unaware.name} does not know them yet`;
+  },
+});
+
+/** Corrects what a replica announces, and undoes what the sentinels did because they took its master for a replica. */
+export function planStopAnnouncingMaster(
+  repair: Extract<Repair, { kind: 'stopAnnouncingMaster' }>,
+  snapshot: TopologySnapshot,
+): Planned {
+  const replica = snapshot.nodes.find(({ id }) => id === repair.replica);
+  const master = snapshot.nodes.find(({ id }) => id === repair.master);
+  if (!replica || master?.answer.kind !== 'data') return noRepair(text('The master is not responding.'));
+  const refusal = whyNotHead(master, snapshot);
+  if (refusal) return noRepair(refusal);
+  const unset = repair.directives.map(
+    (name): RedisCommand => ['CONFIG', 'SET', name, name.endsWith('port') ? '0' : ''],
+  );
+  const resets = snapshot.nodes.flatMap((node): RepairStep[] =>
+    viewsOf(node).map(({ masterName }) => ({
+      kind: 'command',
+      what: text('{0} forgets the replicas and the other sentinels, and discovers them again', node.name),
+      node: nodeRef(node),
+      commands: [['SENTINEL', 'RESET', masterName]],
+    })),
+  );
+  return plan(repair, [
+    {
+      kind: 'command',
+      what: text('{0} announces its own address', replica.name),
+      node: nodeRef(replica),
+      // A replica tells its address only when it connects.
+      commands: [...unset, REWRITE, ['CLIENT', 'KILL', 'TYPE', 'master']],
+      forgives: NO_FILE,
+    },
+    ...resets,
+    { ...leadAgain(master), until: knownToSentinels([replica]) },
+  ]);
+}

@@ -1,0 +1,19 @@
+import type { Engine } from '../../core/docker/engine';
+import { networkAddresses } from '../../core/docker/networks/networks';
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+
+/** An entry for a map of networks; none if the network does not exist yet, or has no IPv4 subnet. */
+export async function presentNetwork(
+  engine: Engine,
+  name: string,
+  log: Log,
+): Promise<(readonly [string, Awaited<ReturnType<typeof networkAddresses>>])[]> {
+  try {
+    return [[name, await networkAddresses(engine, name)] as const];
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    log.debug(errorMessage(error));
+    return [];
+  }
+}

@@ -1,0 +1,238 @@
+import type { Application } from '../../core/application';
+import { existing, Failure, withCause } from '../../core/model/failure';
+import type { NextStart } from '../../core/model/observed/next-start';
+import type { Examination } from '../../core/model/rules/examination';
+import { isOwnersChoice } from '../../core/model/rules/owners-choice';
+import {
+  type Finding,
+  findingToRepair,
+  type RepairableFinding,
+  repairableFindings,
+} from '../../core/model/rules/rule';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
+import { hasContainer } from '../../core/model/topology';
+import { groupBy } from '../../core/model/util/group-by';
+import { readStartup } from '../../core/startup/read-startup';
+import type { FailoverStep } from '../../topologies/failover/failover-plan';
+import { problemsIn } from '../findings/repairs/remaining';
+import { adviceWithCommands } from './plans/by-hand';
+import { findingIdOf, findingName } from './plans/finding-name';
+import { type LastingEdit, lastingEdits, withoutOverruled } from './plans/lasting-edits';
+import { type RepairPlan, type Strategy, shownStep } from './plans/repair-plan';
+import { findingsToRepair } from './plans/rounds';
+import { chooseStrategy, type StrategyChoice, StrategyNeeded, strategiesOf } from './plans/strategy';
+import { presentNetwork } from './present-network';
+import { prepareRepair } from './run-repair';
+
+/** A plan's steps, as shown before anything is sent. */
+export const shownSteps = ({ steps }: RepairPlan): FailoverStep[] =>
+  steps.map((step) => ({ what: step.what, node: step.node.name, commands: shownStep(step) }));
+
+/** A finding, and how it would be repaired now. */
+export interface FindingPlan {
+  /** Includes the evidence that the finding is based on. */
+  readonly examined: TopologySnapshot;
+  readonly finding: RepairableFinding;
+  readonly plan: RepairPlan;
+  /** Empty if there is nothing to choose. */
+  readonly strategies: readonly Strategy[];
+  /** What to change in the user's own files or commands, as far as the containers show. See {@link guessedEdits}. */
+  readonly edits: readonly LastingEdit[];
+}
+
+export interface RepairRequest {
+  /** A finding's name or id; undefined for all that can be repaired, and those that turn up meanwhile. */
+  readonly finding?: string | undefined;
+  readonly strategy?: StrategyChoice;
+  /** Whether the user's files are to be changed, which may help although the servers cannot be repaired. */
+  readonly patchesFiles?: boolean;
+  /** The rules whose problems in those files the user accepts. */
+  readonly ignore?: readonly string[] | undefined;
+}
+
+export interface RepairPreview {
+  readonly examined: TopologySnapshot;
+  readonly plans: readonly FindingPlan[];
+  /** The problems that these plans do not address. */
+  readonly remaining: readonly Finding[];
+  /** About the advice that they leave out. */
+  readonly remarks: readonly Text[];
+  /** With the patch for the user's files, as far as it is known before the servers are repaired. */
+  readonly nextStart: NextStart | undefined;
+}
+
+/**
+ * Plans what a repair would do. A finding whose repair is refused or needs a decision does not hold up
+ * the others. Changes nothing.
+ * @throws Failure or StrategyNeeded if that is so for all of them
+ */
+export async function planRepairs(
+  app: Application,
+  topologyId: string,
+  { finding, strategy, patchesFiles, ignore }: RepairRequest,
+): Promise<RepairPreview> {
+  const { topology, findings } = await examine(app, topologyId);
+  const wanted =
+    finding === undefined ? findingsToRepair(findings) : [getRepairableFinding(findings, finding)];
+  const attempts = await Promise.all(wanted.map((one) => tryPlan(app, topology, one, strategy)));
+  const isUnaskedAdvice = (one: Finding | undefined) => finding === undefined && one?.severity === 'info';
+  const possible = attempts.flatMap((attempt) => (attempt instanceof Failure ? [] : attempt));
+  const drastic = possible.filter(
+    (one) => isUnaskedAdvice(one.finding) && one.plan.steps.some(({ kind }) => kind === 'recreate'),
+  );
+  const plans = possible.filter((one) => !drastic.includes(one));
+  const refusal = attempts.find((attempt, i) => attempt instanceof Failure && !isUnaskedAdvice(wanted[i]));
+  const nextStart = await app.features.nextStartOf(
+    app,
+    { topology, findings },
+    finding === undefined ? [] : wanted,
+    ignore,
+  );
+  const isStuck = plans.length === 0 && refusal instanceof Failure;
+  if (isStuck && refusal instanceof StrategyNeeded) throw refusal;
+  if (isStuck && !(patchesFiles && nextStart?.problems.length)) throw withLossWarning(refusal, nextStart);
+  const remarks = [
+    ...drastic.map((one) => drasticRemark(one.finding)),
+    ...(finding === undefined ? choiceRemarks(findings) : []),
+  ];
+  const isAddressed = ({ id, causedBy }: Finding) =>
+    plans.some((one) => [id, causedBy].includes(one.finding.id));
+  return {
+    examined: topology,
+    plans,
+    remarks: isStuck ? [withCause(refusal), ...remarks] : remarks,
+    nextStart,
+    remaining: problemsIn(findings).filter((one) => !isAddressed(one)),
+  };
+}
+
+const drasticRemark = (advice: Finding): Text =>
+  inEditor(
+    text(
+      '{0}. This finding is only advice, and its repair recreates containers, so it is repaired only if you specify it by name: {1}',
+      advice.what,
+      findingName(advice),
+    ),
+    text(
+      '{0}. This is only advice, and its repair recreates containers. To repair it anyway, choose Repair… on this finding in the dashboard.',
+    ),
+  );
+
+/** Says which of the owner's choices are left, and how to have them changed all the same. */
+export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
+  findings
+    .filter((one) => isOwnersChoice(one) && findingToRepair(findings, one.id))
+    .map((choice) =>
+      inEditor(
+        text(
+          '{0}. This is left as you configured it. To change it, repair it by name: {1}',
+          choice.what,
+          findingName(choice),
+        ),
+        text(
+          '{0}. This is left as you configured it. To change it, choose Repair… on this finding in the dashboard.',
+        ),
+      ),
+    );
+
+/** Who is refused a repair often tries `down` and `up` next. */
+function withLossWarning(failure: Failure, start: NextStart | undefined): Failure {
+  const loss = start?.problems.find(({ losesData }) => losesData);
+  if (!loss) return failure;
+  const { what, why, remedies, about, next } = failure;
+  const warning = text('At the next start: {0}', loss.what);
+  return new Failure(what, {
+    why,
+    remedies,
+    about,
+    next: joinTexts([next ?? [], warning].flat(), ' '),
+    cause: failure,
+  });
+}
+
+export const examine = async ({ diagnostics }: Application, topologyId: string): Promise<Examination> =>
+  existing(await diagnostics.diagnose(topologyId));
+
+function getRepairableFinding(findings: readonly Finding[], nameOrId: string): RepairableFinding {
+  const id = findingIdOf(findings, nameOrId);
+  const finding = findingToRepair(findings, id);
+  if (finding) return finding;
+  const { remedy, commands = [] } = findings.find((f) => f.id === id) ?? {};
+  if (remedy?.kind === 'advice')
+    throw new Failure(text('This cannot be repaired now: {0}', adviceWithCommands(remedy.text, commands)));
+  const names = repairableFindings(findings).map(findingName);
+  throw new Failure(text('This problem no longer exists.'), {
+    why: `repairable now: ${names.join(', ') || 'nothing'}`,
+  });
+}
+
+export async function tryPlan(
+  app: Application,
+  examined: TopologySnapshot,
+  finding: RepairableFinding,
+  strategy: StrategyChoice,
+): Promise<FindingPlan | Failure> {
+  const planned = await prepareRepair(app, examined.id, finding.remedy.repair);
+  const plan = chooseStrategy(planned, strategy);
+  if (plan instanceof Failure) return plan;
+  return {
+    examined,
+    finding,
+    plan,
+    strategies: strategiesOf(planned),
+    edits: await editsFor(app, examined, plan),
+  };
+}
+
+/** Must be called before the repair, which may rewrite the files. */
+export async function editsFor(
+  { monitor, log }: Application,
+  topology: TopologySnapshot,
+  plan: RepairPlan,
+): Promise<LastingEdit[]> {
+  if (topology.origin !== 'discovered') return [];
+  const engine = await monitor.connect();
+  const sources = topology.nodes
+    .filter(hasContainer)
+    .filter(({ container }) => !container.machineIsAway)
+    .map(async ({ id, container }) => [id, (await readStartup(engine, container.id)).source] as const);
+  const networks = new Set(
+    topology.nodes
+      .filter(({ container }) => !container?.machineIsAway)
+      .flatMap(({ evidence }) => evidence?.container?.networks ?? [])
+      .flatMap(({ name, address, isFixed }) => (address && !isFixed ? name : [])),
+  );
+  const subnets = [...networks].map((name) => presentNetwork(engine, name, log));
+  const [read, found] = await Promise.all([Promise.all(sources), Promise.all(subnets)]);
+  return lastingEdits(plan, topology, new Map(read), new Map(found.flat()));
+}
+
+/** The preview of a plan that the user has chosen. @throws Failure */
+export async function previewOf(
+  app: Application,
+  examined: TopologySnapshot,
+  finding: RepairableFinding,
+  plan: RepairPlan,
+): Promise<RepairPreview> {
+  const edits = await editsFor(app, examined, plan);
+  return {
+    examined,
+    nextStart: undefined,
+    plans: [{ examined, finding, plan, strategies: [], edits }],
+    remaining: [],
+    remarks: [],
+  };
+}
+
+/** The edits for nodes whose files could not be read. */
+export const guessedEdits = (
+  plans: readonly Pick<FindingPlan, 'edits'>[],
+  next: NextStart | undefined,
+): Text[] =>
+  groupBy(
+    withoutOverruled(plans.flatMap(({ edits }) => edits)).filter(
+      ({ nodeIds }) => !nodeIds.every((id) => next?.readNodeIds.includes(id)),
+    ),
+    ({ what }) => JSON.stringify(what),
+  ).map(([{ what }]) => what);

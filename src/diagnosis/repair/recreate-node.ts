@@ -1,0 +1,150 @@
+import { posix } from 'node:path';
+import { inspectContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { isNotFound } from '../../core/docker/engine-errors';
+import { copyFile, putFiles, readFile } from '../../core/docker/files/files';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { isBelow } from '../../core/model/observed/evidence';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { containerOf } from '../../core/model/topology';
+import type { Provisioner } from '../../core/monitor/roles';
+import { type Changes, replaceNode } from '../../topologies/apply/rolling-restart/replace-node';
+import { readSettings } from '../../topologies/nodes/server-settings';
+import { SERVER_GID, SERVER_UID } from '../../topologies/servers/inspect-image';
+import { waitUntilLoaded } from '../../topologies/servers/wait-until-loaded';
+import { keepSettings } from './keep-settings';
+import type { RecreateStep } from './plans/repair-plan';
+import { volumeNameFor } from './plans/repair-plan';
+import { moveSentinelFile } from './plans/sentinels';
+
+/** The folder that official images assign to the server's user. */
+const OWN_FOLDER = '/data';
+
+const FILE = 'sentinel.conf';
+
+/**
+ * Replaces a node's container by a new one with the same data. No acknowledged write is lost, even on failure or
+ * cancellation: the data is saved first, and the old container is kept until the new one responds, or takes its place
+ * again if the new one cannot have accepted writes.
+ * @param remarks gets what the result has to mention, also after a failure
+ * @throws Failure, Cancelled
+ */
+export async function recreateNode(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  step: RecreateStep,
+  operation: OperationContext,
+  remarks: Text[],
+): Promise<void> {
+  const engine = await monitor.connect();
+  const node = topology.nodes.find((n) => n.id === step.node.id);
+  if (!node) throw new Failure(text('Node {0} no longer exists.', step.node.name));
+  const changes = await changesFor(engine, node, step);
+  const settings =
+    node.answer.kind === 'data' ? await readSettings(await monitor.connectionTo(node.id)) : undefined;
+  const restore = async (newId: string): Promise<void> => {
+    if (!settings) return;
+    await waitUntilLoaded(monitor, node, newId);
+    remarks.push(...(await keepSettings(monitor, node, settings)));
+  };
+  try {
+    await replaceNode(monitor, topology, node, { ...changes, restore }, operation, remarks);
+  } catch (error) {
+    // The old container may have been started again, which loses the same settings.
+    if (settings && !(error instanceof LockLost))
+      await keepSettings(monitor, node, settings).then(
+        (refused) => remarks.push(...refused),
+        (failed: unknown) => monitor.log.warn(`the settings of ${node.name}: ${errorMessage(failed)}`),
+      );
+    throw error;
+  }
+}
+
+/** How the new container differs from the old one, and what is copied into it. */
+async function changesFor(engine: Engine, node: NodeSnapshot, { change }: RecreateStep): Promise<Changes> {
+  const oldId = containerOf(node).id;
+  const folder = node.evidence?.config?.dir || OWN_FOLDER;
+  const copy = (newId: string, signal: AbortSignal) =>
+    copyFile(
+      engine,
+      { container: oldId, path: folder },
+      { container: newId, folder: posix.dirname(folder) },
+      signal,
+    );
+  // Newer official images declare no volume, so the data may be in the container itself and would be lost with it.
+  const keep = async (newId: string, signal: AbortSignal) => {
+    const { Mounts } = await inspectContainer(engine, oldId, signal);
+    if ((Mounts ?? []).some((m) => isBelow(folder, m.Destination))) return;
+    await copy(newId, signal).catch((error: unknown) => {
+      if (node.intended !== 'sentinel' || !isNotFound(error)) throw error;
+    });
+  };
+  switch (change.kind) {
+    case 'sentinelFile':
+      return sentinelChanges(engine, node, change.path);
+    case 'volume':
+      return { difference: { volume: { name: volumeNameFor(node), target: folder } }, fill: copy };
+    case 'modules': {
+      const { modules } = change;
+      return {
+        difference: { modules },
+        fill: async (newId, signal) => {
+          await keep(newId, signal);
+          await keepFile(engine, node, newId, modules.configFile, signal);
+        },
+      };
+    }
+    case 'fixedAddress':
+      return { difference: { fixedAddress: true }, fill: keep };
+    case 'publish':
+      return { difference: { publish: { port: node.port, hostIp: '127.0.0.1' } }, fill: keep };
+  }
+}
+
+/**
+ * Copies a configuration file that is in the container's own file system. The image's version would lack what the
+ * server has written to it.
+ */
+async function keepFile(
+  engine: Engine,
+  { container, evidence }: NodeSnapshot,
+  newId: string,
+  path: string,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!container || evidence?.container?.mounts.some((m) => path.startsWith(`${m.destination}/`))) return;
+  const to = { container: newId, folder: posix.dirname(path) };
+  await copyFile(engine, { container: container.id, path }, to, signal);
+}
+
+/**
+ * Moves the configuration file, completed with what the sentinel could not save, to the server's own folder on a
+ * volume.
+ */
+async function sentinelChanges(engine: Engine, node: NodeSnapshot, path: string): Promise<Changes> {
+  const content = await readFile(engine, containerOf(node).id, path);
+  if (!content)
+    throw new Failure(text('{0} no longer has a file {1}', node.name, path), { remedies: ['showLog'] });
+  const { Mounts } = await inspectContainer(engine, containerOf(node).id);
+  const kept = (Mounts ?? []).some(
+    (m) => m.Destination === OWN_FOLDER && (m.Type === 'bind' || !/^[0-9a-f]{64}$/.test(m.Name ?? '')),
+  );
+  const unsaved = node.answer.kind === 'sentinel' ? node.answer : undefined;
+  const file = {
+    path: FILE,
+    content: moveSentinelFile(content.toString('utf8'), unsaved),
+    mode: 0o600,
+    uid: SERVER_UID,
+    gid: SERVER_GID,
+  };
+  return {
+    difference: {
+      replaceArguments: new Map([[path, `${OWN_FOLDER}/${FILE}`]]),
+      unmount: path,
+      ...(kept ? {} : { volume: { name: volumeNameFor(node), target: OWN_FOLDER } }),
+    },
+    fill: (newId, signal) => putFiles(engine, newId, OWN_FOLDER, [file], { signal }),
+  };
+}

@@ -1,0 +1,64 @@
+import { X509Certificate } from 'node:crypto';
+import { TLSSocket } from 'node:tls';
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
+import { openClient } from '../../core/redis/open-client';
+import { READ_CERTIFICATES } from '../../topologies/create/tls';
+import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { restartNodes } from '../../topologies/start-stop/lifecycle';
+import { issueCertificate } from '../../topologies/tls/topology-certificates';
+import type { RenewCertificatesStep } from './plans/repair-plan';
+import { sendCommands } from './send-commands';
+
+/**
+ * Puts a new certificate for all of a container's addresses into the node's volume, and makes a running server load it.
+ * Data nodes reload it on CONFIG SET; sentinels have no CONFIG command and are restarted.
+ * @throws Failure, Cancelled
+ */
+export async function renewCertificate(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  step: RenewCertificatesStep,
+  operation: OperationContext,
+): Promise<void> {
+  const node = topology.nodes.find((n) => n.id === step.node.id);
+  if (!node) throw new Failure(text('Node {0} no longer exists.', step.node.name));
+  const issued = await issueCertificate(monitor, topology, node, operation);
+  if (step.how === 'restart') await restartNodes(monitor, [node.id], operation);
+  if (step.how === 'reload')
+    await sendCommands(monitor, topology, { ...step, kind: 'command', commands: [READ_CERTIFICATES] });
+  if (issued && (step.how === 'restart' || step.how === 'reload'))
+    await waitUntilServed(monitor, node, issued, operation);
+}
+
+/** How long a restarted sentinel may take to accept connections, ms. */
+const SERVED_MS = 15_000;
+
+/** Findings judge the file, but clients get what the server has loaded. @throws Failure, Cancelled */
+async function waitUntilServed(
+  monitor: ServerAccess,
+  { id, name }: NodeSnapshot,
+  certificate: string,
+  { signal }: OperationContext,
+): Promise<void> {
+  const wanted = new X509Certificate(certificate).fingerprint256;
+  const look = async (): Promise<true | NotYet> => {
+    const target = monitor.targetTo(id);
+    if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+    const client = await openClient(target, SERVED_MS).catch(
+      (error: unknown) => new NotYet(errorMessage(error)),
+    );
+    if (client instanceof NotYet) return client;
+    const served = client.stream instanceof TLSSocket ? client.stream.getPeerCertificate() : undefined;
+    client.redis.disconnect();
+    return served?.fingerprint256 === wanted || new NotYet('it presents another certificate');
+  };
+  await waitUntil(text('waiting for {0} to present its new certificate', name), look, {
+    signal,
+    timeoutMs: SERVED_MS,
+    everyMs: 250,
+  });
+}

@@ -1,0 +1,361 @@
+import { allowsFixedAddress } from '../../core/docker/containers/helper-container';
+import type { Engine } from '../../core/docker/engine';
+import { connectNetwork } from '../../core/docker/networks/networks';
+import { startableNodes } from '../../core/model/capabilities';
+import { unsavedRemarks } from '../../core/model/config/saving';
+import { Cancelled, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { refuseLoss } from '../../core/model/loss';
+import type { OperationContext } from '../../core/model/operation-context';
+import { afterChanges, nothingChanged } from '../../core/model/partly-done';
+import type { Repair } from '../../core/model/rules/remedy';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { containerOf, findNodeByName, isAbsent, mastersOf } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import { deepEqual } from '../../core/model/util/deep-equal';
+import type { NodeControl } from '../../core/monitor/roles';
+import { rest } from '../../core/wait';
+import { keepOverwritten } from '../../topologies/failover/keep-overwritten';
+import { promotions, shardFor } from '../../topologies/failover/plan-failover';
+import { promote } from '../../topologies/failover/promote';
+import { runFailover } from '../../topologies/failover/run-failover';
+import { explained } from '../../topologies/nodes/node-handle';
+import { finishAddition, removeAddition } from '../../topologies/scaling/add-nodes';
+import { finishMigration, undoMigration } from '../../topologies/slots/close-migration';
+import { countKeys, MigrationNodes } from '../../topologies/slots/migration-node';
+import { finishCreation } from '../../topologies/start-stop/bring-up';
+import { reconnectNode, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
+import { outdatedMasters } from '../../topologies/start-stop/newest-copy/prepare-starts';
+import { releaseHolds } from '../../topologies/start-stop/release-holds';
+import { resumeSentinels } from '../../topologies/start-stop/resume-sentinels';
+import { confirmStarted } from '../../topologies/verify/node-states';
+import { seen, waitForCondition } from './await-effect';
+import { fitToSetup } from './fit-to-servers';
+import { commandsOf } from './plans/by-hand';
+import { planRepair } from './plans/plan-repair';
+import {
+  type JoinStep,
+  type Planned,
+  type PromoteStep,
+  plansIn,
+  type RepairPlan,
+  type RepairStep,
+  shownStep,
+  writesFile,
+} from './plans/repair-plan';
+import { type KeyCounts, slotsToCount } from './plans/settle-slots';
+import { recreateNode } from './recreate-node';
+import { renewCertificate } from './renew-certificate';
+import { renewSentinelId } from './renew-sentinel-id';
+import type { RepairContext } from './repair-context';
+import { returnKeys } from './return-keys';
+import { sendCommands } from './send-commands';
+import { settleNode } from './settle-node';
+import { refusalForUnasked } from './unasked-nodes';
+
+/**
+ * Executes the repair plan that the user agreed to, step by step, waiting for each. After every step the topology is in
+ * a state from which the repair can be planned anew, so one that failed or was cancelled can be continued.
+ * @returns what the result has to mention: backups, and what a restart would undo
+ * @throws Failure when the topology has changed since the plan was shown, or when a step fails; Cancelled between steps
+ */
+export async function runRepair(
+  context: RepairContext,
+  topologyId: string,
+  agreed: RepairPlan,
+  operation: OperationContext,
+): Promise<Text[]> {
+  try {
+    const plan = findSamePlan(agreed, await prepareRepair(context, topologyId, agreed.repair));
+    if (!plan)
+      throw new Failure(text('The topology has changed since the plan was shown'), {
+        next: nothingChanged(text('Use {0} again to see the current plan.', userAction('repair'))),
+        remedies: ['retry'],
+      });
+    const topology = existing(context.diagnostics.examined(topologyId));
+    refuseLoss(
+      operation,
+      plan.losses ?? [],
+      nothingChanged(text('If you go on, data that would be lost is backed up first.')),
+    );
+    const remarks = await keepOverwritten(context.monitor, topology, plan.overwrites ?? [], operation);
+    const conflicts: Failure[] = [];
+    for (const [i, step] of plan.steps.entries()) {
+      throwIfCancelled(operation.signal);
+      // Keys that belong to other masters still return, but a slot with two values of a key has to stay open.
+      if (conflicts[0] && step.kind !== 'returnKeys') break;
+      operation.step(text('{0} of {1}: {2}', i + 1, plan.steps.length, step.what));
+      await one(context, topologyId, step, operation, { remarks, conflicts }).catch((error: unknown) => {
+        throw midway(
+          explained(text('The repair failed on {0}', step.node.name), error),
+          i,
+          plan.steps.length,
+          remarks,
+        );
+      });
+    }
+    if (conflicts[0]) throw conflicts[0];
+    // Say the plan already warns that a node cannot save its config file,
+    // and another step on that node runs into the same obstacle. The user is told only once.
+    const known = plan.steps.flatMap((step) =>
+      step.kind === 'command' && step.obstacle
+        ? unsavedRemarks([{ node: step.node.name, obstacle: step.obstacle }])
+        : [],
+    );
+    return [
+      ...remarks.filter((one) => !known.some((other) => deepEqual(one, other))),
+      ...(plan.remarks ?? []),
+    ];
+  } finally {
+    await context.monitor.askAll(topologyId);
+  }
+}
+
+/** What the steps leave for the end of the repair. */
+interface Outcome {
+  readonly remarks: Text[];
+  readonly conflicts: Failure[];
+}
+
+async function one(
+  context: RepairContext,
+  topologyId: string,
+  step: RepairStep,
+  operation: OperationContext,
+  outcome: Outcome,
+): Promise<void> {
+  const topology = await seen(context, topologyId);
+  const hindrance = step.unless?.(topology);
+  if (hindrance) throw new Failure(hindrance);
+  const act = async (): Promise<void> => {
+    await operation.proveLock?.();
+    await doStep(context, topology, step, operation, outcome);
+  };
+  await act();
+  if (step.until) await waitForCondition(context, topologyId, step.node, step.until, operation, act);
+  if (step.restMs) await rest(step.restMs, operation.signal);
+}
+
+/** Adds to a failure how many steps were completed. */
+function midway(error: unknown, done: number, of: number, remarks: readonly Text[]): unknown {
+  if (!(error instanceof Failure) || done + remarks.length === 0) return error;
+  const how = text('{0} of {1} steps are done. Use {2} again to continue.', done, of, userAction('repair'));
+  // Each step on a node makes the same remark.
+  const distinct = remarks.filter((one, i) => remarks.findIndex((other) => deepEqual(one, other)) === i);
+  const { what, why, next, remedies } = error;
+  const failure =
+    remedies.length > 0
+      ? error
+      : new Failure(what, { why, next, remedies: ['retry', 'showLog'], cause: error });
+  return afterChanges(failure, [...distinct, how]);
+}
+
+/** How long a failover that is under way may delay the end of a hold, ms. */
+const RELEASED_MS = 20_000;
+
+/** Executes one step of a repair, and adds to the remarks. @throws Failure, Cancelled */
+async function doStep(
+  context: RepairContext,
+  topology: TopologySnapshot,
+  step: RepairStep,
+  operation: OperationContext,
+  { remarks, conflicts }: Outcome,
+): Promise<void> {
+  const { monitor, migrations } = context;
+  switch (step.kind) {
+    case 'command': {
+      const obstacle = await sendCommands(monitor, topology, step);
+      if (obstacle && obstacle !== step.obstacle)
+        remarks.push(...unsavedRemarks([{ node: step.node.name, obstacle }]));
+      else if (!step.obstacle && topology.origin === 'discovered' && writesFile(step))
+        remarks.push(text('Saved in the configuration file of {0}.', step.node.name));
+      return;
+    }
+    case 'returnKeys': {
+      const returned = await returnKeys(context, topology, step, operation);
+      remarks.push(...returned.remarks);
+      if (returned.conflict) conflicts.push(returned.conflict);
+      return;
+    }
+    case 'takeOver':
+      remarks.push(...(await takeOver(monitor, topology, step, operation)));
+      return;
+    case 'failOver':
+      await runFailover(monitor, topology.id, step.node.id, operation);
+      return;
+    case 'endMoves': {
+      const end = step.how === 'finish' ? finishMigration : undoMigration;
+      const { outcome, remarks: said } = await end(monitor, migrations, topology.id, operation);
+      remarks.push(...said);
+      // A migration that was cancelled returns normally, but the repair must stop.
+      if (outcome === 'cancelled') throw new Cancelled();
+      return;
+    }
+    case 'recreate':
+      return recreateNode(monitor, topology, step, operation, remarks);
+    case 'join':
+      remarks.push(...(await joinNetwork(monitor, topology, step, operation)));
+      return;
+    case 'renewCertificates':
+      return renewCertificate(monitor, topology, step, operation);
+    case 'renewSentinelId':
+      return renewSentinelId(monitor, findNodeByName(topology, step.node.id), step.path, operation);
+    case 'settle':
+      remarks.push(...(await settleNode(monitor, topology, step, operation)));
+      return;
+    case 'release': {
+      const [held] = await releaseHolds(monitor, topology.id, operation, { waitMs: RELEASED_MS });
+      if (held) throw new Failure(held.what);
+      return;
+    }
+    case 'finishCreation':
+      return finishCreation(monitor, topology.id, operation);
+    case 'endAddition':
+      if (step.how === 'finish') remarks.push(...(await finishAddition(monitor, step.node.id, operation)));
+      else await removeAddition(monitor, topology, step.addition, operation);
+      return;
+    case 'rebuild': {
+      const ids = startableNodes(topology).map(({ id }) => id);
+      for (const { what } of await startNodes(monitor, ids, operation)) remarks.push(what);
+      await confirmStarted(monitor, ids, operation);
+      return;
+    }
+    case 'start': {
+      const resumed =
+        step.how === 'start' ? [] : await resumeSentinels(monitor, topology.id, operation, [step.node.id]);
+      const said = await (step.how === 'start' ? startNodes : unpauseNodes)(
+        monitor,
+        [step.node.id],
+        operation,
+      );
+      // Later steps change the roles that other remarks are about.
+      remarks.push(...[...resumed, ...said].filter(({ isAboutData }) => isAboutData).map(({ what }) => what));
+    }
+  }
+}
+
+/** Slots counted per pipeline. A server answers this many within a few milliseconds. */
+const AT_ONCE = 2000;
+
+/** Plans a repair from the current state of a topology. Changes nothing. @throws Failure */
+export async function prepareRepair(
+  means: Pick<RepairContext, 'monitor' | 'diagnostics'>,
+  topologyId: string,
+  repair: Repair,
+): Promise<Planned> {
+  const { monitor, diagnostics } = means;
+  const engine = await monitor.connect();
+  await monitor.askAll(topologyId);
+  await diagnostics.examine(topologyId);
+  const topology = existing(diagnostics.examined(topologyId));
+  const nodes = new MigrationNodes(monitor, topology);
+  try {
+    const planned = planRepair(
+      repair,
+      topology,
+      await keyCounts(nodes, topology, slotsToCount(repair, topology)),
+      repair.kind === 'fixAddress' ? await unfixableNetworks(engine, topology, repair.nodes) : [],
+      repair.kind === 'startNodes' ? await outdatedMasters(monitor, topology, repair.nodes) : [],
+    );
+    const refusal = await refusalForUnasked(monitor, topology, repair);
+    const fitted = refusal ?? (await fitToSetup(monitor, topology, planned));
+    return fitted.kind === 'cannot' ? { ...fitted, commands: commandsOf(fitted, topology) } : fitted;
+  } catch (error) {
+    throw explained(text('{0} could not be checked', topology.name), error);
+  } finally {
+    nodes.close();
+  }
+}
+
+/** The networks of these nodes in which the engine allows no fixed addresses. @throws Failure */
+async function unfixableNetworks(
+  engine: Engine,
+  { nodes }: TopologySnapshot,
+  ids: readonly string[],
+): Promise<readonly string[]> {
+  const containers = nodes.flatMap(({ id, evidence }) =>
+    ids.includes(id) ? (evidence?.container ?? []) : [],
+  );
+  const places = new Map(
+    containers.flatMap(({ imageId, networks }) =>
+      networks.filter(({ address }) => address !== '').map((network) => [network.name, { imageId, network }]),
+    ),
+  );
+  const asked = [...places.values()].map(async ({ imageId, network }) =>
+    (await allowsFixedAddress(engine, imageId, network)) ? [] : [network.name],
+  );
+  return (await Promise.all(asked)).flat();
+}
+
+async function keyCounts(
+  nodes: MigrationNodes,
+  topology: TopologySnapshot,
+  slots: readonly number[],
+): Promise<KeyCounts> {
+  const masters = slots.length > 0 ? mastersOf(topology) : [];
+  const counted = masters.map(async ({ id }) => {
+    const held = new Map<number, number>();
+    for (let i = 0; i < slots.length; i += AT_ONCE) {
+      const some = slots.slice(i, i + AT_ONCE);
+      const counts = await countKeys(nodes.of(id), some);
+      for (const [n, slot] of some.entries()) if (counts[n]) held.set(slot, counts[n]);
+    }
+    return [id, held] as const;
+  });
+  return new Map(await Promise.all(counted));
+}
+
+/**
+ * The current plan that matches what the user agreed to: the same commands for the same nodes in the same order, and no
+ * further loss.
+ */
+function findSamePlan(agreed: RepairPlan, now: Planned): RepairPlan | undefined {
+  const ways = plansIn(now);
+  const losesNoMore = ({ discards = [] }: RepairPlan) =>
+    discards.every((id) => agreed.discards?.includes(id));
+  return ways.find((way) => wording(way) === wording(agreed) && losesNoMore(way));
+}
+
+const wording = ({ steps }: RepairPlan): string =>
+  JSON.stringify(
+    steps.map((step) => [step.kind, step.node.id, 'how' in step ? step.how : '', shownStep(step)]),
+  );
+
+/**
+ * Promotes a replica whose master is gone, by the least drastic method available now. With several to promote, the
+ * first may restore the majority that can elect the next one.
+ * @throws Failure, Cancelled
+ */
+async function takeOver(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  { node: to, kills, isForStart }: PromoteStep,
+  operation: OperationContext,
+): Promise<readonly Text[]> {
+  const shard = shardFor(topology, to.id);
+  const node = topology.nodes.find((n) => n.id === to.id);
+  const [way] = shard && node ? promotions(topology, shard, node) : [];
+  if (!way) throw new Failure(text('{0} cannot be promoted: it is not responding as a replica', to.name));
+  if (way.fenced && way.fenced.id !== kills)
+    throw new Failure(
+      text('{0} is still running and may be serving clients, so it is not replaced', way.fenced.name),
+    );
+  return (await promote(monitor, topology.id, to.id, way.method, operation, { isForStart })).remarks ?? [];
+}
+
+/** Connects a node's running container to a network. @throws LossRefused, Failure, Cancelled */
+async function joinNetwork(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  { node: { id, name }, network, address }: JoinStep,
+  operation: OperationContext,
+): Promise<Text[]> {
+  const node = topology.nodes.find((n) => n.id === id);
+  if (!node) throw new Failure(text('Node {0} no longer exists.', name));
+  const engine = await monitor.connect();
+  const connect = () => connectNetwork(engine, containerOf(node).id, network, { address }, operation.signal);
+  // The plan has protected the data of a node that could be asked.
+  const remarks = isAbsent(node) ? await reconnectNode(monitor, node, operation, connect) : await connect();
+  await monitor.relist();
+  return (remarks ?? []).map(({ what }) => what);
+}

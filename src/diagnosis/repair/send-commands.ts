@@ -1,0 +1,137 @@
+import { isSaveError, type SaveObstacle } from '../../core/model/config/saving';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { maskSecrets } from '../../core/model/mask';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import type { Login } from '../../core/model/secrets';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { userAction } from '../../core/model/user-actions';
+import type { NodeControl } from '../../core/monitor/roles';
+import type { NodeConnection } from '../../core/redis/connection';
+import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import type { RedisCommand } from '../../topologies/failover/failover-plan';
+import { readStartConfigs, saveSettings } from '../../topologies/nodes/start-config';
+import { type CommandStep, changesOf, PASSWORD, shownCommand } from './plans/repair-plan';
+import { stepDown } from './step-down';
+
+/**
+ * Sends a step's commands to its node, and saves what they change.
+ * @returns why a restart may undo that; undefined if nothing was found
+ * @throws Failure with the node, the command and the server's reply; connection errors
+ */
+export async function sendCommands(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  step: CommandStep,
+): Promise<SaveObstacle | undefined> {
+  const logins = await loginsFor(monitor, topology, step);
+  const wanted = [...step.commands, ...(logins.sentinel ? (step.withPassword ?? []) : [])];
+  const commands = wanted.map((command) => {
+    const full = withLogin(command, logins);
+    if (!full) throw unknownPassword(step);
+    return full;
+  });
+  const start = step.savesTo && (await readStartConfigs(monitor, topology)).get(step.node.id);
+  const connection = await monitor.connectionTo(step.node.id);
+  await stepDown(connection, step, topology, timeLimits.batchReply);
+  const replies = await connection.batch(commands, timeLimits.batchReply).catch(async (error: unknown) => {
+    if (await areInEffect(connection, commands)) return [];
+    const what =
+      error instanceof NoReply
+        ? text('{0} did not reply, and may or may not have executed the commands', step.node.name)
+        : text('Commands could not be sent to {0}', step.node.name);
+    throw new Failure(what, { why: errorMessage(error), remedies: ['retry', 'showLog'], cause: error });
+  });
+  const errors = replies.map(refusal);
+  let obstacle: SaveObstacle | undefined;
+  for (const [i, words] of errors.entries()) {
+    if (words === undefined || step.forgives?.some((beginning) => words.startsWith(beginning))) continue;
+    monitor.log.warn(`${step.node.name}: ${maskSecrets(words)}`);
+    if (isSaveError(words)) obstacle = 'readOnly';
+    else if (!(await areInEffect(connection, commands.slice(i, i + 1)))) {
+      // The server has gone on with the rest of the pipeline.
+      const done = wanted
+        .filter((command, n) => replies[n] === 'OK' && command[0] !== 'MULTI')
+        .map(shownCommand);
+      throw new Failure(text('{0} rejects {1}', step.node.name, shownCommand(wanted[i] ?? [])), {
+        why: words,
+        ...(done.length > 0 && {
+          next: text('The node has already executed these commands: {0}.', done.join('; ')),
+        }),
+        remedies: ['retry', 'showLog'],
+      });
+    }
+  }
+  return start ? saveSettings(monitor, start, changesOf(commands)) : obstacle;
+}
+
+/** Servers that were created elsewhere get only the password that the plan has chosen. */
+async function loginsFor(
+  { credentials }: NodeControl,
+  { id, origin, spec }: TopologySnapshot,
+  step: CommandStep,
+): Promise<Logins> {
+  const chosen = step.password && { password: step.password() };
+  if (origin !== 'created') return { replication: chosen, sentinel: chosen };
+  // A master without a password rejects a replica that sends one.
+  const none = spec?.auth === 'none' ? { password: '' } : undefined;
+  return {
+    replication: (await credentials.loginOf(id, 'replication')) ?? none,
+    sentinel: await credentials.loginOf(id, 'sentinel'),
+  };
+}
+
+/** Whether a server reports the settings that these commands were to make. False if that cannot be told. */
+async function areInEffect(connection: NodeConnection, commands: readonly RedisCommand[]): Promise<boolean> {
+  const changes = changesOf(commands);
+  if (changes.length < commands.length) return false;
+  // The caller reports the first error, which says more than this one.
+  const replies = await connection.batch(changes.map(({ name }) => ['CONFIG', 'GET', name])).catch(() => []);
+  return changes.every(({ name, value }, i) => fieldsOf(replies[i])?.get(name) === value);
+}
+
+/** The error in a reply. A transaction returns the errors of its commands inside its reply. */
+function refusal(reply: Reply | ServerError): string | undefined {
+  if (reply instanceof ServerError) return reply.message;
+  const inner = Array.isArray(reply) ? reply.find((part: unknown) => part instanceof Error) : undefined;
+  return inner === undefined ? undefined : errorMessage(inner);
+}
+
+const unknownPassword = (step: CommandStep) =>
+  new Failure(text('The password of {0} is unknown', step.node.name), {
+    next: text('Enter it first, then use {0} again.', userAction('repair')),
+    remedies: ['enterPassword'],
+  });
+
+/** How servers log in to each other. */
+interface Logins {
+  readonly replication: Login | undefined;
+  readonly sentinel: Login | undefined;
+}
+
+/** For each option that takes a password: whose password it is, and the option for the user name. */
+const OPTIONS: Readonly<Record<string, { readonly as: keyof Logins; readonly userOption: string }>> = {
+  masterauth: { as: 'replication', userOption: 'masteruser' },
+  'auth-pass': { as: 'sentinel', userOption: 'auth-user' },
+};
+
+/**
+ * Replaces the password placeholder of a command, and adds the user name if there is one.
+ * @returns undefined when the login is unknown
+ */
+export function withLogin(command: RedisCommand, logins: Logins): RedisCommand | undefined {
+  const at = command.indexOf(PASSWORD);
+  if (at < 0) return command;
+  const option = OPTIONS[command[at - 1] ?? ''];
+  const login = option && logins[option.as];
+  if (!login) return undefined;
+  const user = login.user === undefined ? [] : [option.userOption, login.user];
+  return [
+    ...command.slice(0, at - 1),
+    ...user,
+    command[at - 1] ?? '',
+    login.password,
+    ...command.slice(at + 1),
+  ];
+}

@@ -1,0 +1,263 @@
+import { note, rows, type Section, type SectionPart, unixTime } from '../../core/document';
+import { formatBytes, formatDuration } from '../../core/model/format';
+import { replicationFacts, serverFacts } from '../../core/model/parse/info';
+import { formatSlots } from '../../core/model/slot-ranges';
+import type {
+  ClusterPeer,
+  ClusterView,
+  MasterFacts,
+  ReplicaFacts,
+  SentinelView,
+} from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+
+type Info = ReadonlyMap<string, string>;
+
+/** The server process according to INFO: version, age, clients. */
+export function serverSection(info: Info): Section {
+  const server = serverFacts(info);
+  return {
+    title: text('Server'),
+    parts: [
+      rows(
+        [text('Version'), `${server.product} ${server.version}`],
+        [text('Mode'), info.get('redis_mode') ?? info.get('server_mode')],
+        [
+          text('Uptime'),
+          server.uptimeSeconds === undefined ? undefined : formatDuration(server.uptimeSeconds * 1000),
+        ],
+        [text('Run id'), server.runId],
+        [text('Connections, including internal ones'), String(server.connectedClients)],
+        [text('Commands per second, including internal ones'), String(server.opsPerSecond)],
+      ),
+    ],
+  };
+}
+
+export function memorySection(info: Info): Section {
+  const bytes = (field: string) => {
+    const value = info.get(field);
+    return value === undefined ? undefined : formatBytes(Number(value));
+  };
+  const limit = info.get('maxmemory');
+  return {
+    title: text('Memory'),
+    parts: [
+      rows(
+        [text('Used'), bytes('used_memory')],
+        [text('Peak'), bytes('used_memory_peak')],
+        [text('Resident'), bytes('used_memory_rss')],
+        [text('Limit'), limit === '0' ? text('no limit') : bytes('maxmemory')],
+        [text('Eviction policy'), info.get('maxmemory_policy')],
+        [text('Fragmentation'), info.get('mem_fragmentation_ratio')],
+      ),
+    ],
+  };
+}
+
+export function persistenceSection(info: Info): Section {
+  const aof = info.get('aof_enabled') === '1';
+  const aofSize = info.get('aof_current_size');
+  return {
+    title: text('Persistence'),
+    parts: [
+      rows(
+        [text('Append-only file'), aof ? text('on') : text('off')],
+        [text('AOF size'), aof && aofSize !== undefined ? formatBytes(Number(aofSize)) : undefined],
+        [text('Last AOF write'), aof ? info.get('aof_last_write_status') : undefined],
+        [text('Last AOF rewrite'), aof ? info.get('aof_last_bgrewrite_status') : undefined],
+        [text('Last snapshot'), unixTime(info.get('rdb_last_save_time'))],
+        [text('Last snapshot status'), info.get('rdb_last_bgsave_status')],
+        [text('Changes since last snapshot'), info.get('rdb_changes_since_last_save')],
+        [text('Snapshot in progress'), info.get('rdb_bgsave_in_progress') === '1' ? text('yes') : undefined],
+      ),
+    ],
+  };
+}
+
+export function keyspaceSection(info: Info): Section {
+  const databases = [...info].flatMap(([field, value]) => {
+    if (!/^db\d+$/.test(field)) return [];
+    const part = (name: string) => new RegExp(`${name}=(\\d+)`).exec(value)?.[1] ?? '';
+    const ttl = Number(part('avg_ttl'));
+    return [[field, part('keys'), part('expires'), ttl > 0 ? formatDuration(ttl) : '-']];
+  });
+  return {
+    title: text('Keyspace'),
+    parts:
+      databases.length === 0
+        ? [{ kind: 'note', note: text('No keys.') }]
+        : [
+            {
+              kind: 'table',
+              head: [text('Database'), text('Keys'), text('With expiry'), text('Average TTL')],
+              rows: databases,
+            },
+          ],
+  };
+}
+
+/** The name of the node with this address; undefined if no node of the topology has it. */
+export type NameOf = (ip: string, port: number) => string | undefined;
+
+/** A node's role and replication, as reported by the node itself. */
+export function replicationSection(info: ReadonlyMap<string, string>, nameOf: NameOf): Section {
+  const facts = replicationFacts(info);
+  if (!facts) return { title: text('Role and replication'), parts: [note(text('unknown'))] };
+  const parts = facts.role === 'master' ? masterParts(facts, nameOf) : replicaParts(facts, nameOf);
+  return { title: text('Role and replication'), parts };
+}
+
+function masterParts(facts: MasterFacts, nameOf: NameOf): SectionPart[] {
+  return [
+    rows(
+      [text('Role'), text('master')],
+      [text('Offset'), String(facts.offset)],
+      [text('Replication id'), facts.replicationId],
+      [text('Backlog'), `${formatBytes(facts.backlogHeld)} / ${formatBytes(facts.backlogSize)}`],
+    ),
+    facts.replicas.length === 0
+      ? note(text('No replica is connected.'))
+      : {
+          kind: 'table',
+          head: [text('Replica'), text('State'), text('Offset'), text('Behind'), text('Acknowledged')],
+          rows: facts.replicas.map((r) => [
+            place(r.ip, r.port, nameOf),
+            r.state,
+            String(r.offset),
+            formatBytes(Math.max(0, facts.offset - r.offset)),
+            text('{0} s ago', r.lagSeconds),
+          ]),
+        },
+  ];
+}
+
+function replicaParts(facts: ReplicaFacts, nameOf: NameOf): SectionPart[] {
+  const down = facts.linkDownSeconds;
+  return [
+    rows(
+      [text('Role'), text('replica')],
+      [text('Master'), place(facts.masterHost, facts.masterPort, nameOf)],
+      [text('Link'), facts.link],
+      [text('Link down for'), down === undefined || down < 0 ? undefined : text('{0} s', down)],
+      [
+        text('Last heard from master'),
+        facts.lastIoSeconds === undefined ? undefined : text('{0} s ago', facts.lastIoSeconds),
+      ],
+      [text('Synchronizing with its master'), facts.syncInProgress ? text('yes') : text('no')],
+      [text('Offset'), String(facts.offset)],
+      [text('Replication id'), facts.replicationId],
+      [text('Read only'), facts.readOnly ? text('yes') : text('no')],
+      [text('Priority'), String(facts.priority ?? '–')],
+    ),
+  ];
+}
+
+/** "orders-7001 (172.18.0.3:7001)", or only the address if no node has it. */
+function place(ip: string, port: number, nameOf: NameOf): string {
+  const name = nameOf(ip, port);
+  const address = `${ip}:${port}`;
+  return name === undefined ? address : `${name} (${address})`;
+}
+
+/** A cluster node's own view of the cluster: its state, and every node it knows. */
+export function clusterSection(view: ClusterView, nameOf: NameOf): Section {
+  const self = view.peers.find((p) => p.id === view.myId);
+  const parts: SectionPart[] = [
+    rows(
+      [text('Node id'), view.myId],
+      [text('Cluster state'), view.state],
+      [text('Slots assigned'), text('{0} of 16384', view.slotsAssigned)],
+      [text('Own slots'), self && self.slots.length > 0 ? formatSlots(self.slots, 100) : text('none')],
+      [text('Current epoch'), String(view.currentEpoch)],
+      [text('Own epoch'), self && String(self.configEpoch)],
+    ),
+    {
+      kind: 'table',
+      head: [
+        text('Node'),
+        text('Id'),
+        text('Flags'),
+        text('Master'),
+        text('Epoch'),
+        text('Link'),
+        text('Slots'),
+      ],
+      rows: view.peers.map((peer) => peerRow(peer, view, nameOf)),
+    },
+  ];
+  if (view.open.length > 0) {
+    parts.push({
+      kind: 'table',
+      head: [text('Open slot'), text('State'), text('Other node')],
+      rows: view.open.map((o) => [String(o.slot), o.kind, known(o.peerId, view, nameOf)]),
+    });
+  }
+  return { title: text('The cluster as this node sees it'), parts };
+}
+
+function peerRow(peer: ClusterPeer, view: ClusterView, nameOf: NameOf): string[] {
+  return [
+    place(peer.ip, peer.port, nameOf),
+    peer.id.slice(0, 8),
+    peer.flags.join(','),
+    peer.masterId === undefined ? '-' : known(peer.masterId, view, nameOf),
+    String(peer.configEpoch),
+    peer.linkConnected ? 'connected' : 'disconnected',
+    peer.slots.length === 0 ? '-' : formatSlots(peer.slots, 100),
+  ];
+}
+
+function known(id: string, view: ClusterView, nameOf: NameOf): string {
+  const peer = view.peers.find((p) => p.id === id);
+  return (peer && nameOf(peer.ip, peer.port)) ?? id.slice(0, 8);
+}
+
+/** One section per master that the sentinel monitors, with what the sentinel knows about it. */
+export function sentinelSections(
+  myId: string,
+  tilt: boolean,
+  views: readonly SentinelView[],
+  nameOf: NameOf,
+): Section[] {
+  const own: Section = {
+    title: text('Sentinel'),
+    parts: [
+      rows([text('Node id'), myId], [text('TILT mode'), tilt ? text('yes: it only observes') : text('no')]),
+      ...(views.length === 0 ? [note(text('It does not monitor any master.'))] : []),
+    ],
+  };
+  return [own, ...views.map((view) => viewSection(view, nameOf))];
+}
+
+function viewSection(view: SentinelView, nameOf: NameOf): Section {
+  return {
+    title: text('Monitored: {0}', view.masterName),
+    parts: [
+      rows(
+        [text('Master'), place(view.masterIp, view.masterPort, nameOf)],
+        [text('Flags'), view.flags.join(',')],
+        [text('Quorum'), String(view.quorum)],
+        [text('Quorum check'), view.quorumVerdict],
+        [text('Down after'), `${view.downAfterMs} ms`],
+        [text('Config epoch'), String(view.configEpoch)],
+        [text('Failover'), view.failoverState ?? text('none')],
+      ),
+      {
+        kind: 'table',
+        head: [text('Known replica'), text('Flags'), text('Link'), text('Offset')],
+        rows: view.replicas.map((r) => [
+          place(r.ip, r.port, nameOf),
+          r.flags.join(','),
+          r.linkOk ? 'ok' : 'err',
+          String(r.offset),
+        ]),
+      },
+      {
+        kind: 'table',
+        head: [text('Known sentinel'), text('Flags'), text('Run id')],
+        rows: view.otherSentinels.map((s) => [place(s.ip, s.port, nameOf), s.flags.join(','), s.runId]),
+      },
+    ],
+  };
+}

@@ -1,0 +1,40 @@
+import { type Document, type Section, stamp } from '../../core/document';
+import type { Check } from '../../core/model/checks';
+import type { FailoverCondition } from '../../core/model/rules/examination';
+import { type Text, text } from '../../core/model/text';
+import { conditionSections } from './failover-conditions';
+
+/** Reports a topology's verification: every check with its evidence, as the servers worded it. */
+export function verifyDocument(
+  topologyName: string,
+  checks: readonly Check[],
+  at: number,
+  writes = true,
+  conditions: readonly FailoverCondition[] = [],
+): Document {
+  return {
+    heading: topologyName,
+    lead: [...checksVerdict(checks, writes), text('Verified {0}.', stamp(at))],
+    sections: [
+      ...checks.map(
+        (check): Section => ({
+          title: checkTitle(check),
+          parts: [{ kind: 'lines', lines: check.evidence }],
+        }),
+      ),
+      ...conditionSections(conditions),
+    ],
+  };
+}
+
+export function checksVerdict(checks: readonly Check[], writes: boolean): Text[] {
+  const failed = checks.filter((check) => check.outcome === 'failed').length;
+  const verdict =
+    failed === 0
+      ? text('All {0} checks passed.', checks.length)
+      : text('{0} of {1} checks failed.', failed, checks.length);
+  return [verdict, ...(writes ? [] : [text('Writes were not checked.')])];
+}
+
+export const checkTitle = ({ what, outcome }: Check): Text =>
+  text('{0} {1}', outcome === 'passed' ? '✔' : '✖', what);

@@ -1,0 +1,171 @@
+import type { Application } from '../../core/application';
+import { inspectContainer } from '../../core/docker/containers/containers';
+import { Cancelled, errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { dataNodes, observedRole } from '../../core/model/topology';
+import { explained } from '../../topologies/nodes/node-handle';
+import { settleAll } from '../../topologies/nodes/wait';
+import { type ClusterCheck, type Incident, isFlush, type RefusedCommand } from './finding';
+import { FindingTally } from './finding-tally';
+import { ForwardedTraffic } from './forwarded-traffic';
+import { type CheckForwarder, type ForwardRequest, openCheckForwarder } from './forwarder';
+import { Recorder } from './recorder';
+
+/** What programs send to a topology is being recorded. */
+export interface Recording {
+  /** Environment variables that lead a program through the forwarder; undefined if there is none. */
+  readonly variables: Readonly<Record<string, string>> | undefined;
+  /** How many commands they have sent so far. */
+  commands(): number;
+  /** Resolves when the recording has ended. If it broke off, {@link stop} says why. */
+  readonly ended: Promise<unknown>;
+  /** Ends it with its result. @throws Failure if it broke off or is empty; Cancelled */
+  stop(operation: OperationContext): Promise<ClusterCheck>;
+  /** Ends it without a result. */
+  close(): void;
+}
+
+/** For a program that the caller starts once the recording has begun. */
+export interface StartedProgram extends ForwardRequest {
+  /** What to do if it does not use the topology. */
+  readonly ifUnused?: Text | undefined;
+}
+
+/**
+ * Starts to record what programs send to a topology, including its replicas. It changes nothing, so it takes no lock.
+ * @param accepted the ids of findings that the user has accepted
+ * @param program if given, it gets a forwarder, which sees batches and rejected commands. MONITOR is needed as well:
+ *   only it shows the commands of scripts, and of programs that connect directly
+ * @throws Failure, Cancelled
+ */
+export async function startClusterCheck(
+  app: Application,
+  id: string,
+  accepted: readonly string[],
+  { signal }: OperationContext,
+  program?: StartedProgram,
+): Promise<Recording> {
+  const { monitor } = app;
+  const topology = await monitor.query(id);
+  assertRecordable(topology);
+  const beganAt = Date.now();
+  const tally = new FindingTally(accepted);
+  const report = (incident: Incident): void => tally.add(incident);
+  const recorders = new Map<string, Recorder>();
+  let traffic: ForwardedTraffic | undefined;
+  let forwarder: CheckForwarder | undefined;
+  const close = (): void => {
+    for (const recorder of recorders.values()) recorder.close();
+    void forwarder?.close();
+  };
+  const record = async (node: NodeSnapshot): Promise<void> => {
+    recorders.set(node.name, await Recorder.open(existing(monitor.targetTo(node.id)), report));
+  };
+  try {
+    await settleAll(
+      dataNodes(topology)
+        .filter((node) => observedRole(node) !== undefined)
+        .map(record),
+    );
+    if (program) {
+      traffic = new ForwardedTraffic(existing([...recorders.values()][0]).positions, report);
+      forwarder = await openCheckForwarder(app, id, program, traffic, signal);
+    }
+    throwIfCancelled(signal);
+  } catch (error) {
+    close();
+    throw explained(text('The commands sent to {0} cannot be recorded', topology.name), error);
+  }
+  const commands = (): number => [...recorders.values()].reduce((sum, one) => sum + one.commands, 0);
+  const stop = async (operation: OperationContext): Promise<ClusterCheck> => {
+    operation.step(text('Reading the rest of the recording'));
+    operation.signal.addEventListener('abort', close);
+    try {
+      throwIfCancelled(operation.signal);
+      await forwarder?.drain();
+      await Promise.all([...recorders].map(([name, recorder]) => catchUp(name, recorder, operation.signal)));
+    } finally {
+      operation.signal.removeEventListener('abort', close);
+      close();
+    }
+    const refused = traffic?.refused ?? [];
+    if (commands() === 0) throw nothingChecked(topology.name, refused, program?.ifUnused);
+    const unrecorded = dataNodes(monitor.store.get(id) ?? topology).filter(
+      ({ name }) => !recorders.has(name),
+    );
+    const haveRun = await Promise.all(unrecorded.map((node) => hasRunSince(app, node, beganAt)));
+    const isCleanup = [...recorders.values()].some((one) => one.flushesLookLikeCleanup);
+    const forwarded = traffic?.commands ?? 0;
+    return {
+      commands: commands(),
+      findings: tally.findings.map((one) =>
+        isCleanup && one.rule === 'one-node' && isFlush(one.command) ? { ...one, isCleanup } : one,
+      ),
+      unused: tally.unused,
+      unrecorded: unrecorded.map(({ name }) => name),
+      missed: unrecorded.filter((_, i) => haveRun[i]).map(({ name }) => name),
+      forwarded: forwarded === 0 ? 'none' : forwarded < commands() ? 'some' : 'all',
+      refused,
+    };
+  };
+  const ended = Promise.race([...recorders.values()].map((recorder) => recorder.ended));
+  return { variables: forwarder?.variables, commands, ended, stop, close };
+}
+
+function nothingChecked(
+  name: string,
+  refused: readonly RefusedCommand[],
+  ifUnused: Text | undefined,
+): Failure {
+  if (refused.length > 0)
+    return new Failure(text('{0} refused every command, so nothing was checked', name), {
+      why: refused.map(({ command, reason }) => `${command} (${reason})`).join(', '),
+      next: text('Make your program work on a single server first.'),
+    });
+  return new Failure(text('No program used {0}, so nothing was checked', name), {
+    next:
+      ifUnused ??
+      text('Make sure that your program connects to the address in REDIS_URL, and reads or writes keys.'),
+  });
+}
+
+/** @param since ms since 1970 @throws Failure */
+async function hasRunSince(
+  { monitor }: Application,
+  { container }: NodeSnapshot,
+  since: number,
+): Promise<boolean> {
+  if (!container) return false;
+  const engine = await monitor.connect();
+  const { State } = await inspectContainer(engine, container.id);
+  return State.Running || State.Paused || engine.onOurClock(Date.parse(State.FinishedAt)) > since;
+}
+
+async function catchUp(node: string, recorder: Recorder, signal: AbortSignal): Promise<void> {
+  try {
+    await recorder.catchUp();
+  } catch (error) {
+    if (signal.aborted) throw new Cancelled();
+    throw new Failure(text('The recording of commands on {0} was interrupted, so there is no result', node), {
+      why: errorMessage(error),
+      next: text('Run the check again, and avoid restarts, failovers and CLIENT KILL while it runs.'),
+      cause: error,
+    });
+  }
+}
+
+function assertRecordable({ name, origin, shape, nodes }: TopologySnapshot): void {
+  const next = text('Create a single server, and check your program on that.');
+  if (origin !== 'created')
+    throw new Failure(
+      text('{0} was created elsewhere, and Topology Lab never records commands on such servers', name),
+      { next },
+    );
+  if (shape === 'cluster') throw new Failure(text('{0} is a cluster already', name), { next });
+  if (!nodes.some((node) => observedRole(node) === 'master'))
+    throw new Failure(text('The commands sent to {0} cannot be recorded', name), {
+      next: text('Its master does not respond. Start it first.'),
+    });
+}

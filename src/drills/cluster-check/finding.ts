@@ -1,0 +1,124 @@
+import type { Bytes, HashTag } from '../../core/model/slots/key-names';
+
+/** What a cluster would do: refuse it, give another result without an error, or either, depending on the client. */
+export type Outcome = 'refused' | 'different' | 'depends';
+
+export const OUTCOMES: readonly Outcome[] = ['refused', 'different', 'depends'];
+
+export type Rule =
+  | 'cross-slot'
+  | 'transaction'
+  | 'unsupported-transaction'
+  | 'pipeline'
+  | 'watch'
+  | 'undeclared-key'
+  | 'sort-pattern'
+  | 'database'
+  | 'one-node'
+  | 'one-node-script'
+  | 'notifications'
+  | 'loaded-code'
+  | 'no-cluster'
+  | 'all-shards';
+
+/** A library that chooses key names itself. */
+export type KeyOwner = 'bull' | 'bee-queue' | 'bottleneck' | 'celery' | 'rq' | 'resque' | 'sidekiq';
+
+/** Who sent a command. Either may be empty. */
+export interface Sender {
+  readonly name: string;
+  /** Its client library, without the version. */
+  readonly library: string;
+  readonly version?: string | undefined;
+}
+
+/** One time that a program did something that is not the same on a cluster. */
+export interface Incident {
+  readonly rule: Rule;
+  /** In capitals. */
+  readonly command: string;
+  /** Its keys; or its pattern, channel or database. */
+  readonly keys: readonly Bytes[];
+  readonly sender: Sender;
+  /** Of a transaction: the commands in it, and WATCH if it was used. Otherwise the command before. */
+  readonly context?: readonly string[];
+}
+
+/** Incidents of one command and key pattern. */
+export interface ClusterFinding {
+  readonly outcome: Outcome;
+  readonly rule: Rule;
+  readonly command: string;
+  readonly patterns: readonly string[];
+  readonly count: number;
+  readonly programs: readonly string[];
+  /** Keys that were used together; empty if the rule is not about slots. */
+  readonly example: readonly { readonly key: string; readonly slot: number }[];
+  readonly hashTag: HashTag | undefined;
+  readonly owner: KeyOwner | undefined;
+  /** Of a transaction: its client, if that has no transactions on a cluster. */
+  readonly clientWithoutMulti: string | undefined;
+  /** Whether it is a flush that looks like the tests' clean-up. */
+  readonly isCleanup: boolean;
+  readonly accepted: boolean;
+}
+
+/** A command that the recorded server did not execute. */
+export interface RefusedCommand {
+  readonly command: string;
+  /** An error code, or `unknown command`. */
+  readonly reason: string;
+  readonly count: number;
+}
+
+/** What a complete recording has shown. */
+export interface ClusterCheck {
+  /** Those of the user's programs, without the commands of scripts and those for connecting. */
+  readonly commands: number;
+  /** The worst first. */
+  readonly findings: readonly ClusterFinding[];
+  /** Accepted entries that nothing matched. */
+  readonly unused: readonly string[];
+  /** Nodes that were not running when the recording began. */
+  readonly unrecorded: readonly string[];
+  /** Those of them that have run since, so that programs may have used them unseen. */
+  readonly missed: readonly string[];
+  /** How many of the commands passed through the forwarder, which alone sees pipelines and refusals. */
+  readonly forwarded: 'all' | 'some' | 'none';
+  readonly refused: readonly RefusedCommand[];
+}
+
+/** How a finding is named, also in the list of accepted ones. */
+export const findingId = ({ command, patterns }: Pick<ClusterFinding, 'command' | 'patterns'>): string =>
+  [command, ...patterns].join(' ');
+
+/** How a report names a finding. Unlike the id, it never looks like a command that does not exist. */
+export function findingLabel(finding: ClusterFinding): string {
+  const { command, patterns } = finding;
+  const label = LABELS.get(command);
+  if (label === undefined) return findingId(finding);
+  return patterns.length > 0 ? `${label}: ${patterns.join(' ')}` : label;
+}
+
+const LABELS: ReadonlyMap<string, string> = new Map([
+  ['MULTI', 'MULTI ... EXEC'],
+  ['PIPELINE', 'Possible pipeline'],
+]);
+
+/** The id for an entry in the list of accepted findings, which may be a label. */
+export function idOfEntry(entry: string): string {
+  const [command, label] =
+    [...LABELS].find(([, one]) => entry.toUpperCase().startsWith(one.toUpperCase())) ?? [];
+  return label === undefined ? entry : `${command}${entry.slice(label.length).replace(/^:/, '')}`;
+}
+
+export const isFlush = (command: string): boolean => command === 'FLUSHDB' || command === 'FLUSHALL';
+
+export const openFindings = ({ findings }: ClusterCheck, outcome: Outcome): ClusterFinding[] =>
+  findings.filter((finding) => !finding.accepted && finding.outcome === outcome);
+
+export function verdictOf(check: ClusterCheck): 'passed' | 'depends' | 'failed' | 'incomplete' {
+  const worst = OUTCOMES.find((outcome) => openFindings(check, outcome).length > 0);
+  if (worst === 'refused' || worst === 'different') return 'failed';
+  return check.missed.length > 0 ? 'incomplete' : (worst ?? 'passed');
+}

@@ -1,0 +1,156 @@
+import { type Bytes, keyName, stemOf, strayKey } from '../../core/model/slots/key-names';
+import type { ExchangeListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
+import type { Incident, RefusedCommand, Sender } from './finding';
+import type { KeyPositions } from './key-positions';
+import { isHousekeeping } from './server-traffic';
+
+/** Errors with which a server answers instead of executing a command. MONITOR does not show such a command. */
+const REFUSAL = /^(?:NOAUTH|NOPERM|OOM|READONLY|BUSY|LOADING|MISCONF|NOREPLICAS|MASTERDOWN|EXECABORT)$/;
+
+/** The clients whose pipelines must stay on one node. Older versions of ioredis do not send their name. */
+const ONE_NODE_PIPELINES = /^$|^io(?:redis|valkey)/;
+
+const MAX_REFUSED = 20;
+const MAX_NAME_LENGTH = 40;
+const MAX_KEYS = 1000;
+
+/** A connection that always has unanswered commands is judged after this many batches. */
+const MAX_BATCHES = 50;
+
+/** What the forwarder adds to MONITOR: which commands were sent together, and which the server refused. */
+export class ForwardedTraffic {
+  /** How many commands of programs have passed through, including refused ones. */
+  commands = 0;
+  readonly #positions: KeyPositions;
+  readonly #report: (incident: Incident) => void;
+  readonly #refused = new Map<string, RefusedCommand>();
+
+  constructor(positions: KeyPositions, report: (incident: Incident) => void) {
+    this.#positions = positions;
+    this.#report = report;
+  }
+
+  get refused(): RefusedCommand[] {
+    return [...this.#refused.values()];
+  }
+
+  /** @returns the listener for a new connection, and what to call when that has ended */
+  open(): ExchangeListener & { end(): void } {
+    const batches = new Batches(this.#positions, this.#report);
+    return {
+      onCommand: (command) => {
+        const name = command.name.toUpperCase();
+        if (!isHousekeeping(name) && name !== 'SELECT') this.commands++;
+        batches.add(name, command);
+      },
+      onBatchEnd: () => batches.endBatch(),
+      onReply: (command, reply) => {
+        if (reply.kind === 'error') this.#noteError(command.name.toUpperCase(), reply);
+        batches.answered();
+      },
+      onUnknown: () => batches.end(),
+      end: () => batches.end(),
+    };
+  }
+
+  #noteError(name: string, { code = '' }: ForwardedReply): void {
+    const reason = this.#positions.has(name) ? REFUSAL.exec(code)?.[0] : 'unknown command';
+    if (reason === undefined || isHousekeeping(name)) return;
+    const command = keyName(name.slice(0, MAX_NAME_LENGTH));
+    const id = `${command} ${reason}`;
+    const count = this.#refused.get(id)?.count ?? 0;
+    if (count > 0 || this.#refused.size < MAX_REFUSED)
+      this.#refused.set(id, { command, reason, count: count + 1 });
+  }
+}
+
+/** A command with its first key, by which ioredis chooses the node; or a whole transaction. */
+interface Request {
+  readonly name: string;
+  readonly key: Bytes;
+}
+
+const kindOf = ({ name, key }: Request): string => `${name} ${stemOf(keyName(key))}`;
+
+/** Two keys in different slots, and one of those that differ only in numbers. Grouping every key is slow. */
+function sampleOf(keys: readonly Bytes[]): Bytes[] {
+  const byShape = new Map(keys.map((key) => [key.replace(/\d+/g, '0'), key]));
+  return [keys[0], strayKey(keys), ...byShape.values()].filter((key) => key !== undefined);
+}
+
+/**
+ * Finds possible pipelines on one connection. ioredis sends a pipeline in one write, and other commands in one each. But
+ * TCP joins writes that follow each other closely, so a batch that arrives together may be either. It is taken for
+ * concurrent commands only if their like also arrived alone in the same burst, that is, before all had been answered.
+ */
+class Batches {
+  readonly #positions: KeyPositions;
+  readonly #report: (incident: Incident) => void;
+  #sender: Sender = { name: '', library: '' };
+  #batch: Request[] = [];
+  /** The batches since the connection was last idle. */
+  #burst: Request[][] = [];
+  #unanswered = 0;
+  #transaction: 'none' | 'begun' | 'keyed' = 'none';
+
+  constructor(positions: KeyPositions, report: (incident: Incident) => void) {
+    this.#positions = positions;
+    this.#report = report;
+  }
+
+  add(name: string, { key, clientName, library }: ForwardedCommand): void {
+    this.#unanswered++;
+    if (clientName !== undefined) this.#sender = { ...this.#sender, name: clientName };
+    if (library !== undefined) this.#sender = { ...this.#sender, library };
+    if (name === 'MULTI') this.#transaction = 'begun';
+    if (name === 'EXEC' || name === 'DISCARD') this.#transaction = 'none';
+    if (key === undefined || this.#transaction === 'keyed' || !this.#takesKeys(name)) return;
+    const isTransaction = this.#transaction === 'begun';
+    if (isTransaction) this.#transaction = 'keyed';
+    // In a full batch, a key of another slot replaces the last one, so that we still see that the batch spans slots.
+    if (this.#batch.length === MAX_KEYS) {
+      if (strayKey([this.#batch[0]?.key ?? key, key]) === undefined) return;
+      this.#batch.pop();
+    }
+    this.#batch.push({ name: isTransaction ? 'MULTI' : name, key });
+  }
+
+  endBatch(): void {
+    if (this.#batch.length > 0) this.#burst.push(this.#batch);
+    this.#batch = [];
+    if (this.#unanswered === 0 || this.#burst.length >= MAX_BATCHES) this.#judgeBurst();
+  }
+
+  answered(): void {
+    if (--this.#unanswered === 0) this.#judgeBurst();
+  }
+
+  end(): void {
+    this.endBatch();
+    this.#judgeBurst();
+  }
+
+  /** The first argument of PUBLISH, for example, is no key. */
+  #takesKeys(name: string): boolean {
+    const at = this.#positions.get(name);
+    return at !== undefined && (typeof at !== 'object' || at.first > 0);
+  }
+
+  #judgeBurst(): void {
+    const burst = this.#burst;
+    this.#burst = [];
+    if (!ONE_NODE_PIPELINES.test(this.#sender.library)) return;
+    const spread = burst.filter((batch) => strayKey(batch.map(({ key }) => key)) !== undefined);
+    if (spread.length === 0) return;
+    const alone = new Set(burst.flatMap((batch) => (batch.length === 1 ? batch.map(kindOf) : [])));
+    for (const batch of spread) {
+      if (batch.every((request) => alone.has(kindOf(request)))) continue;
+      this.#report({
+        rule: 'pipeline',
+        command: 'PIPELINE',
+        keys: sampleOf(batch.map(({ key }) => key)),
+        sender: this.#sender,
+      });
+    }
+  }
+}

@@ -1,0 +1,121 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Application } from '../../core/application';
+import { describePortOwner } from '../../core/docker/networks/port-holders';
+import { assertOnlyListener } from '../../core/docker/networks/ports';
+import { environmentOf } from '../../core/model/connection-info';
+import { errorMessage, existing, Failure } from '../../core/model/failure';
+import type { Spec } from '../../core/model/spec';
+import { text } from '../../core/model/text';
+import { containerOf, dataNodes } from '../../core/model/topology';
+import { publishesOnLoopback } from '../../core/monitor/reachability';
+import { dialTcp } from '../../core/redis/dial';
+import { secure } from '../../core/redis/tls';
+import type { ProgramAccess } from '../../topologies/connection-code/program-access';
+import { issuerOf } from '../../topologies/tls/topology-certificates';
+import { Forwarder } from '../forwarder/forwarder';
+import type { ForwardedTraffic } from './forwarded-traffic';
+
+const LOOPBACK = '127.0.0.1';
+
+/** A test suite may keep the machine busy. */
+const CONNECT_MS = 15_000;
+
+/** How long to wait for the last commands of a program that has exited. A process that it started may stay connected. */
+const DRAIN_MS = 2000;
+
+export interface ForwardRequest {
+  readonly access: ProgramAccess;
+  /** Whether the program may have the server's port built in, so that no other will do. */
+  readonly needsPort?: boolean | undefined;
+}
+
+/** Stands between a program and the server that it would have used. */
+export interface CheckForwarder {
+  /** Environment variables that lead a program to it. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** Lets the commands that are on their way reach the server, and closes. */
+  drain(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Otherwise, programs on other machines or in containers may use the server's port, and would not reach the forwarder. */
+async function isLocalOnly({ monitor }: Application): Promise<boolean> {
+  return (
+    publishesOnLoopback(monitor, await monitor.connect()) &&
+    monitor.containerSettings().publishOn === LOOPBACK
+  );
+}
+
+/**
+ * Whether the forwarder can take the master's port on this machine. Sentinels would go on announcing that port for the
+ * master itself.
+ */
+export const canForwardPort = async (app: Application, { shape }: Spec): Promise<boolean> =>
+  shape === 'replication' && (await isLocalOnly(app));
+
+/** @returns undefined if programs must be given the server's own address @throws Failure, Cancelled */
+export async function openCheckForwarder(
+  app: Application,
+  id: string,
+  { access: { info, password, variables }, needsPort }: ForwardRequest,
+  traffic: ForwardedTraffic,
+  signal: AbortSignal,
+): Promise<CheckForwarder | undefined> {
+  if (!(await isLocalOnly(app))) return undefined;
+  const { monitor, log } = app;
+  const topology = await monitor.query(id);
+  const server = existing(info.nodes[0]);
+  const node = existing(
+    dataNodes(topology).find(({ container }) => container?.publishedPort === server.port),
+  );
+  const identity = await monitor.targetTo(node.id)?.tls?.();
+  const issuer = info.tls ? await issuerOf(monitor, topology, signal) : undefined;
+  /** Connections to the server that are open or being opened. */
+  let busy = 0;
+  const forwarder = new Forwarder({
+    tls: issuer?.issue({ container: 'forwarder', name: 'forwarder', address: LOOPBACK, index: -1 }),
+    async connect() {
+      busy++;
+      try {
+        const plain = await dialTcp(server.host, server.port, CONNECT_MS);
+        const stream = identity ? await secure(plain, identity, CONNECT_MS) : plain;
+        return { node: node.name, stream: stream.once('close', () => busy--) };
+      } catch (error) {
+        busy--;
+        throw error;
+      }
+    },
+    onConnection() {
+      const { end, ...listener } = traffic.open();
+      return { ...listener, onClientEnd: end, onServerEnd: end, onClose: end };
+    },
+    onError: (error) => log.warn(`forwarding to ${node.name}: ${errorMessage(error)}`),
+  });
+  const listen = (port: number): Promise<number> =>
+    assertOnlyListener(LOOPBACK, port).then(() => forwarder.listen(LOOPBACK, port));
+  // On the node's own port, REDIS_PORT is also right for a program in the topology's network.
+  const isOwnPortFree = containerOf(node).publishedPort !== node.port;
+  const port = isOwnPortFree ? node.port : 0;
+  const own = await listen(port).catch(async (error: unknown) => {
+    // Another run may have chosen the same port, because it looked free.
+    if (port !== 0 && !needsPort) return listen(0);
+    throw new Failure(text('The required ports, starting at port {0}, are not all free', String(port)), {
+      why: errorMessage(error),
+      next: await describePortOwner(await monitor.connect(), [port]),
+    });
+  });
+  return {
+    variables: {
+      ...variables,
+      ...environmentOf({ ...info, nodes: [{ host: LOOPBACK, port: own }] }, password),
+    },
+    async drain() {
+      const end = performance.now() + DRAIN_MS;
+      // The first wait lets a connection be accepted that the program opened last.
+      do await sleep(10);
+      while (busy > 0 && performance.now() < end);
+      await forwarder.close();
+    },
+    close: () => forwarder.close(),
+  };
+}

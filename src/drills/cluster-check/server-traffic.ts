@@ -1,0 +1,230 @@
+import {
+  addressOf,
+  isInternal,
+  type ListedClient,
+  OWN_CLIENT_NAME,
+} from '../../core/model/parse/client-list';
+import { isSentinelHello, type SentCommand } from '../../core/model/parse/monitor';
+import { type Bytes, slotOf, strayKey } from '../../core/model/slots/key-names';
+import { type Incident, isFlush, type Sender } from './finding';
+import { callsScript, wordsOf } from './key-positions';
+import { clientWithoutMulti } from './libraries';
+import { atomicBreachesOf, breachesOf, shownCommand } from './rules';
+
+/** What clients send to connect and to stay connected. A recording of nothing else says nothing about a program. */
+const HOUSEKEEPING = new Set(
+  'AUTH CLIENT CLUSTER COMMAND ECHO HELLO INFO PING QUIT READONLY RESET ROLE TIME'.split(' '),
+);
+
+export const isHousekeeping = (name: string): boolean => HOUSEKEEPING.has(name);
+
+/** This many flushes look like one for each test, wherever they are. */
+const REPEATED_FLUSHES = 3;
+
+const MAX_KEYS = 1000;
+
+/** Closed connections are forgotten whenever the server lists its clients. This limit holds in between. */
+const MAX_CONNECTIONS = 50_000;
+
+/** The keys of a transaction or script. Beyond a limit, only one that shows a second slot is kept. */
+class KeySet {
+  readonly keys: Bytes[] = [];
+  isSpread = false;
+  #slot: number | undefined;
+
+  add(keys: readonly Bytes[]): this {
+    for (const key of keys) {
+      this.#slot ??= slotOf(key);
+      const spreads = !this.isSpread && slotOf(key) !== this.#slot;
+      if (spreads || this.keys.length < MAX_KEYS) this.keys.push(key);
+      this.isSpread ||= spreads;
+    }
+    return this;
+  }
+}
+
+interface Connection {
+  sender: Sender;
+  isInternal: boolean;
+  /** The database that was last reported for it. */
+  database: number;
+  /** One that it has selected, and that is not reported yet: the name of the client may still follow. */
+  selected?: number | undefined;
+  previous: string;
+  watched?: KeySet | undefined;
+  transaction?: { readonly used: KeySet; readonly commands: Set<string> } | undefined;
+}
+
+interface RunningScript {
+  readonly command: string;
+  readonly sender: Sender;
+  readonly declaresKeys: boolean;
+  /** Undefined if another finding covers its keys. */
+  used: KeySet | undefined;
+}
+
+/** Follows the connections, transactions and scripts of one server, and reports what a cluster would not do alike. */
+export class ServerTraffic {
+  /** How many commands the user's programs have sent. */
+  commands = 0;
+  readonly #report: (incident: Incident) => void;
+  readonly #sortsByTag: boolean;
+  #connections = new Map<string, Connection>();
+  #script: RunningScript | undefined;
+  #flushes = 0;
+  #beganWithFlush = false;
+  #endedWithFlush = false;
+
+  constructor(report: (incident: Incident) => void, sortsByTag: boolean) {
+    this.#report = report;
+    this.#sortsByTag = sortsByTag;
+  }
+
+  /** Whether its flushes came before or after all other commands, or again and again. */
+  get flushesLookLikeCleanup(): boolean {
+    return this.#beganWithFlush || this.#endedWithFlush || this.#flushes >= REPEATED_FLUSHES;
+  }
+
+  /** Takes the server's clients, in order with its commands. No script is running at that point. */
+  listed(clients: readonly ListedClient[]): void {
+    this.#endScript();
+    for (const connection of this.#connections.values()) this.#reportSelected(connection);
+    this.#connections = new Map(
+      clients.map((client) => [
+        addressOf(client),
+        {
+          ...this.#connection(addressOf(client)),
+          sender: {
+            name: client.name,
+            library: client.library.split(' ')[0] ?? '',
+            version: client.library.split(' ')[1],
+          },
+          // Outside a cluster, RESTORE comes from a program.
+          isInternal: isInternal({ ...client, command: '' }),
+        },
+      ]),
+    );
+  }
+
+  add(command: SentCommand, keys: readonly Bytes[]): void {
+    if (command.source === 'lua') this.#addToScript(command, keys);
+    else {
+      this.#endScript();
+      const connection = this.#connection(command.source);
+      introduce(connection, command);
+      if (connection.isInternal || HOUSEKEEPING.has(command.name) || isSentinelHello(command)) return;
+      if (command.name !== 'SELECT') this.#count(command.name);
+      this.#judge(connection, command, keys);
+      this.#followTransaction(connection, command.name, keys);
+    }
+  }
+
+  #count(name: string): void {
+    this.#endedWithFlush = isFlush(name);
+    if (this.#endedWithFlush) this.#flushes++;
+    if (++this.commands === 1) this.#beganWithFlush = this.#endedWithFlush;
+  }
+
+  #reportSelected(connection: Connection): void {
+    const { selected, sender, isInternal } = connection;
+    if (selected === undefined) return;
+    if (!isInternal) this.#report({ rule: 'database', command: 'SELECT', keys: [String(selected)], sender });
+    connection.database = selected;
+    connection.selected = undefined;
+  }
+
+  #connection(address: string): Connection {
+    const known = this.#connections.get(address);
+    if (known) return known;
+    const fresh = { sender: { name: '', library: '' }, isInternal: false, database: 0, previous: '' };
+    const [oldest] = this.#connections.size < MAX_CONNECTIONS ? [] : this.#connections.keys();
+    if (oldest !== undefined) this.#connections.delete(oldest);
+    this.#connections.set(address, fresh);
+    return fresh;
+  }
+
+  #judge(connection: Connection, command: SentCommand, keys: readonly Bytes[]): void {
+    const { sender, previous } = connection;
+    const { name, database } = command;
+    this.#reportSelected(connection);
+    // MONITOR shows SELECT with the database that it has led to. For other commands, it may precede the recording.
+    if (database !== 0 && database !== connection.database) connection.selected = database;
+    if (name === 'SELECT') return;
+    this.#reportSelected(connection);
+    const atomic = connection.transaction ? atomicBreachesOf(command) : [];
+    for (const breach of [...breachesOf(command, keys, this.#sortsByTag), ...atomic])
+      this.#report({ ...breach, sender, context: [previous] });
+    connection.database = database;
+    connection.previous = name;
+    if (!callsScript(name)) return;
+    const used = new KeySet().add(keys);
+    this.#script = {
+      command: shownCommand(name),
+      sender,
+      declaresKeys: keys.length > 0,
+      used: used.isSpread ? undefined : used,
+    };
+  }
+
+  #followTransaction(connection: Connection, name: string, keys: readonly Bytes[]): void {
+    const { transaction, watched } = connection;
+    if (name === 'MULTI')
+      connection.transaction = { used: new KeySet(), commands: new Set(watched && ['WATCH']) };
+    else if (name === 'EXEC' || name === 'DISCARD') {
+      this.#judgeTransaction(connection);
+      connection.transaction = undefined;
+      connection.watched = undefined;
+    } else if (transaction) {
+      transaction.used.add(keys);
+      transaction.commands.add(name);
+    } else if (name === 'WATCH') connection.watched = (watched ?? new KeySet()).add(keys);
+    else if (name === 'UNWATCH') connection.watched = undefined;
+  }
+
+  #judgeTransaction({ transaction, watched, sender }: Connection): void {
+    if (!transaction) return;
+    const { used, commands } = transaction;
+    const keys = [...(watched?.keys ?? []), ...used.keys];
+    if (used.isSpread)
+      this.#report({ rule: 'transaction', command: 'MULTI', keys, sender, context: [...commands] });
+    else if (clientWithoutMulti(sender))
+      this.#report({ rule: 'unsupported-transaction', command: 'MULTI', keys, sender });
+    if (!used.isSpread && watched && strayKey(keys) !== undefined)
+      this.#report({ rule: 'watch', command: 'WATCH', keys, sender });
+  }
+
+  #addToScript(command: SentCommand, keys: readonly Bytes[]): void {
+    const script = this.#script;
+    if (!script) return;
+    script.used?.add(keys);
+    for (const breach of [...breachesOf(command, [], this.#sortsByTag), ...atomicBreachesOf(command)]) {
+      this.#report({
+        ...breach,
+        rule: breach.rule === 'one-node' ? 'one-node-script' : breach.rule,
+        sender: script.sender,
+      });
+      // Say a script runs KEYS and deletes what it finds. Those keys are on its own node, so they get no second finding.
+      if (/^(?:KEYS|SCAN|RANDOMKEY)$/.test(breach.command) && !script.used?.isSpread) script.used = undefined;
+    }
+  }
+
+  #endScript(): void {
+    if (!this.#script) return;
+    const { command, sender, declaresKeys, used } = this.#script;
+    this.#script = undefined;
+    // Without a declared key, a client sends the script to any node.
+    if (used && (declaresKeys ? used.isSpread : used.keys.length > 0))
+      this.#report({ rule: 'undeclared-key', command, keys: used.keys, sender });
+  }
+}
+
+/** A connection may be gone before the server next lists its clients. */
+function introduce(connection: Connection, command: SentCommand): void {
+  if (command.name !== 'CLIENT' && command.name !== 'HELLO') return;
+  const [option = '', value = ''] = wordsOf(command, Math.max(command.length - 2, 1));
+  if (/^lib-name$/i.test(option)) connection.sender = { ...connection.sender, library: value };
+  if (/^lib-ver$/i.test(option)) connection.sender = { ...connection.sender, version: value };
+  if (!/^setname$/i.test(option)) return;
+  connection.sender = { ...connection.sender, name: value };
+  connection.isInternal = value.split(':', 1)[0] === OWN_CLIENT_NAME;
+}

@@ -1,0 +1,176 @@
+import { formatCount, formatDuration } from '../../core/model/format';
+import type { ClientImpact, DrillResult } from '../../core/model/observed/drill-report';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { userAction } from '../../core/model/user-actions';
+import { FAULT_KINDS, faultWords } from '../faults/faults';
+import { wasObserved } from '../programs/program-impact';
+import { headlineSentences } from './with-programs/program-run';
+
+/** Length of the interval covered by one count of writes, ms. */
+export const COUNTED_MS = 100;
+
+/** Counting starts this long before the fault, so that the report shows normal operation too. ms */
+export const BEFORE_FAULT_MS = 1000;
+
+/** Three minutes of counts; later writes are not counted. */
+const MAX_COUNTS = 1800;
+
+/**
+ * Counts events per interval of {@link COUNTED_MS}. All times are in ms on the same clock.
+ * @param end intervals that are not complete by then are left out
+ */
+export function countMoments(moments: readonly number[], fault: number, end: number): number[] {
+  const from = fault - BEFORE_FAULT_MS;
+  const length = Math.min(Math.max(0, Math.floor((end - from) / COUNTED_MS)), MAX_COUNTS);
+  const counts = new Array<number>(length).fill(0);
+  for (const moment of moments) {
+    const i = Math.floor((moment - from) / COUNTED_MS);
+    const count = counts[i];
+    if (count !== undefined) counts[i] = count + 1;
+  }
+  return counts;
+}
+
+/** The longest wait of any client, in ms; 0 if none was affected. */
+export function longestWait(felt: readonly ClientImpact[]): number {
+  return Math.max(0, ...felt.flatMap(({ waits }) => waits.map((wait) => wait.forMs)));
+}
+
+/** The acknowledged writes that were lost; undefined if that could not be determined. */
+export const lostWrites = ({ felt }: Pick<DrillResult, 'felt'>): number | undefined =>
+  felt.some(({ lost }) => lost === undefined) ? undefined : felt.reduce((sum, { lost = 0 }) => sum + lost, 0);
+
+export const failedWrites = ({ felt }: DrillResult): number =>
+  felt.flatMap(({ writes }) => writes.failed).reduce((sum, count) => sum + count, 0);
+
+/** What happened to the node, as the start of a sentence. */
+export const faultDone = (drill: DrillResult): Text => faultWords(drill).done(drill.victim.name);
+
+export const earlyDemotionRemark = (oldMaster: string): Text =>
+  text(
+    'Your program could no longer reach {0}, so the drill told a sentinel not to wait the usual 10 s before making it a replica.',
+    oldMaster,
+  );
+
+/** Whether any of the user's programs was seen working. They then come first, and the test clients are named as such. */
+export const hadPrograms = ({ programs = [] }: DrillResult): boolean => programs.some(wasObserved);
+
+/** The same, or whether one was started for the drill: the test clients say nothing about it, even if it was idle. */
+export const isAboutPrograms = (drill: DrillResult): boolean => hadPrograms(drill) || drill.run !== undefined;
+
+/** What the drill's own clients went through, beside programs of the user. */
+export function testClientsOutcome(felt: readonly ClientImpact[]): Text {
+  const wait = longestWait(felt);
+  const lost = lostWrites({ felt });
+  const waited =
+    wait === 0 ? text('were not affected') : text('could not write for {0}', formatDuration(wait));
+  if (lost === undefined)
+    return text('The test clients of the drill {0}; whether they lost writes is unknown.', waited);
+  return lost === 0
+    ? text('The test clients of the drill {0}, and kept all their own writes.', waited)
+    : text('The test clients of the drill {0}, and lost {1} writes.', waited, formatCount(lost));
+}
+
+/** Sums up a drill. */
+export function drillOutcome(drill: DrillResult): Text {
+  const { felt, programs = [], run } = drill;
+  // Stored texts must not be nested any deeper than the sentences of a headline already are.
+  const sentences = [
+    text('{0}.', faultDone(drill)),
+    ...headlineSentences(programs, run),
+    testClientsOutcome(felt),
+  ];
+  const withPrograms = isAboutPrograms(drill) && joinTexts(sentences, ' ');
+  if (withPrograms) return withPrograms;
+  const wait = longestWait(felt);
+  const waited =
+    wait === 0
+      ? text('clients were not affected')
+      : text('clients could not write for {0}', formatDuration(wait));
+  return text('{0}: {1}, {2}.', faultDone(drill), waited, lossWords(felt));
+}
+
+/** Sums up a drill's effect on clients, as a headline. */
+export function drillVerdict(felt: readonly ClientImpact[]): Text {
+  const wait = longestWait(felt);
+  const loss = felt.every(({ lost }) => lost === 0) ? text('nothing was lost') : lossWords(felt);
+  if (wait === 0) return text('Clients were not affected, and {0}', loss);
+  const worst = felt.find(({ waits }) => waits.some(({ forMs }) => forMs === wait));
+  return felt.length > 1 && worst
+    ? text('Clients could not write to {0} for {1}, and {2}', worst.master, formatDuration(wait), loss)
+    : text('Clients could not write for {0}, and {1}', formatDuration(wait), loss);
+}
+
+function lossWords(felt: readonly ClientImpact[]): Text {
+  const lost = felt.reduce((sum, one) => sum + (one.lost ?? 0), 0);
+  if (lost === 1) return text('1 acknowledged write was lost');
+  if (lost > 0) return text('{0} acknowledged writes were lost', formatCount(lost));
+  if (felt.some((one) => one.lost === undefined)) return text('it is unknown whether data was lost');
+  return text('no acknowledged write was lost');
+}
+
+/** What a drill teaches: why clients had to wait or lost writes, and what would change that. */
+export function lessons({
+  rescue: recovery,
+  shape,
+  fault,
+  victim,
+  felt,
+  masterAfter,
+  lastedMs,
+}: DrillResult): Text[] {
+  const found: Text[] = [];
+  const waited = longestWait(felt) > 0;
+  if (recovery.kind === 'failover' && masterAfter === victim.name) {
+    found.push(
+      text(
+        'No replica took over within {0}, although one should have. A failover can take much longer if the vote is split, or if the sentinels are in TILT mode because their machine was suspended.',
+        formatDuration(lastedMs),
+      ),
+    );
+  } else if (waited && recovery.kind === 'failover') {
+    const silence = formatDuration(recovery.silenceMs);
+    found.push(
+      shape === 'cluster'
+        ? text(
+            'A master is considered down after {0} without a reply (cluster-node-timeout). A smaller value makes failovers faster, but also causes more unnecessary ones.',
+            silence,
+          )
+        : text(
+            'A master is considered down after {0} without a reply (down-after-milliseconds). A smaller value makes failovers faster, but also causes more unnecessary ones.',
+            silence,
+          ),
+    );
+  }
+  const { lesson, isTakenForDown } = FAULT_KINDS[fault];
+  if (lesson) found.push(lesson);
+  if (waited && recovery.kind === 'none' && shape === 'replication' && isTakenForDown)
+    found.push(
+      text(
+        'With sentinels, a replica would take over automatically: use {0}.',
+        userAction('convertToSentinel'),
+      ),
+    );
+  if (felt.slice(1).some(({ refusals }) => refusals.some(({ words }) => words.startsWith('CLUSTERDOWN'))))
+    found.push(
+      text(
+        'Clients of the other masters had to wait too: a cluster rejects all commands while some slots are not served (cluster-require-full-coverage).',
+      ),
+    );
+  const reason = (felt[0]?.lost ?? 0) > 0 && masterAfter !== undefined && whyLost(victim.name, masterAfter);
+  if (reason) found.push(reason);
+  return found;
+}
+
+/** Why the master that serves the data afterwards lacks acknowledged writes. */
+const whyLost = (victim: string, masterAfter: string): Text =>
+  masterAfter === victim
+    ? text(
+        '{0} came back as master, but some acknowledged writes were missing. With an append-only file (appendonly yes), a server that is killed keeps every acknowledged write.',
+        victim,
+      )
+    : text(
+        '{0} became master, but some writes were missing, because {1} had acknowledged them before its replicas received them. For data that must not be lost, use WAIT 1 after the write, or min-replicas-to-write for all writes.',
+        masterAfter,
+        victim,
+      );

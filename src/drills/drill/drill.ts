@@ -1,0 +1,159 @@
+import { eventsSince, MAX_ENTRIES } from '../../core/activity/timeline';
+import type { Application } from '../../core/application';
+import type { Document } from '../../core/document';
+import { assertPossible } from '../../core/model/conditions';
+import type { DrillReport, ProgramRun } from '../../core/model/observed/drill-report';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { selectNode } from '../../core/select-node';
+import { settlePorts } from '../../topologies/create/published-ports';
+import type { Proposal } from '../../topologies/proposal';
+import { runOperation } from '../../topologies/run-operation';
+import { sharedContainerWarnings } from '../../topologies/start-stop/node-consequences';
+import { checkedFaultMs } from '../faults/fault-duration';
+import { faultNamed } from '../faults/fault-names';
+import { baselineFor } from './compare-drills';
+import { drillQuestion, drillWarnings } from './drill-question';
+import { comparisonDocument } from './drill-reports';
+import { drillOutcome, isAboutPrograms, longestWait } from './drill-result';
+import type { DrillPlan } from './plan-drill';
+import { type DrillWork, drill, planPossibleDrill } from './run-drill';
+import { runningDrills, trackedBy } from './running-drills';
+import { programsGrade } from './with-programs/program-figures';
+import type { DrilledPrograms } from './with-programs/watch-programs';
+
+/** The most events kept in a report. More add nothing: a cluster that does not recover keeps repeating itself. */
+const MAX_EVENTS = 100;
+
+/** Names the other servers that a fault hits, because they run in the same container. */
+export const bystanderWarnings = (monitor: Application['monitor'], victim: NodeSnapshot): Text[] =>
+  sharedContainerWarnings(monitor, [victim], (container, servers) =>
+    text('This affects all servers in container {0}: {1}', container, servers),
+  );
+
+/** Adds to the result of a drill how the program that was started for it is doing. */
+export type FinishRun = <
+  T extends Pick<DrillReport, 'at' | 'programs' | 'demotedEarly'> & { readonly lastedMs?: number },
+>(
+  result: T,
+) => Promise<T & { readonly run: ProgramRun }>;
+
+/** Runs a drill and records it in the timeline, which keeps the report. @throws Failure, Cancelled */
+export async function runDrill(
+  app: Application,
+  topology: TopologySnapshot,
+  plan: DrillPlan,
+  work: DrillWork,
+  finish?: FinishRun,
+): Promise<DrillReport> {
+  const { monitor, timeline } = app;
+  const { victim } = plan;
+  const doing = text('Failure drill on {0}', victim.name);
+  const result = await runOperation(app, topology, { doing }, work, (own) =>
+    trackedDrill(monitor, topology.id, plan, own),
+  );
+  await timeline.dated();
+  const observed = eventsSince(timeline.latest(topology.id, MAX_EVENTS), result.at);
+  const events = [...result.events, ...observed].sort((a, b) => a.afterMs - b.afterMs).slice(0, MAX_EVENTS);
+  const report: DrillReport = { ...(finish ? await finish(result) : result), events };
+  const hurt = isAboutPrograms(report)
+    ? programsGrade(report) !== 'passed'
+    : longestWait(result.felt) > 0 || result.felt.some(({ lost }) => lost !== 0);
+  timeline.note(topology.id, {
+    severity: hurt ? 'warning' : 'good',
+    what: drillOutcome(report),
+    nodes: [victim.id],
+    drill: report,
+  });
+  await settlePorts(app, topology.id, work);
+  return report;
+}
+
+/** How often it is checked which nodes the programs use, ms. */
+const POSITIONS_MS = 250;
+
+/** Runs a drill so that dashboards can show and cancel it. */
+function trackedDrill(
+  monitor: Application['monitor'],
+  topologyId: string,
+  { victim, fault, pausesInstead, holdMs }: DrillPlan,
+  work: DrillWork,
+): Promise<DrillReport> {
+  const begun = { stage: 'preparing', fault, pausesInstead, victim: victim.name } as const;
+  return runningDrills.track(topologyId, begun, async (tracker) => {
+    let timer: NodeJS.Timeout | undefined;
+    const tracked: DrillWork = {
+      ...trackedBy(tracker, work),
+      report(activity) {
+        tracker.update({ activity });
+        work.report(activity);
+      },
+      onStage(stage, positions, faultAt) {
+        tracker.update({ stage, ...(faultAt !== undefined && { faultAt }) });
+        timer ??= setInterval(() => tracker.update({ programs: positions() }), POSITIONS_MS);
+      },
+    };
+    try {
+      return await drill(monitor, topologyId, victim.id, fault, tracked, holdMs);
+    } finally {
+      clearInterval(timer);
+    }
+  });
+}
+
+/** Compares a drill that has just run with an earlier one on the same topology. */
+export function compareWithEarlier(
+  { timeline }: Application,
+  { id, name }: TopologySnapshot,
+  report: DrillReport,
+): Document {
+  const earlier = baselineFor(
+    report,
+    timeline.latest(id, MAX_ENTRIES).flatMap(({ drill }) => drill ?? []),
+  );
+  return earlier
+    ? comparisonDocument(name, earlier, report)
+    : { heading: name, lead: [text('There is no earlier drill to compare with.')], sections: [] };
+}
+
+export interface DrillRequest {
+  /** The first master if omitted. */
+  readonly node?: string | undefined;
+  /** `kill` if omitted. */
+  readonly fault?: string | undefined;
+  /** How long the user's programs get to come back, ms. */
+  readonly holdMs?: number | undefined;
+  readonly finish?: FinishRun;
+  /** What the question calls the node, if another one may be chosen later. */
+  readonly victimName?: Text | undefined;
+}
+
+/** Plans a failure drill. @param through what the programs' connections pass, if anything @throws Failure */
+export async function proposeDrill(
+  app: Application,
+  topology: TopologySnapshot,
+  { node, fault = 'kill', holdMs, finish, victimName }: DrillRequest,
+  through?: DrilledPrograms,
+): Promise<Proposal<DrillReport>> {
+  assertPossible(topology, 'drill');
+  const victim = selectNode(topology, node);
+  const plan = await planPossibleDrill(
+    app.monitor,
+    topology,
+    victim,
+    faultNamed(fault),
+    checkedFaultMs(holdMs),
+  );
+  return {
+    title: drillQuestion(plan, victimName),
+    remarks: [
+      ...bystanderWarnings(app.monitor, victim),
+      ...plan.remarks,
+      plan.rescue.expect,
+      ...drillWarnings(plan, topology.name),
+    ],
+    lines: plan.steps,
+    run: (operation, report = operation.step) =>
+      runDrill(app, topology, plan, { ...operation, report, through }, finish),
+  };
+}

@@ -1,0 +1,114 @@
+import { isAt } from '../../core/model/addresses/node-address';
+import { errorMessage } from '../../core/model/failure';
+import { isBeingDemoted } from '../../core/model/health/node-health';
+import type { NodeRef } from '../../core/model/node-ref';
+import { commandCounts } from '../../core/model/parse/client-list';
+import { parseInfo } from '../../core/model/parse/info';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { Text } from '../../core/model/text';
+import { sentinelNodes, sentinelsMaster } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
+import type { Reply } from '../../core/redis/reply';
+import { directClientNames } from '../programs/direct-clients';
+import type { TrafficLog } from '../programs/forwarded/traffic-log';
+import { programsIn } from '../programs/sampled/unnamed-nodes';
+import { earlyDemotionRemark } from './drill-result';
+
+/**
+ * A sentinel demotes a returned master at its first INFO after four publish periods (sentinel.c,
+ * sentinelRefreshInstanceInfo). The defaults are 10 s and 2 s. ms
+ */
+const SHORT_PERIODS = { 'INFO-PERIOD': '100', 'PUBLISH-PERIOD': '50' };
+
+/** Sentinels wait in case one of them has missed a failover. Once all have completed it, there is nothing to wait for. */
+const allFollow = (master: NodeSnapshot, sentinels: readonly NodeSnapshot[]): boolean =>
+  sentinels.every(({ answer }) => {
+    const view = answer.kind === 'sentinel' && !answer.tilt ? answer.views[0] : undefined;
+    return view && !view.failoverState && isAt(master, view.masterIp, view.masterPort);
+  });
+
+/**
+ * Shortens the ten seconds for which sentinels leave a replaced master in its role, if no program can tell the
+ * difference. A sentinel still has to demote it, and the drill still has to see it in sync. Only for a topology that
+ * exists for this drill alone, and whose program knows nothing but an endpoint.
+ */
+export class EarlyDemotion {
+  readonly #monitor: ServerAccess;
+  readonly #traffic: TrafficLog;
+  readonly #victim: NodeRef;
+  #isPossible = false;
+  #hurried: { readonly sentinel: NodeSnapshot; readonly usual: readonly string[] } | undefined;
+  /** For the report; undefined if the sentinels took their usual time. */
+  remark: Text | undefined;
+
+  /** @param traffic that of the endpoint */
+  constructor(monitor: ServerAccess, traffic: TrafficLog, victim: NodeRef) {
+    this.#monitor = monitor;
+    this.#traffic = traffic;
+    this.#victim = victim;
+  }
+
+  /** To be called before the fault. A program that bypasses the endpoint could return to the old master at any time. */
+  async prepare(topology: TopologySnapshot): Promise<void> {
+    this.#isPossible =
+      topology.shape === 'sentinel' &&
+      (await directClientNames(this.#monitor, topology, this.#traffic)).size === 0;
+  }
+
+  /** To be called with each snapshot after the fault, if all programs have moved. Never rejects. */
+  async attempt(topology: TopologySnapshot): Promise<void> {
+    const old = topology.nodes.find(({ id }) => id === this.#victim.id);
+    const master = sentinelsMaster(topology);
+    const sentinels = sentinelNodes(topology);
+    const [sentinel] = sentinels;
+    if (!this.#isPossible || !old || !master || !sentinel) return;
+    if (!isBeingDemoted(old, topology) || !allFollow(master, sentinels)) return;
+    try {
+      if (await this.#mattersToPrograms(old, master, topology)) return;
+      this.#isPossible = false;
+      await this.#hurry(sentinel);
+    } catch (error) {
+      // Sentinels before Redis 7 lack the command. The drill then takes its usual time.
+      this.#isPossible = false;
+      this.#monitor.log.info(`drill: ${old.name} cannot be demoted early: ${errorMessage(error)}`);
+    }
+  }
+
+  /** Gives the sentinel its usual periods back, because the topology of a failed run may be kept. Never rejects. */
+  async end(): Promise<void> {
+    if (!this.#hurried) return;
+    const { sentinel, usual } = this.#hurried;
+    this.#hurried = undefined;
+    await this.#run(sentinel, 'SENTINEL', 'DEBUG', ...usual).catch((error: unknown) =>
+      this.#monitor.log.warn(
+        `drill: ${sentinel.name} polls more often than usual until it is restarted: ${errorMessage(error)}`,
+      ),
+    );
+  }
+
+  async #mattersToPrograms(
+    old: NodeSnapshot,
+    master: NodeSnapshot,
+    { nodes }: TopologySnapshot,
+  ): Promise<boolean> {
+    const traffic = this.#traffic;
+    if (traffic.master !== master.name || [...traffic.connections].some(({ node }) => node === old.name))
+      return true;
+    if (programsIn(String(await this.#run(old, 'CLIENT', 'LIST')), nodes).length > 0) return true;
+    // These count replicas, so their replies change when the old master becomes one.
+    const used = commandCounts(parseInfo(String(await this.#run(master, 'INFO', 'commandstats'))));
+    return used.has('wait') || used.has('waitaof');
+  }
+
+  async #hurry(sentinel: NodeSnapshot): Promise<void> {
+    const periods = fieldsOf(await this.#run(sentinel, 'SENTINEL', 'DEBUG')) ?? [];
+    this.#hurried = { sentinel, usual: [...periods].filter(([name]) => name in SHORT_PERIODS).flat() };
+    await this.#run(sentinel, 'SENTINEL', 'DEBUG', ...Object.entries(SHORT_PERIODS).flat());
+    this.remark = earlyDemotionRemark(this.#victim.name);
+  }
+
+  async #run({ id }: NodeSnapshot, ...command: string[]): Promise<Reply> {
+    return (await this.#monitor.connectionTo(id)).run(command);
+  }
+}

@@ -1,0 +1,56 @@
+import type { Application } from '../../core/application';
+import { assertPossible } from '../../core/model/conditions';
+import { existing } from '../../core/model/failure';
+import type { ProgramsReport } from '../../core/model/observed/program-impact';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { failOver } from '../../topologies/failover/failover';
+import { nodeRef } from '../../topologies/failover/failover-plan';
+import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { DrillPrograms, type DrillTimes } from './with-programs/drill-programs';
+import { type DrilledEndpoint, EndpointPrograms } from './with-programs/endpoint-programs';
+
+const FOLLOW_MS = 10_000;
+
+/**
+ * Fails over as planned maintenance would, and judges the programs that use an endpoint.
+ * @param holdMs how long they get to come back
+ * @throws Failure, Cancelled
+ */
+export async function drillFailover(
+  app: Application,
+  topology: TopologySnapshot,
+  through: DrilledEndpoint,
+  holdMs: number,
+  operation: OperationContext & DrillTimes,
+): Promise<ProgramsReport> {
+  const { traffic } = through.endpoint;
+  const { signal, step, deadline, watchMs } = operation;
+  const victim = nodeRef(existing(topology.nodes.find(({ name }) => name === traffic.master)));
+  assertPossible(topology, 'failOver');
+  const keepClients = (through.oldConnections ?? through.endpoint.oldConnections) === 'keep';
+  const plan = { victim, holdMs };
+  const watch = new DrillPrograms(new EndpointPrograms(through, plan), plan, {
+    deadline,
+    watchMs,
+    exited: through.exited,
+  });
+  try {
+    await watch.seeWorking(signal);
+    await watch.beforeFault();
+    const at = Date.now();
+    const { from, to, lostBytes } = await failOver(app, topology, victim.id, operation, { keepClients });
+    await waitUntil(
+      text('Waiting for the endpoint to route connections to {0}', to),
+      async () => traffic.master === to || new NotYet(`it still leads to ${traffic.master}`),
+      { signal, timeoutMs: FOLLOW_MS },
+    );
+    watch.beforeUndoing();
+    const impacts = await watch.settled(at, { signal, report: step });
+    const cause = text('Planned failover from {0} to {1}', from, to);
+    return { at, cause, shape: topology.shape, programs: impacts([{ master: from, lost: lostBytes }]) };
+  } finally {
+    watch.stop();
+  }
+}

@@ -1,0 +1,270 @@
+import { capabilities } from '../../core/model/capabilities';
+import { exactDuration, formatDuration } from '../../core/model/format';
+import { sentinelViews } from '../../core/model/health/node-health';
+import { namesOf } from '../../core/model/node-names';
+import type { NodeRef } from '../../core/model/node-ref';
+import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
+import { FAULTS, type Fault } from '../../core/model/observed/drill-report';
+import { isMajority } from '../../core/model/sizes';
+import { openSlots } from '../../core/model/slots/slot-owners';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Persistence, type Shape, sharesNetwork } from '../../core/model/spec';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { observedRole, ownSlots, sentinelsMaster, topologyStructure } from '../../core/model/topology';
+import { nodeRef } from '../../topologies/failover/failover-plan';
+import { shardFor, successorIn } from '../../topologies/failover/plan-failover';
+import { USUAL_FAULT_MS } from '../faults/fault-duration';
+import { disconnects, FAULT_KINDS, faultWords } from '../faults/faults';
+import { neighborsOf } from '../faults/requirements';
+
+/** What a drill will do: cause one fault while clients write. */
+export interface DrillPlan {
+  readonly shape: Shape;
+  readonly fault: Fault;
+  readonly victim: NodeRef;
+  /** Ids of the other nodes that the fault affects. */
+  readonly neighbors: readonly string[];
+  /** How the affected node keeps its data, according to its server. */
+  readonly persistence: Persistence;
+  /** The masters that clients write to, starting with the one the fault affects. */
+  readonly written: readonly NodeRef[];
+  readonly rescue: ExpectedRecovery;
+  /** The fault ends after this time even if clients still cannot write, ms. */
+  readonly atMostMs: number;
+  /** How long the user's programs get to come back, ms. If a replica has taken over, the fault lasts for them. */
+  readonly holdMs: number;
+  /** A node that shares its network with the others cannot be disconnected alone. Paused, it is just as silent. */
+  readonly pausesInstead: boolean;
+  /** What the user should know beforehand. They are also part of what `rescue` expects. */
+  readonly remarks: readonly Text[];
+  readonly steps: readonly Text[];
+}
+
+/** How many masters of a cluster get a client. Beyond the affected one, any master shows what happens to the rest. */
+const WRITTEN = 3;
+
+/** How long a fault lasts when no failover is expected, ms. */
+const BRIEF_MS = 5000;
+
+/**
+ * Time for the election, the promotion and clients finding the new master: a few seconds, more on a busy machine. ms
+ */
+const TAKEOVER_MS = 20_000;
+
+/** The faults that are possible on a node; its container must be running. */
+export function possibleFaults(
+  node: NodeSnapshot,
+  topology: Pick<TopologySnapshot, 'origin' | 'nodes'>,
+): readonly Fault[] {
+  if (!capabilities(node).includes('pausable')) return [];
+  return FAULTS.filter((fault) => !FAULT_KINDS[fault].whyNot?.(node, topology));
+}
+
+/**
+ * Plans a drill, or returns why it is not possible.
+ * @param persistence how the node keeps its data, according to its server
+ * @param nodeTimeoutMs its `cluster-node-timeout` now, which may differ from the one it was created with
+ */
+export function planDrill(
+  snapshot: TopologySnapshot,
+  node: NodeSnapshot,
+  fault: Fault,
+  persistence: Persistence,
+  nodeTimeoutMs?: number,
+  holdMs = USUAL_FAULT_MS,
+): DrillPlan | Text {
+  if (possibleFaults(node, snapshot).length === 0) return text('{0} is not running', node.name);
+  const kind = FAULT_KINDS[fault];
+  const whyNot = kind.whyNot?.(node, snapshot);
+  if (whyNot) return whyNot;
+  if (openSlots(snapshot).length > 0)
+    return text('some slots are partly migrated: finish or undo the migration first');
+  const isMaster = observedRole(node) === 'master';
+  const objection = kind.objection?.({ isMaster, persistence, hasOnlyCopy: hasTheOnlyCopy(snapshot, node) });
+  if (objection) return objection;
+  const outage = whyClientsCannotWrite(snapshot);
+  if (outage) return outage;
+  const neighbors = kind.hitsMachine ? neighborsOf(node, snapshot.nodes) : [];
+  // Clients notice the loss of a master most.
+  const worst = [node, ...neighbors].find((one) => observedRole(one) === 'master') ?? node;
+  const written = mastersToWriteTo(snapshot, worst);
+  const others = [node, ...neighbors].filter((one) => one !== worst);
+  const usual = rescueOf(withSilent(others, snapshot), worst, nodeTimeoutMs);
+  const recovery = kind.recovery?.(worst, usual, snapshot.shape) ?? usual;
+  const { briefMs = BRIEF_MS } = kind;
+  const atMostMs = recovery.kind === 'failover' ? recovery.silenceMs * 2 + TAKEOVER_MS : briefMs;
+  const victim = nodeRef(node);
+  const pausesInstead = disconnects(fault) && sharesNetwork(snapshot.spec);
+  const remarks = [...(pausesInstead ? [pausedInstead(node)] : []), ...written.flatMap(nearlyFull)];
+  const expect = (remarks.length > 0 && joinTexts([recovery.expect, ...remarks], ' ')) || recovery.expect;
+  const rescue = { ...recovery, expect };
+  const plan = {
+    fault,
+    victim,
+    persistence,
+    written: written.map(nodeRef),
+    rescue,
+    atMostMs,
+    holdMs,
+    pausesInstead,
+    remarks,
+  };
+  const ids = neighbors.map(({ id }) => id);
+  return { shape: snapshot.shape, ...plan, neighbors: ids, steps: stepsOf(plan) };
+}
+
+const pausedInstead = ({ name }: NodeSnapshot): Text =>
+  text(
+    'The nodes share one network, so {0} is paused instead of disconnected. To disconnect it, create the topology for clients in containers.',
+    name,
+  );
+
+/** What the keys of one client take in two minutes, at 200 keys a second. Bytes. */
+const KEYS_BYTES = 4 * 1024 * 1024;
+
+function nearlyFull({ name, answer }: NodeSnapshot): Text[] {
+  if (answer.kind !== 'data') return [];
+  const { maxMemory, usedMemory } = answer.server;
+  if (maxMemory === 0 || usedMemory === undefined || maxMemory - usedMemory >= KEYS_BYTES) return [];
+  return [
+    text(
+      '{0} is close to its memory limit, so the drill’s writes may be refused or cause other keys to be evicted.',
+      name,
+    ),
+  ];
+}
+
+/** The snapshot as if some of its nodes did not respond. */
+const withSilent = (silent: readonly NodeSnapshot[], snapshot: TopologySnapshot): TopologySnapshot => ({
+  ...snapshot,
+  nodes: snapshot.nodes.map((node) =>
+    silent.includes(node) ? { ...node, answer: { kind: 'notRunning', since: 0 } } : node,
+  ),
+});
+
+/** Whether a node is a master without a replica that has its data. */
+function hasTheOnlyCopy(snapshot: TopologySnapshot, node: NodeSnapshot): boolean {
+  if (observedRole(node) !== 'master') return false;
+  return !shardFor(snapshot, node.id)?.replicas.some(
+    ({ answer }) =>
+      answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up',
+  );
+}
+
+/** A drill can measure nothing if its clients cannot write even before the fault. */
+export function whyClientsCannotWrite(snapshot: TopologySnapshot): Text | undefined {
+  if (writableMasters(snapshot).length === 0)
+    return text('no master is responding, so clients already cannot write');
+  if (snapshot.shape === 'sentinel' && sentinelViews(snapshot).length === 0)
+    return text('no sentinel names a master, so clients already cannot write');
+  return undefined;
+}
+
+function writableMasters(snapshot: TopologySnapshot): NodeSnapshot[] {
+  const masters = topologyStructure(snapshot).shards.flatMap(({ master }) => master ?? []);
+  return snapshot.shape === 'cluster' ? masters.filter((master) => ownSlots(master).length > 0) : masters;
+}
+
+function mastersToWriteTo(snapshot: TopologySnapshot, node: NodeSnapshot): NodeSnapshot[] {
+  // Clients follow the sentinels, so they never reach another node that also calls itself master.
+  const named = snapshot.shape === 'sentinel' && sentinelsMaster(snapshot);
+  if (named) return [named];
+  const own = shardFor(snapshot, node.id)?.master;
+  return writableMasters(snapshot)
+    .sort((a, b) => Number(b === own) - Number(a === own))
+    .slice(0, WRITTEN);
+}
+
+function stepsOf({
+  fault,
+  pausesInstead,
+  victim,
+  written,
+  rescue: recovery,
+  atMostMs,
+  holdMs,
+}: Omit<DrillPlan, 'steps' | 'shape' | 'neighbors'>): Text[] {
+  const { begin, end } = faultWords({ fault, pausesInstead });
+  const names = namesOf(written);
+  const until =
+    recovery.kind === 'failover'
+      ? text('as soon as clients can write again, after {0} at the latest', formatDuration(atMostMs))
+      : text('after {0}', formatDuration(atMostMs));
+  return [
+    text('Writing small keys to {0} continuously, as a program would', names),
+    begin(victim.name),
+    ...(end ? [text('{0}: {1}', end(victim.name), until)] : []),
+    ...(recovery.kind === 'failover' && holdMs > 0
+      ? [
+          text(
+            'If your programs use the topology, they get up to {0} to switch to the new master before the fault is undone',
+            exactDuration(holdMs),
+          ),
+        ]
+      : []),
+    text('Checking that every acknowledged write is still there, then deleting the keys'),
+  ];
+}
+
+/** The servers' defaults, for when the actual values are unknown: sentinel.c (30 s), cluster_legacy.h (15 s). ms */
+const USUAL_SILENCE_MS = { sentinel: 30_000, cluster: 15_000 };
+
+/** What happens when a node is gone for more than a moment. */
+export function rescueOf(
+  snapshot: TopologySnapshot,
+  node: NodeSnapshot,
+  nodeTimeoutMs?: number,
+): ExpectedRecovery {
+  const role = observedRole(node);
+  if (role === 'sentinel')
+    return {
+      kind: 'unneeded',
+      expect: text('Clients should not notice: a sentinel only tells them where the master is.'),
+    };
+  if (role === 'replica')
+    return {
+      kind: 'unneeded',
+      expect: text(
+        'Clients that write should not notice, because the master does not depend on its replica.',
+      ),
+    };
+  const why = whyNobody(snapshot, node);
+  if (why) return { kind: 'none', expect: text('No replica takes over: {0}.', why) };
+  const silenceMs = nodeTimeoutMs ?? silenceBeforeFailover(snapshot);
+  const expect = text(
+    'Once {0} has not responded for {1}, a replica should take over within a few seconds.',
+    node.name,
+    formatDuration(silenceMs),
+  );
+  return { kind: 'failover', expect, silenceMs };
+}
+
+/** How long a master must be silent before the other nodes consider it down, ms. */
+function silenceBeforeFailover(snapshot: TopologySnapshot): number {
+  const { shape, spec } = snapshot;
+  if (shape === 'cluster') {
+    return spec?.shape === 'cluster' ? spec.nodeTimeoutMs : USUAL_SILENCE_MS.cluster;
+  }
+  const told = sentinelViews(snapshot).map(({ view }) => view.downAfterMs);
+  return told.length > 0 ? Math.max(...told) : USUAL_SILENCE_MS.sentinel;
+}
+
+function whyNobody(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
+  if (snapshot.shape === 'replication') return text('there are no sentinels, and this is not a cluster');
+  const shard = shardFor(snapshot, master.id);
+  if (!shard || !successorIn(shard, snapshot))
+    return text('{0} has no replica that could take over', master.name);
+  if (snapshot.shape === 'sentinel') {
+    const { sentinels } = topologyStructure(snapshot);
+    const verdicts = sentinelViews(snapshot).map(({ view }) => view.quorumVerdict);
+    return isMajority(verdicts.length, sentinels.length) &&
+      verdicts.some((verdict) => verdict.startsWith('OK'))
+      ? undefined
+      : text('the sentinels cannot reach their quorum');
+  }
+  const { shards } = topologyStructure(snapshot);
+  const others = shards.filter((s) => s.master && s.master.id !== master.id).length;
+  return isMajority(others, shards.length)
+    ? undefined
+    : text('too few masters would be left to elect a replica');
+}

@@ -1,0 +1,101 @@
+import type { ServerSettings } from '../../core/model/config/server-settings';
+import { errorMessage } from '../../core/model/failure';
+import { monitoredName } from '../../core/model/health/node-health';
+import type { NodeRef } from '../../core/model/node-ref';
+import type { DrillSettings } from '../../core/model/observed/drill-report';
+import type { OperationContext } from '../../core/model/operation-context';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { observedRole, topologyStructure } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
+import { shardFor } from '../../topologies/failover/plan-failover';
+import { explained } from '../../topologies/nodes/node-handle';
+import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
+import { pickSettings } from './drill-settings';
+
+type Named = Pick<NodeRef, 'id' | 'name'>;
+
+/** The settings and users that a data node has now. @throws Failure */
+export async function settingsOf(monitor: ServerAccess, { id, name }: Named): Promise<ServerSettings> {
+  return readSettings(await monitor.connectionTo(id)).catch((error: unknown) => {
+    throw explained(text('{0} does not respond, even before the drill has caused a fault', name), error);
+  });
+}
+
+const OF_SENTINELS = ['down-after-milliseconds', 'failover-timeout', 'parallel-syncs', 'quorum'];
+
+/**
+ * What two drills are compared by: the version and settings of the master that clients write to, those of the
+ * sentinels, and the topology's size. Where sentinels disagree, all their values are listed.
+ * @throws Failure
+ */
+export async function settingsToCompare(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+  master: Named,
+): Promise<DrillSettings> {
+  const shard = shardFor(topology, master.id);
+  const answer = shard?.master?.answer;
+  const sentinels = topology.nodes.filter((node) => observedRole(node) === 'sentinel');
+  const views = await Promise.all(
+    sentinels.map(async ({ id, name }) => {
+      const connection = await monitor.connectionTo(id);
+      const [reply] = await connection
+        .batch([['SENTINEL', 'MASTER', monitoredName(topology)]])
+        .catch((error: unknown) => {
+          throw explained(
+            text('{0} does not respond, even before the drill has caused a fault', name),
+            error,
+          );
+        });
+      return fieldsOf(reply);
+    }),
+  );
+  const valuesOf = (name: string): string =>
+    [...new Set(views.flatMap((view) => view?.get(name) ?? []))].sort().join(', ');
+  return {
+    ...(answer?.kind === 'data' && { version: `${answer.server.product} ${answer.server.version}` }),
+    masters: String(topologyStructure(topology).shards.length),
+    replicas: String(shard?.replicas.filter(observedRole).length ?? 0),
+    sentinels: String(sentinels.length),
+    ...Object.fromEntries(views.length === 0 ? [] : OF_SENTINELS.map((name) => [name, valuesOf(name)])),
+    ...pickSettings((await settingsOf(monitor, master)).config),
+  };
+}
+
+/**
+ * Gives a restarted server back what it had been told at run time. Its configuration file stays as it is.
+ * @returns what it had forgotten, and what could not be set again
+ */
+export async function restoreSettings(
+  monitor: ServerAccess,
+  { id, name }: Named,
+  before: ServerSettings,
+  { proveLock }: OperationContext,
+): Promise<Text[]> {
+  const notRestored = (why: string): Text =>
+    text('{0} may lack settings that it had before the drill: {1}', name, why);
+  try {
+    await proveLock?.();
+    const connection = await monitor.connectionTo(id);
+    // A limit that comes before the policy `noeviction` could evict keys under the policy from the file.
+    const isFirst = (setting: string): boolean =>
+      setting === 'maxmemory-policy' && before.config?.get(setting) === 'noeviction';
+    const first = await applySettings(
+      connection,
+      { ...before, users: undefined },
+      (setting) => !isFirst(setting),
+    );
+    const { changed, refused } = await applySettings(connection, before);
+    const names = [...first.changed, ...changed].join(', ');
+    const forgotten = text(
+      'The restart made {0} lose settings that were only set at run time: {1}. The drill restored them, but after a real failure they would stay lost. Save them with CONFIG REWRITE or ACL SAVE.',
+      name,
+      names,
+    );
+    return [...(names ? [forgotten] : []), ...refused.map((one) => notRestored(`${one.name}: ${one.why}`))];
+  } catch (error) {
+    return [notRestored(errorMessage(error))];
+  }
+}

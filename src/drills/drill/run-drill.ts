@@ -1,0 +1,337 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { assertOutlivesStop, inspectContainer } from '../../core/docker/containers/containers';
+import { attachContainer, type HelperContainer } from '../../core/docker/containers/helper-container';
+import type { Engine } from '../../core/docker/engine';
+import { LABEL } from '../../core/docker/labels';
+import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { formatDuration, shortContainerId } from '../../core/model/format';
+import { topologyHealth } from '../../core/model/health/topology-health';
+import type { DrillReport, Fault, Occurrence } from '../../core/model/observed/drill-report';
+import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { containerOf, observedRole } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import type { Provisioner } from '../../core/monitor/roles';
+import { explained } from '../../topologies/nodes/node-handle';
+import { persistenceOf } from '../../topologies/nodes/persistence';
+import { FaultWitness } from '../faults/fault-witness';
+import { FAULT_KINDS, faultWords } from '../faults/faults';
+import { beginFault, continueFault, endFault, recordOf } from '../faults/inject-fault';
+import type { ProgramPosition } from '../programs/forwarded/program-positions';
+import { DrillClients } from './drill-clients';
+import { EarlyDemotion } from './early-demotion';
+import { type DrillPlan, planDrill, whyClientsCannotWrite } from './plan-drill';
+import { restoreSettings, settingsOf, settingsToCompare } from './read-drill-settings';
+import type { DrillStage } from './running-drill';
+import type { DrillTimes, ProgramWatch } from './with-programs/drill-programs';
+import { isSingleServer, noFailoverTried, TRY_A_FAILOVER } from './with-programs/single-server';
+import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/watch-programs';
+
+/** A drill also reports several times a second how its clients are doing. */
+export interface DrillWork extends OperationContext, DrillTimes {
+  report(line: Text): void;
+  /** Programs that pass through it are judged by their commands and replies. */
+  readonly through?: DrilledPrograms | undefined;
+  /** Resolves when a program that is still starting works steadily. The drill prepares itself meanwhile. */
+  readonly programStarted?: Promise<unknown>;
+  /** Set if the topology was created for this drill, and has no other users. */
+  readonly isDisposable?: boolean;
+  /** Called when a stage begins, with a way to ask where the programs are from then on. */
+  readonly onStage?: (stage: DrillStage, positions: () => ProgramPosition[], faultAt?: number) => void;
+}
+
+/** Clients count as recovered after this long without an interruption, in ms. */
+const CALM_MS = 2000;
+
+/** A killed master takes about 12 s to become a replica; a sentinel that was paused stays in TILT for 30 s. In ms. */
+const WELL_AGAIN_MS = 60_000;
+
+/** Plans a drill, after asking the node how it keeps its data. @throws Failure saying why it is not possible; Cancelled */
+export async function planPossibleDrill(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  fault: Fault,
+  holdMs?: number,
+): Promise<DrillPlan> {
+  const persistence = await persistenceOf(monitor, { node, topology });
+  const isInCluster = topology.shape === 'cluster' && observedRole(node) !== undefined;
+  const timeout = isInCluster
+    ? (await settingsOf(monitor, node)).config?.get('cluster-node-timeout')
+    : undefined;
+  const plan = planDrill(topology, node, fault, persistence, Number(timeout) || undefined, holdMs);
+  if (!('steps' in plan))
+    throw new Failure(text('A failure drill on {0} is not possible: {1}', node.name, plan), {
+      next: adviceAfterRefusal(topology),
+    });
+  if (FAULT_KINDS[fault].stopsServer)
+    assertOutlivesStop(await inspectContainer(await monitor.connect(), containerOf(node).id));
+  return plan;
+}
+
+function adviceAfterRefusal(topology: TopologySnapshot): Text | undefined {
+  if (isSingleServer(topology)) return TRY_A_FAILOVER;
+  if (whyClientsCannotWrite(topology)) return text('Use {0} to see what is wrong.', userAction('showStatus'));
+  return undefined;
+}
+
+/**
+ * Breaks a node on purpose while clients write, restores it, and measures what the clients noticed. However it ends,
+ * the fault is undone and the clients' keys are deleted.
+ * @param holdMs as in the plan
+ * @returns the result; its events are only those of the drill itself
+ * @throws Failure, also if the fault had no effect; Cancelled
+ */
+export async function drill(
+  monitor: Provisioner,
+  topologyId: string,
+  nodeId: string,
+  fault: Fault,
+  work: DrillWork,
+  holdMs?: number,
+): Promise<DrillReport> {
+  const topology = await monitor.askAll(topologyId);
+  const node = topology?.nodes.find((n) => n.id === nodeId);
+  if (!topology || !node) throw new Failure(text('This node no longer exists.'));
+  const plan = await planPossibleDrill(monitor, topology, node, fault, holdMs);
+  const engine = await monitor.connect();
+  const clients = new DrillClients(monitor, topology, plan);
+  const programs = watchDrilledPrograms(monitor, topology, plan, work.through, work);
+  const witness = new FaultWitness(monitor, topology, plan);
+  const demotion =
+    work.isDisposable && work.through && 'endpoint' in work.through
+      ? new EarlyDemotion(monitor, work.through.endpoint.traffic, plan.victim)
+      : undefined;
+  const settings = await settingsToCompare(monitor, topology, plan.written[0] ?? node);
+  // Sentinels save their settings themselves.
+  const forgets = FAULT_KINDS[fault].stopsServer && node.intended !== 'sentinel';
+  const running = forgets ? await settingsOf(monitor, node) : undefined;
+  const remarks = [...plan.remarks, ...(isSingleServer(topology) ? [noFailoverTried(topology)] : [])];
+  const record = await recordOf(monitor, node, plan, clients.keys, running);
+  const held = await leaseRecord(engine, topologyId, containerOf(node).image, record);
+  // Events of the engine and the sentinels are only collected for topologies that are being watched.
+  const watcher = `drill:${topologyId}`;
+  monitor.attention(watcher, topologyId);
+  const enter = (stage: DrillStage): void => work.onStage?.(stage, () => programs.positions());
+  let isBroken = false;
+  try {
+    enter('preparing');
+    await witness.open();
+    work.step(text('Writing to {0}', plan.written.map((ref) => ref.name).join(', ')));
+    await programs.start();
+    await clients.begin(work.signal);
+    await work.programStarted;
+    await Promise.all([programs.seeWorking(work.signal), demotion?.prepare(topology)]);
+    const { at, from, lastedMs, events, haveMoved, earlyEnd } = await breakNode(
+      monitor,
+      record,
+      plan,
+      { clients, programs },
+      witness,
+      work,
+    ).finally(async () => {
+      if (running) remarks.push(...(await restoreSettings(monitor, node, running, work)));
+    });
+    if (earlyEnd) remarks.push(earlyEnd);
+    enter('recovery');
+    work.step(text('Waiting for {0} to recover', topology.name));
+    const trouble = await waitForRecovery(
+      monitor,
+      topology,
+      clients,
+      work,
+      haveMoved ? demotion : undefined,
+    ).finally(() => demotion?.end());
+    if (demotion?.remark) remarks.push(demotion.remark);
+    const outcomes = await programs.settled(at, work);
+    enter('checking');
+    work.step(text('Checking the written keys'));
+    const { shape, victim, rescue, pausesInstead } = plan;
+    const result = { shape, fault, victim, rescue, at, lastedMs, ...(await clients.end(from)), trouble };
+    const impacts = outcomes(result.felt);
+    if (work.deadline && impacts.some(({ cutShort }) => cutShort))
+      remarks.push(
+        text(
+          'The wait for your programs was cut short by the time limit. To see whether they recover, give the drill more time.',
+        ),
+      );
+    return {
+      ...result,
+      events,
+      programs: impacts,
+      settings,
+      remarks,
+      ...(pausesInstead && { pausesInstead }),
+      ...(demotion?.remark && { demotedEarly: true }),
+    };
+  } catch (error) {
+    isBroken = error instanceof StillBroken;
+    throw error;
+  } finally {
+    witness.close();
+    programs.stop();
+    await clients.dispose();
+    monitor.attention(watcher, undefined);
+    // An abandoned record makes the next process that sees it try again.
+    if (isBroken) held.abandon();
+    else await held.release();
+  }
+}
+
+/** Breaks the node until the test clients can write again and programs have moved, or for the planned maximum. */
+async function breakNode(
+  monitor: Provisioner,
+  record: DrillRecord,
+  plan: DrillPlan,
+  { clients, programs }: { readonly clients: DrillClients; readonly programs: ProgramWatch },
+  witness: FaultWitness,
+  work: DrillWork,
+) {
+  const { begin, end } = faultWords(plan);
+  await programs.beforeFault();
+  const at = Date.now();
+  const from = performance.now();
+  const events: Occurrence[] = [];
+  const add = (remarks: readonly Text[]) => {
+    const afterMs = Math.round(performance.now() - from);
+    events.push(...remarks.map((what) => ({ afterMs, what })));
+  };
+  const { endsByItself } = FAULT_KINDS[plan.fault];
+  let haveMoved = false;
+  let earlyEnd: Text | undefined;
+  let isEnding = false;
+  const noteEarlyEnd = (remark: Text): void => {
+    if (!isEnding && plan.rescue.kind === 'failover') earlyEnd = remark;
+  };
+  try {
+    await work.proveLock?.();
+    work.step(begin(plan.victim.name));
+    add(await beginFault(monitor, record, plan, work, noteEarlyEnd));
+    // An engine can take seconds to act, and until then clients have nothing to recover from. A restart is over by now.
+    const begun = endsByItself === 'atOnce' ? from : performance.now();
+    await witness.confirm(work.signal);
+    const confirmed = performance.now();
+    work.onStage?.('fault', () => programs.positions(), at);
+    if (plan.rescue.kind === 'failover') work.step(text('Waiting for a replica to take over'));
+    let rescuedAt: number | undefined;
+    for (let beforeMs = 0; ; ) {
+      throwIfCancelled(work.signal);
+      witness.assertLasting();
+      const lastedMs = performance.now() - begun;
+      const writingMs = Math.min(clients.calmMs, performance.now() - confirmed);
+      if (plan.rescue.kind === 'failover' && rescuedAt === undefined && writingMs >= CALM_MS) {
+        rescuedAt = performance.now() - CALM_MS;
+        work.step(text('Holding the fault until your programs have moved'));
+      }
+      const isOverdue =
+        lastedMs >= plan.atMostMs && (rescuedAt === undefined || endsByItself === 'afterPlannedTime');
+      const waiting =
+        rescuedAt === undefined ? howTheyAre(clients) : programs.awaited(at, performance.now() - rescuedAt);
+      haveMoved = !waiting && rescuedAt !== undefined && performance.now() - rescuedAt < plan.holdMs;
+      if (isOverdue || !waiting) break;
+      work.report(waiting);
+      await continueFault(monitor, record, { beforeMs, lastedMs }, work);
+      beforeMs = lastedMs;
+    }
+  } catch (error) {
+    throw explained(begin(plan.victim.name), error);
+  } finally {
+    isEnding = true;
+    programs.beforeUndoing();
+    if (end) work.step(end(plan.victim.name));
+    add(
+      await endFault(monitor, record, work).catch((error: unknown) => {
+        throw stillBroken(plan.victim.name, record, error);
+      }),
+    );
+  }
+  return { at, from, lastedMs: Math.round(performance.now() - from), events, haveMoved, earlyEnd };
+}
+
+class StillBroken extends Failure {}
+
+const stillBroken = (node: string, record: DrillRecord, cause: unknown): Failure =>
+  new StillBroken(text('{0} is still broken: the drill could not restore it', node), {
+    why: errorMessage(cause),
+    next: howToRestore(record),
+    remedies: ['showLog'],
+    cause,
+  });
+
+/** What the user can do if the drill cannot undo its fault. */
+function howToRestore({ fault, memory, saving, container }: DrillRecord): Text {
+  const { howToEnd } = FAULT_KINDS[fault];
+  if (howToEnd) return howToEnd;
+  if (memory)
+    return text(
+      'Run CONFIG SET maxmemory {0}, then CONFIG SET maxmemory-policy {1}.',
+      memory.limit,
+      memory.policy,
+    );
+  if (saving)
+    return text(
+      'Run {0}, then CONFIG SET save "{1}", then BGSAVE.',
+      `docker update --pids-limit ${saving.processes} ${shortContainerId(container)}`,
+      saving.points,
+    );
+  return text(
+    'Use {0} or {1}, or reconnect its container to its network.',
+    userAction('startNode'),
+    userAction('unpauseNode'),
+  );
+}
+
+/**
+ * Waits until the topology is as healthy as before. Cancelling ends the wait and keeps the result so far.
+ * @returns what is still wrong when the wait ends early
+ */
+async function waitForRecovery(
+  monitor: Provisioner,
+  before: TopologySnapshot,
+  clients: DrillClients,
+  work: DrillWork,
+  demotion: EarlyDemotion | undefined,
+): Promise<Text | undefined> {
+  const usual = topologyHealth(before).level;
+  const begun = performance.now();
+  for (;;) {
+    const now = await monitor.query(before.id);
+    const { level, sentence } = topologyHealth(now);
+    if ((level === 'ok' || level === usual) && clients.calmMs >= CALM_MS) return undefined;
+    const waitedMs = performance.now() - begun;
+    if (waitedMs >= WELL_AGAIN_MS) return sentence;
+    if (work.signal.aborted)
+      return text(
+        'The drill had to stop waiting after {0}, so it is unknown whether the topology recovered. Last known state: {1}',
+        formatDuration(waitedMs),
+        sentence,
+      );
+    work.report(clients.waitingMs > 0 ? howTheyAre(clients) : text('Waiting for recovery: {0}', sentence));
+    await demotion?.attempt(now);
+    await sleep(250);
+  }
+}
+
+function howTheyAre({ waitingMs }: DrillClients): Text {
+  return waitingMs > 0
+    ? text('Clients have been waiting for {0}', formatDuration(waitingMs))
+    : text('Clients can write');
+}
+
+/**
+ * Stores the record on the engine. If this window crashes, another one finds it there and undoes the drill.
+ * @throws Failure
+ */
+const leaseRecord = (
+  engine: Engine,
+  topologyId: string,
+  image: string,
+  record: DrillRecord,
+): Promise<HelperContainer> =>
+  attachContainer(engine, {
+    image,
+    script: 'exec cat > /dev/null',
+    labels: { [LABEL.topology]: topologyId, [LABEL.drill]: JSON.stringify(record) },
+  });

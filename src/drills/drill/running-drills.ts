@@ -1,0 +1,83 @@
+import type { OperationContext } from '../../core/model/operation-context';
+import type { Text } from '../../core/model/text';
+import { deepEqual } from '../../core/model/util/deep-equal';
+import { Emitter } from '../../core/model/util/emitter';
+import type { RunningDrill } from './running-drill';
+
+interface Entry {
+  state: RunningDrill;
+  readonly canceled: AbortController;
+}
+
+/** What a drill uses to say how it is doing. */
+export interface DrillTracker {
+  /** Aborted by {@link RunningDrills.cancel}. */
+  readonly canceled: AbortSignal;
+  update(changes: Partial<RunningDrill>): void;
+}
+
+/**
+ * The drills of this process. Of another process's drill, only the record that undoes its fault is known. Kept apart from
+ * drill.ts, which is loaded on first use.
+ */
+class RunningDrills {
+  /** By topology id. */
+  readonly #entries = new Map<string, Entry>();
+  readonly #changed = new Emitter<string>();
+  /** Calls back with the id of each topology whose drill has changed. */
+  readonly onChange = this.#changed.subscribe;
+
+  /** The same object until it changes. */
+  of(topologyId: string): RunningDrill | undefined {
+    return this.#entries.get(topologyId)?.state;
+  }
+
+  cancel(topologyId: string): void {
+    this.#update(topologyId, { isCanceling: true });
+    this.#entries.get(topologyId)?.canceled.abort();
+  }
+
+  /** Lists a drill while `act` runs. If one is listed already, because its program was started first, this continues it. */
+  async track<T>(
+    topologyId: string,
+    state: RunningDrill,
+    act: (tracker: DrillTracker) => Promise<T>,
+  ): Promise<T> {
+    const outer = this.#entries.get(topologyId);
+    const entry = outer ?? { state, canceled: new AbortController() };
+    entry.state = { ...entry.state, ...state };
+    this.#entries.set(topologyId, entry);
+    this.#changed.emit(topologyId);
+    try {
+      return await act({
+        canceled: entry.canceled.signal,
+        update: (changes) => this.#update(topologyId, changes),
+      });
+    } finally {
+      if (!outer) this.#entries.delete(topologyId);
+      this.#changed.emit(topologyId);
+    }
+  }
+
+  #update(topologyId: string, changes: Partial<RunningDrill>): void {
+    const entry = this.#entries.get(topologyId);
+    if (!entry || deepEqual(entry.state, { ...entry.state, ...changes })) return;
+    entry.state = { ...entry.state, ...changes };
+    this.#changed.emit(topologyId);
+  }
+}
+
+export const runningDrills = new RunningDrills();
+
+/** An operation that the tracker can cancel, and whose steps it shows. */
+export const trackedBy = <O extends OperationContext>(
+  { canceled, update }: DrillTracker,
+  operation: O,
+): O => ({
+  ...operation,
+  signal: AbortSignal.any([operation.signal, canceled]),
+  step(activity: Text) {
+    update({ activity });
+    operation.step(activity);
+  },
+});

@@ -1,0 +1,118 @@
+import { takeOverAttached } from '../../core/docker/containers/helper-container';
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { InterruptedDrill } from '../../core/model/observed/interrupted-drill';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { isAbsent, isPaused, isUp } from '../../core/model/topology';
+import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
+import { explained } from '../../topologies/nodes/node-handle';
+import type { Remark } from '../../topologies/nodes/remark';
+import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { reconnectNode, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
+import { endFault } from '../faults/inject-fault';
+import { ClientConnections, removeKeys } from './drill-client';
+import { restoreSettings } from './read-drill-settings';
+
+/** Clusters and sentinels that have lost a master need this long to agree on a new one. In ms. */
+const MASTER_MS = 60_000;
+
+/**
+ * Undoes a failure drill whose process died: restores the node and deletes the keys of the drill's clients. If the node
+ * cannot be restored, the record stays for another attempt.
+ * @returns undefined when another process is already doing it
+ * @throws Failure, Cancelled
+ */
+export async function undoDrill(
+  monitor: Provisioner,
+  drill: InterruptedDrill,
+  operation: OperationContext,
+): Promise<{ readonly keysDeleted: boolean; readonly remarks: readonly Text[] } | undefined> {
+  const record = await takeOverAttached(await monitor.connect(), drill.id);
+  if (!record) return undefined;
+  const { node, topology } = monitor.store.findNode(drill.node) ?? {};
+  const remarks: Text[] = [];
+  // Whoever removed or recreated the container has undone the fault.
+  if (node?.container?.id === drill.container) {
+    const doing = text('Restoring {0} after an interrupted failure drill', node.name);
+    operation.step(doing);
+    const said = await restoreNode(monitor, drill, node, operation).catch((error: unknown) => {
+      record.abandon();
+      throw explained(doing, error);
+    });
+    remarks.push(...said.map(({ what }) => what));
+    const config = drill.settings && new Map(Object.entries(drill.settings));
+    if (config)
+      remarks.push(...(await restoreSettings(monitor, node, { config, users: undefined }, operation)));
+  }
+  try {
+    return {
+      remarks,
+      keysDeleted: topology !== undefined && (await deleteKeys(monitor, topology.id, drill, operation)),
+    };
+  } finally {
+    await record.release();
+    await monitor.relistAfterwards();
+  }
+}
+
+/** Nobody watches this drill any longer, so a replaced master is not left to accept writes and discard them. */
+async function restoreNode(
+  monitor: Provisioner,
+  drill: InterruptedDrill,
+  node: NodeSnapshot,
+  operation: OperationContext,
+): Promise<readonly Remark[]> {
+  const end = () => endFault(monitor, drill, operation);
+  if (isAbsent(node) && !isPaused(node)) return reconnectNode(monitor, node, operation, end);
+  const unsaved = drill.persistence === 'none' ? [node.id] : [];
+  const remarks = isPaused(node)
+    ? await unpauseNodes(monitor, [node.id], operation)
+    : await startNodes(monitor, isUp(node) ? [] : [node.id], operation, { comesBack: true, unsaved });
+  await end();
+  return remarks;
+}
+
+/** @returns false if no master accepts the deletion @throws Cancelled */
+async function deleteKeys(
+  monitor: ServerAccess,
+  topologyId: string,
+  { keys }: InterruptedDrill,
+  operation: OperationContext,
+): Promise<boolean> {
+  await monitor.relist();
+  if (!monitor.store.get(topologyId)?.nodes.some(({ container }) => container?.state === 'running'))
+    return false;
+  try {
+    for (const prefix of keys) await removeWhenPossible(monitor, topologyId, prefix, operation);
+    return true;
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    monitor.log.warn(`drill: ${errorMessage(error)}`);
+    return false;
+  }
+}
+
+async function removeWhenPossible(
+  monitor: ServerAccess,
+  topologyId: string,
+  prefix: string,
+  { signal }: OperationContext,
+): Promise<void> {
+  const connections = new ClientConnections(monitor, true);
+  const removed = async () => {
+    const topology = await monitor.query(topologyId);
+    return removeKeys(topology, prefix, connections).catch(
+      (error: unknown) => new NotYet(errorMessage(error)),
+    );
+  };
+  try {
+    await waitUntil(text('Deleting the keys of the drill'), removed, {
+      signal,
+      timeoutMs: MASTER_MS,
+      everyMs: 500,
+    });
+  } finally {
+    connections.close();
+  }
+}

@@ -1,0 +1,51 @@
+import { hostPort } from '../../../core/model/connection-info';
+import { joinTexts, type Text, text } from '../../../core/model/text';
+
+type Variables = Readonly<Record<string, string>>;
+
+const JAVA = /^(?:javaw?|mvnw?|gradlew?)\b/i;
+const CONTAINER = /^(?:docker|podman)\b/i;
+
+/** Never the URL itself, which may hold a password. */
+function whereToConnect(variables: Variables): Text {
+  const { REDIS_HOST = '', REDIS_PORT, REDIS_SENTINELS, REDIS_SENTINEL_MASTER = '' } = variables;
+  const address = hostPort({ host: REDIS_HOST, port: Number(REDIS_PORT) });
+  if (REDIS_SENTINELS)
+    return text(
+      'Your program has to ask the sentinels at {0} (REDIS_SENTINELS) for the master {1} (REDIS_SENTINEL_MASTER), which is now at {2} (REDIS_URL).',
+      REDIS_SENTINELS,
+      REDIS_SENTINEL_MASTER,
+      address,
+    );
+  return variables.REDIS_CLUSTER_NODES
+    ? text(
+        'Your program has to connect to {0}, or another node in the variable REDIS_CLUSTER_NODES.',
+        address,
+      )
+    : text('Your program has to connect to {0}, the address in the variable REDIS_URL.', address);
+}
+
+function whereContainersConnect({ REDIS_CONTAINER_URL }: Variables): Text {
+  return REDIS_CONTAINER_URL
+    ? text(
+        'From a container, the address is {0}: pass it the variable REDIS_CONTAINER_URL.',
+        new URL(REDIS_CONTAINER_URL).host,
+      )
+    : text(
+        'A container needs another address, which “redis-topology-lab run --endpoint --endpoint-host 0.0.0.0” puts in REDIS_CONTAINER_URL. Other machines can then connect too, so require a login.',
+      );
+}
+
+/**
+ * Tells a program that has not connected where to do so.
+ * @param command its label @param variables those that it was started with
+ */
+export function connectionHint(command: string, variables: Variables): Text {
+  const where = whereToConnect(variables);
+  const more = CONTAINER.test(command)
+    ? whereContainersConnect(variables)
+    : JAVA.test(command) &&
+      !variables.SPRING_DATA_REDIS_URL &&
+      text('Spring Boot reads other variables, which “redis-topology-lab run --spring” sets.');
+  return (more && joinTexts([where, more], ' ')) || where;
+}

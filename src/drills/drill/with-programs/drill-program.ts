@@ -1,0 +1,219 @@
+import type { Application } from '../../../core/application';
+import { Cancelled, Failure, throwIfCancelled } from '../../../core/model/failure';
+import type { DrillReport } from '../../../core/model/observed/drill-report';
+import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { OperationContext } from '../../../core/model/operation-context';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import { observedRole } from '../../../core/model/topology';
+import { faultNamed } from '../../faults/fault-names';
+import type { BackgroundProgram } from '../../programs/child-program';
+import type { ForwardedNodes } from '../../programs/forward-nodes';
+import { withRateLimit } from '../../programs/rate-limited';
+import type { FinishRun } from '../drill';
+import { proposeDrill } from '../drill';
+import type { DrillWork } from '../run-drill';
+import { runningDrills, trackedBy } from '../running-drills';
+import {
+  awaitProgram,
+  connectionsBefore,
+  hasConnected,
+  programsBefore,
+  type StartingProgram,
+} from './await-program';
+import type { DrilledEndpoint } from './endpoint-programs';
+import { type ConnectionHelp, withConnectionHint } from './first-connection';
+import { PlainClientWatch } from './plain-client';
+import { markStillRunning } from './program-run';
+import { RequestLoad, type RequestOptions } from './request-load';
+import type { DrilledPrograms } from './watch-programs';
+
+/** How long a program may take to send its first command, unless the whole drill has a time limit. ms */
+const FIRST_COMMAND_MS = 60_000;
+
+/** How long an offered URL may take to answer. Its server has said that it listens. ms */
+const OFFERED_URL_MS = 10_000;
+
+/** A program that is started for a drill. */
+export interface ProgramToDrill extends ConnectionHelp {
+  /** Starts it with the addresses of `front`. @throws Failure */
+  start(): Promise<BackgroundProgram>;
+  /** What it is told to connect to instead of the nodes, if anything. */
+  readonly front: DrilledEndpoint | ForwardedNodes | undefined;
+  /** The title of its framework in the catalog, if the user has told us. */
+  readonly builtWith?: string | undefined;
+  /** Where it gets requests, if it is a web server. */
+  readonly url: URL | undefined;
+  readonly requestOptions?: RequestOptions;
+  /** How to give a URL, for a program that does nothing without one. */
+  readonly urlAdvice: Text;
+  /** Asks for a URL while a program without one is idle. Undefined: go on waiting. @param until withdraws the question */
+  offerUrl?(until: AbortSignal): Promise<URL | undefined>;
+  /** Called if it does not get to work. @param isIdle false if it has exited, or cannot use a cluster */
+  noteUnusable?(isIdle: boolean): void;
+}
+
+export type ProgramWork = OperationContext & Pick<DrillWork, 'deadline' | 'watchMs' | 'isDisposable'>;
+
+/** A program that works with a topology. No fault may begin before it is steady. */
+interface WorkingProgram extends StartingProgram {
+  readonly through: DrilledPrograms;
+  /** Waits for its last requests, and says how it is doing. */
+  readonly finish: FinishRun;
+}
+
+/**
+ * Starts a program, calls `act` once it works with the topology, and then stops it, however that ends.
+ * @throws Failure, Cancelled
+ */
+export async function withWorkingProgram<T>(
+  app: Application,
+  topology: TopologySnapshot,
+  program: ProgramToDrill,
+  work: ProgramWork,
+  act: (program: WorkingProgram) => Promise<T>,
+): Promise<T> {
+  const { command, start, front, url, urlAdvice, builtWith } = program;
+  const isEndpoint = front && 'endpoint' in front;
+  const traffic = isEndpoint ? front.endpoint.traffic : front?.forwarders.traffic;
+  traffic?.forgetEnded(Date.now());
+  const before = await programsBefore(app, topology, traffic);
+  throwIfCancelled(work.signal);
+  const plainClient = new PlainClientWatch(app, topology, traffic);
+  await plainClient.start();
+  const { exited, stop } = await start().catch((error: unknown) => {
+    plainClient.stop();
+    throw error;
+  });
+  let load = url && new RequestLoad(url, program.requestOptions);
+  const awaitWork = async (): Promise<StartingProgram> => {
+    const { deadline } = work;
+    const untilExit = { ...work, signal: AbortSignal.any([work.signal, exited, plainClient.seen]) };
+    const timeoutMs = deadline ? Number.POSITIVE_INFINITY : FIRST_COMMAND_MS;
+    const wait = (next: Text, signal: AbortSignal): Promise<StartingProgram> =>
+      awaitProgram(app, topology, { timeoutMs, next, traffic, deadline, before }, { ...work, signal });
+    if (!load) {
+      const first = await workOrUrl(
+        (ended) => wait(urlAdvice, AbortSignal.any([untilExit.signal, ended])),
+        program,
+      );
+      if (!(first instanceof URL)) return first;
+      load = new RequestLoad(first, program.requestOptions);
+    }
+    await load.start(url ? timeoutMs : OFFERED_URL_MS, untilExit);
+    return wait(text('Choose a URL that makes your program use Redis.'), untilExit.signal);
+  };
+  let wasCanceled = false;
+  const finish: FinishRun = async (result) => {
+    wasCanceled = work.signal.aborted;
+    const early = result.demotedEarly ? AbortSignal.any([work.signal, exited]) : undefined;
+    const { at, lastedMs } = result;
+    const hasHung = lastedMs !== undefined && result.programs?.some(({ hung }) => hung);
+    const requests = wasCanceled
+      ? undefined
+      : await load?.finish(at, early, hasHung ? at + lastedMs : undefined);
+    const exitCode = exited.aborted ? Number(exited.reason) : undefined;
+    const run = { command, requests, exitCode, ...(wasCanceled && { canceled: true }) };
+    const withRequests = (one: ProgramImpact): ProgramImpact =>
+      requests?.endedLimited ? withRateLimit(one, requests.summary.longestOutageMs) : one;
+    const programs = result.programs?.map((one) =>
+      one.command || connectionsBefore(before, one) === 0
+        ? { ...withRequests(markStillRunning(one, run)), ...(builtWith && { builtWith }) }
+        : one,
+    );
+    return { ...result, programs, run };
+  };
+  let unusable: { readonly isIdle: boolean } | undefined;
+  const explainExit = async (error: unknown): Promise<never> => {
+    if (work.signal.aborted) throw error;
+    const redirected = await plainClient.failure(command);
+    unusable = { isIdle: !redirected && !exited.aborted };
+    if (redirected || !exited.aborted) throw redirected ?? error;
+    throw new Failure(text('{0} exited with code {1} before the drill began', command, exited.reason), {
+      next: text(
+        'A drill needs a program that keeps running and using the topology until the program is told to stop.',
+      ),
+    });
+  };
+  try {
+    const isConnected = async (): Promise<boolean> =>
+      (await plainClient.failure(command)) !== undefined || hasConnected(app, topology, traffic, before);
+    const starting = await withConnectionHint(
+      awaitWork().catch(explainExit),
+      program,
+      isConnected,
+      work.signal,
+    );
+    plainClient.noteWorking();
+    const steady = starting.steady.catch(explainExit).finally(() => plainClient.stop());
+    // It may reject before `act` awaits it, or after `act` has failed for a reason of its own.
+    steady.catch(() => {});
+    const result = await act({
+      steady,
+      finish,
+      through: isEndpoint ? { ...front, exited } : { traffic, exited },
+    });
+    // A program that was given no time to come back cannot be judged.
+    if (wasCanceled) throw new Cancelled();
+    return result;
+  } finally {
+    // Before it is stopped, which would look like an exit of its own.
+    if (unusable) program.noteUnusable?.(unusable.isIdle);
+    plainClient.stop();
+    load?.stop();
+    await stop();
+  }
+}
+
+/** Waits for a program to work by itself, or for the user to give it a URL, and ends whichever is left. */
+async function workOrUrl(
+  wait: (ended: AbortSignal) => Promise<StartingProgram>,
+  { offerUrl }: ProgramToDrill,
+): Promise<StartingProgram | URL> {
+  const waiting = new AbortController();
+  const asking = new AbortController();
+  const working = wait(waiting.signal);
+  if (!offerUrl) return working;
+  const answered = offerUrl(asking.signal).then<StartingProgram | URL>((url) => url ?? working);
+  const first = await Promise.race([working, answered]).finally(() => asking.abort());
+  if (first instanceof URL) {
+    waiting.abort();
+    await Promise.allSettled([working.then(({ steady }) => steady)]);
+  }
+  return first;
+}
+
+interface ProgramDrill {
+  readonly fault: string;
+  readonly holdMs?: number;
+  /** The master to break, whether or not the program uses it. */
+  readonly victim?: string | undefined;
+}
+
+/** Starts a program, breaks a master that it uses, and stops it. @throws Failure, Cancelled */
+export async function drillProgram(
+  app: Application,
+  topology: TopologySnapshot,
+  program: ProgramToDrill,
+  { fault, holdMs, victim }: ProgramDrill,
+  operation: ProgramWork,
+  report?: (line: Text) => void,
+): Promise<DrillReport> {
+  if (runningDrills.of(topology.id))
+    throw new Failure(text('A failure drill on {0} is already running', topology.name), {
+      remedies: ['retry'],
+    });
+  const begun = { stage: 'starting', fault: faultNamed(fault), command: program.command } as const;
+  return runningDrills.track(topology.id, begun, (tracker) => {
+    const work = trackedBy(tracker, operation);
+    return withWorkingProgram(app, topology, program, work, async ({ steady, through, finish }) => {
+      const masters = topology.nodes.filter((one) => observedRole(one) === 'master');
+      // The drill can prepare itself already, unless it has to choose a master or would sample the program's start.
+      const used = masters.length === 1 && program.front ? undefined : await steady;
+      const node = victim ?? used;
+      const proposal = await proposeDrill(app, topology, { node, fault, holdMs, finish }, through);
+      const starting = { ...work, programStarted: steady };
+      return proposal.run(starting, report);
+    });
+  });
+}

@@ -1,0 +1,69 @@
+import { formatDuration } from '../../core/model/format';
+import { text } from '../../core/model/text';
+import type { FaultKind } from './fault-kind';
+import { writesFail } from './full';
+import { needsMaster, needsSecondCopy, onBuiltInEngine } from './requirements';
+
+/** Save points that are never due. Without any, a server accepts writes even if it could not save its data. */
+const NEVER_DUE = '1000000000 1';
+
+/** A snapshot fails, as on a full disk but without touching any file. A master then refuses writes until one succeeds. */
+export const cannotSave: FaultKind = {
+  words: {
+    name: text('Make a snapshot fail'),
+    like: text(
+      'Like a full disk: the server cannot save its data and refuses writes, but still serves reads.',
+    ),
+    ask: (node, time) => text('Prevent {0} from saving its data for about {1}?', node, time),
+    begin: (node) => text('Making a snapshot of {0} fail', node),
+    end: (node) => text('Saving a snapshot of {0}', node),
+    done: (node) => text('{0} could not save its data', node),
+  },
+  alias: 'save-error',
+  meaning:
+    'a snapshot fails, as if its disk were full, so that it refuses writes; only for masters, and not on the built-in engine.',
+  lesson: text(
+    'Programs must be prepared for writes to fail (MISCONF). Watch rdb_last_bgsave_status, and the free space on the disk.',
+  ),
+  isTakenForDown: true,
+  whyNot: (node) =>
+    needsMaster(node) ??
+    (onBuiltInEngine(node) ? text('the built-in engine cannot make a snapshot fail') : undefined),
+  objection: (facts) =>
+    facts.persistence === 'none'
+      ? text('the node keeps no data on disk, so a failure to save would have no effect')
+      : needsSecondCopy(facts),
+  recovery(node, usual, shape) {
+    if (shape !== 'sentinel' || usual.kind !== 'failover') return writesFail(node);
+    const expect = text(
+      '{0} should refuse writes and even PING, so the sentinels should consider it down after {1} and promote a replica.',
+      node.name,
+      formatDuration(usual.silenceMs),
+    );
+    return { ...usual, expect };
+  },
+  remembers: {
+    field: 'saving',
+    read: async (victim) => ({
+      points: await victim.setting('save'),
+      processes: await victim.processLimit(),
+    }),
+  },
+  async begin(victim, { saving }) {
+    if (!saving) return;
+    await victim.configure(['save', NEVER_DUE]);
+    await victim.failSnapshot(saving.processes);
+  },
+  async shows(probe) {
+    const status = (await probe.info('persistence')).get('rdb_last_bgsave_status');
+    return status === 'err' || `rdb_last_bgsave_status is ${status}`;
+  },
+  async end(victim, { saving }) {
+    if (!saving) return;
+    await victim.limitProcesses(saving.processes);
+    if (victim.hasStopped) return;
+    await victim.configure(['save', saving.points]);
+    // A server without save points has an append-only file, and no use for a snapshot.
+    await victim.saveSnapshot({ keepsFile: saving.points !== '' });
+  },
+};

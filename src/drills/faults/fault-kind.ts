@@ -1,0 +1,122 @@
+import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
+import type { MemorySettings, Remembered, SaveSettings } from '../../core/model/observed/interrupted-drill';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { Persistence, Shape } from '../../core/model/spec';
+import type { Text, TextArg } from '../../core/model/text';
+
+/** Everything that is special about one fault. */
+export interface FaultKind {
+  readonly words: FaultWords;
+  /** For a node that shares its network, and is paused where the fault would disconnect it. */
+  readonly wordsIfPaused?: FaultWords;
+  /** A clearer name. Stored reports and existing scripts have the original one. */
+  readonly alias?: string;
+  /** Explains it to AI assistants. */
+  readonly meaning: string;
+  /** What a drill with this fault teaches. */
+  readonly lesson?: Text;
+  /** How the user ends it if the drill cannot, unless the drill's record says that. */
+  readonly howToEnd?: Text;
+
+  /** Whether the server's process ends, which then forgets the settings that are only in its memory. */
+  readonly stopsServer?: true;
+  readonly disconnects?: true;
+  /** Whether the node does not answer, and afterwards continues with the commands that have been waiting. */
+  readonly silences?: true;
+  /** Whether sentinels would replace a master that has it. */
+  readonly isTakenForDown?: true;
+  /** Whether it hits all nodes on the same machine of a Swarm. */
+  readonly hitsMachine?: true;
+  /** When it ends if the drill does not end it. By default, never. */
+  readonly endsByItself?: 'atOnce' | 'afterPlannedTime' | 'repeatedly';
+  /** How long it lasts when no failover is expected, if that is longer than usual. ms */
+  readonly briefMs?: number;
+
+  /** Why a running node cannot have it. */
+  whyNot?(node: NodeSnapshot, topology: Pick<TopologySnapshot, 'origin' | 'nodes'>): Text | undefined;
+  /** Why it would be harmful or pointless now. */
+  objection?(facts: DataFacts): Text | undefined;
+  /** What restores service, if that differs from `usual`, which holds for a node that is gone. */
+  recovery?(node: NodeSnapshot, usual: ExpectedRecovery, shape: Shape): ExpectedRecovery | undefined;
+
+  /** The field of the drill's record without which it cannot be undone, and how that is read beforehand. */
+  readonly remembers?:
+    | { readonly field: 'memory'; read(victim: Victim): Promise<MemorySettings> }
+    | { readonly field: 'saving'; read(victim: Victim): Promise<SaveSettings> };
+  begin?(victim: Victim & Beginning, before: Remembered, atMostMs: number): Promise<void>;
+  /** True if the servers show its effect; otherwise what they show instead. */
+  shows(probe: Probe): Promise<true | string>;
+  /** Waits for a moment, and does what keeps it going. The times are those since it began, at the last call and now. */
+  keepUp?(victim: Victim, beforeMs: number, lastedMs: number): Promise<void>;
+  /** Also called by another process, and for a fault that has already ended or never fully began. */
+  end?(victim: Victim, before: Remembered): Promise<void>;
+}
+
+/** What only the process that begins a fault can do. */
+interface Beginning {
+  restart(): Promise<void>;
+  /** Tells the drill that the fault was ended before its time, with the remark for the report. */
+  endedEarly(remark: (node: string) => Text): void;
+}
+
+export interface FaultWords {
+  /** The option a user picks. */
+  readonly name: Text;
+  /** What it resembles in real life. */
+  readonly like: Text;
+  /** The question before a drill, with how long the fault lasts. */
+  readonly ask: (node: TextArg, time: string) => Text;
+  /** The steps that start and end the fault; a restart needs no end. */
+  readonly begin: (node: string) => Text;
+  readonly end?: (node: string) => Text;
+  /** The past tense, as the start of a sentence. */
+  readonly done: (node: string) => Text;
+}
+
+export interface DataFacts {
+  readonly isMaster: boolean;
+  readonly persistence: Persistence;
+  /** Whether the node is a master without a replica that has its data. */
+  readonly hasOnlyCopy: boolean;
+}
+
+/** What a fault can do to its node. `drills/faults/victim.ts` does it. */
+export interface Victim {
+  /** A server that has stopped has forgotten its script and what CONFIG SET told it. */
+  readonly hasStopped: boolean;
+  kill(): Promise<void>;
+  /** Lets a replica with newer data take over first. */
+  start(): Promise<void>;
+  /** These two include the neighbors that the fault hits. */
+  pause(): Promise<void>;
+  unpause(): Promise<void>;
+  disconnect(): Promise<void>;
+  reconnect(): Promise<void>;
+  setting(directive: string): Promise<string>;
+  /** In the order given. */
+  configure(...settings: readonly (readonly [directive: string, value: string])[]): Promise<void>;
+  /** Resolves when a script that does nothing has begun. */
+  startScript(forMs: number, onKilled: () => void): Promise<void>;
+  /** Resolves when it has ended. */
+  runScript(forMs: number): Promise<void>;
+  endScript(): Promise<void>;
+  /** How many processes its container may have; -1: any number. */
+  processLimit(): Promise<number>;
+  limitProcesses(limit: number): Promise<void>;
+  /** Starts a snapshot while the server cannot fork, and then sets the process limit. */
+  failSnapshot(limitAfter: number): Promise<void>;
+  /** Waits until a snapshot has succeeded. */
+  saveSnapshot(options: { readonly keepsFile: boolean }): Promise<void>;
+  /** Throws if this process stood still, and another may have undone the drill. */
+  proveLock(): Promise<void>;
+  wait(): Promise<void>;
+}
+
+/** Looks at a node that should have a fault. Each check gives true, or what it saw instead. */
+export interface Probe {
+  hasExited(): Promise<true | string>;
+  isSilent(): Promise<true | string>;
+  /** Whether commands have to wait while a script runs for this time. */
+  isSlowedBy(scriptMs: number): Promise<true | string>;
+  info(section: string): Promise<ReadonlyMap<string, string>>;
+}

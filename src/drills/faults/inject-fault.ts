@@ -1,0 +1,97 @@
+// Runs the steps of a fault, which its file in `drills/faults` describes.
+import { attachedNetworks } from '../../core/docker/networks/networks';
+import type { ServerSettings } from '../../core/model/config/server-settings';
+import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import type { Text } from '../../core/model/text';
+import { containerOf } from '../../core/model/topology';
+import type { NodeControl, Provisioner } from '../../core/monitor/roles';
+import { restartNodes } from '../../topologies/start-stop/lifecycle';
+import { pickSettings } from '../drill/drill-settings';
+import type { DrillPlan } from '../drill/plan-drill';
+import { disconnects, FAULT_KINDS } from './faults';
+import { victimOf } from './victim';
+
+/** Records the fault and what undoing it requires. Nothing has been done yet. @throws Failure */
+export async function recordOf(
+  monitor: NodeControl,
+  target: NodeSnapshot,
+  { fault, persistence, neighbors, pausesInstead }: DrillPlan,
+  keys: readonly string[],
+  running: ServerSettings | undefined,
+): Promise<DrillRecord> {
+  const node = target.id;
+  const container = containerOf(target).id;
+  const attached =
+    disconnects(fault) && !pausesInstead
+      ? [...(await attachedNetworks(await monitor.connect(), container))]
+      : [];
+  const networks = attached.map(([name, endpoint]) => ({ name, ...endpoint }));
+  const settings = running && pickSettings(running.config);
+  const record = { node, container, neighbors, fault, persistence, networks, keys, pausesInstead, settings };
+  const { remembers } = FAULT_KINDS[fault];
+  if (!remembers) return record;
+  const victim = victimOf(monitor, record, { signal: NEVER, step: () => {} });
+  return { ...record, [remembers.field]: await remembers.read(victim) };
+}
+
+/**
+ * @param onEndedEarly called later, with a remark, if the fault is ended before its time
+ * @returns remarks for the user
+ * @throws Failure
+ */
+export async function beginFault(
+  monitor: Provisioner,
+  record: DrillRecord,
+  { atMostMs, victim }: DrillPlan,
+  operation: OperationContext,
+  onEndedEarly?: (remark: Text) => void,
+): Promise<readonly Text[]> {
+  const remarks: Text[] = [];
+  const restart = async (): Promise<void> => {
+    for (const { what } of await restartNodes(monitor, [record.node], operation, { isFault: true }))
+      remarks.push(what);
+  };
+  await FAULT_KINDS[record.fault].begin?.(
+    {
+      ...victimOf(monitor, record, operation),
+      restart,
+      endedEarly: (remark) => onEndedEarly?.(remark(victim.name)),
+    },
+    record,
+    atMostMs,
+  );
+  return remarks;
+}
+
+/**
+ * Waits for a moment while a fault lasts, and does what keeps it going.
+ * @param beforeMs how long the fault had lasted at the previous call; 0 at first
+ * @param lastedMs how long it has lasted now
+ * @throws Failure, LockLost, NoRoute, NoReply, ServerError
+ */
+export function continueFault(
+  monitor: NodeControl,
+  record: DrillRecord,
+  { beforeMs, lastedMs }: { readonly beforeMs: number; readonly lastedMs: number },
+  operation: OperationContext,
+): Promise<void> {
+  const victim = victimOf(monitor, record, operation);
+  return FAULT_KINDS[record.fault].keepUp?.(victim, beforeMs, lastedMs) ?? victim.wait();
+}
+
+/**
+ * Undoes a fault. One that has already ended, or never fully began, is fine.
+ * @returns a remark if a replica had to become master first
+ * @throws Failure
+ */
+export async function endFault(
+  monitor: NodeControl,
+  record: DrillRecord,
+  operation: OperationContext,
+): Promise<readonly Text[]> {
+  const remarks: Text[] = [];
+  await FAULT_KINDS[record.fault].end?.(victimOf(monitor, record, operation, remarks), record);
+  return remarks;
+}

@@ -1,0 +1,127 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  killContainer,
+  limitProcesses,
+  pauseContainer,
+  processLimit,
+  unpauseContainer,
+} from '../../core/docker/containers/containers';
+import { startServer } from '../../core/docker/containers/start-server';
+import { disconnectNetworks, reconnectNetworks } from '../../core/docker/networks/networks';
+import { Failure } from '../../core/model/failure';
+import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { type Text, text } from '../../core/model/text';
+import type { NodeControl } from '../../core/monitor/roles';
+import {
+  dumpFileOf,
+  hasSaved,
+  idle,
+  saveAgain,
+  tidy,
+  trySaving,
+} from '../../topologies/backup/snapshots/consistent-save';
+import { explained } from '../../topologies/nodes/node-handle';
+import { settleAll } from '../../topologies/nodes/wait';
+import { bringBack } from '../../topologies/start-stop/bring-back';
+import { confirmStarted } from '../../topologies/verify/node-states';
+import type { Victim } from './fault-kind';
+import { endScript, runScript, startScript } from './scripts';
+
+/**
+ * The node of a drill's record. Its methods throw Failure, NoRoute, NoReply and ServerError.
+ * @param remarks receives what the user should know, such as that a replica had to become master
+ */
+export function victimOf(
+  monitor: NodeControl,
+  record: DrillRecord,
+  operation: OperationContext,
+  remarks: Text[] = [],
+): Victim {
+  const { node: id, container, neighbors = [], pausesInstead } = record;
+  const known = monitor.store.findNode(id)?.node;
+  const name = known?.name ?? id;
+  const containers = () =>
+    [id, ...neighbors].flatMap((one) => monitor.store.findNode(one)?.node.container ?? []);
+  const endpoints = new Map(record.networks.map(({ name, ...endpoint }) => [name, endpoint]));
+  const server = async () => ({ name, connection: await monitor.connectionTo(id) });
+  const limit = async (processes: number): Promise<void> =>
+    limitProcesses(await monitor.connect(), container, processes);
+  const unpause = async (): Promise<void> => {
+    const engine = await monitor.connect();
+    await monitor.relist();
+    // The user may have unpaused some by hand.
+    const paused = containers().filter(({ state }) => state === 'paused');
+    await settleAll(paused.map((one) => unpauseContainer(engine, one.id)));
+  };
+  return {
+    hasStopped: known?.container?.state === 'exited',
+    kill: async () => killContainer(await monitor.connect(), container, 'SIGKILL'),
+    async start() {
+      const engine = await monitor.connect();
+      // Not cancelable: the node must be restored even if the drill was canceled.
+      const work = { ...operation, signal: NEVER };
+      await monitor.relist();
+      const start = async (): Promise<void> => {
+        await startServer(engine, container);
+        await monitor.relist();
+      };
+      const unsaved = record.persistence === 'none' ? [id] : [];
+      const said = await bringBack(monitor, [id], work, start, { comesBack: true, isFault: true, unsaved });
+      const found = await confirmStarted(monitor, [id], work);
+      remarks.push(...[...said, ...found].map(({ what }) => what));
+    },
+    async pause() {
+      const engine = await monitor.connect();
+      await settleAll(containers().map((one) => pauseContainer(engine, one.id)));
+    },
+    unpause,
+    async disconnect() {
+      const engine = await monitor.connect();
+      await (pausesInstead
+        ? pauseContainer(engine, container)
+        : disconnectNetworks(engine, container, endpoints));
+    },
+    reconnect: async () =>
+      pausesInstead ? unpause() : reconnectNetworks(await monitor.connect(), container, endpoints),
+    async setting(directive) {
+      try {
+        const reply = await (await monitor.connectionTo(id)).run(['CONFIG', 'GET', directive]);
+        return Array.isArray(reply) ? String(reply[1]) : '';
+      } catch (error) {
+        throw explained(text('The setting {0} of {1} could not be read', directive, name), error);
+      }
+    },
+    async configure(...settings) {
+      const connection = await monitor.connectionTo(id);
+      for (const setting of settings) await connection.run(['CONFIG', 'SET', ...setting]);
+    },
+    startScript: (forMs, onKilled) => startScript(monitor, { id, name }, forMs, onKilled),
+    runScript: (forMs) => runScript(monitor, { id, name }, forMs),
+    endScript: () => endScript(monitor, id),
+    processLimit: async () => processLimit(await monitor.connect(), container),
+    limitProcesses: limit,
+    async failSnapshot(limitAfter) {
+      const master = await server();
+      await idle(master, operation.signal);
+      await limit(1);
+      try {
+        await trySaving(master);
+      } finally {
+        // At once: no command can be run in the container until then.
+        await limit(limitAfter);
+      }
+      if (await hasSaved(master))
+        throw new Failure(text('The drill could not make the snapshot of {0} fail', name), {
+          why: 'the engine did not limit the number of processes in its container',
+        });
+    },
+    async saveSnapshot({ keepsFile }) {
+      const master = await server();
+      if ((await saveAgain(master)) && !keepsFile)
+        await tidy(await monitor.connect(), container, master, await dumpFileOf(master), monitor.log);
+    },
+    proveLock: async () => operation.proveLock?.(),
+    wait: () => sleep(100),
+  };
+}

@@ -1,0 +1,121 @@
+import type { Duplex } from 'node:stream';
+import type { ConnectionListener, ForwardedCommand } from '../programs/exchange';
+import { CommandTranslator } from './command-translator';
+import { Conversation } from './conversation';
+import { ReplyTranslator } from './reply-translator';
+import type { Translation } from './translate-addresses';
+
+const LARGE_CHUNK_BYTES = 16 * 1024;
+
+/**
+ * What frees a large chunk once it has been written. The garbage collector would let some 70 MB of them pile up first. Node 20
+ * cannot do this.
+ */
+function releaseOf({ buffer, length }: Buffer): (() => void) | undefined {
+  if (length < LARGE_CHUNK_BYTES || length !== buffer.byteLength) return undefined;
+  return () => void (buffer as { transfer?(length: number): unknown }).transfer?.(0);
+}
+
+/**
+ * One client's connection to one server. Bytes pass no faster than the other side takes them, and unchanged unless there is
+ * a translation.
+ */
+export class ForwardedConnection {
+  readonly #client: Duplex;
+  readonly #server: Duplex;
+  readonly #listener: ConnectionListener;
+  readonly #conversation: Conversation;
+  #isSilent = false;
+  #hasClientEnded = false;
+  #hasServerEnded = false;
+
+  /**
+   * @param listen is given a function that returns the commands that wait for a reply
+   * @param hidesServerEnd whether the link should go silent, rather than close, if the server closes it now
+   */
+  constructor(
+    client: Duplex,
+    server: Duplex,
+    listen: (unanswered: () => readonly ForwardedCommand[]) => ConnectionListener,
+    hidesServerEnd: () => boolean = () => false,
+    translation?: Translation,
+  ) {
+    this.#client = client;
+    this.#server = server;
+    this.#listener = listen(() => this.#conversation.unanswered);
+    this.#conversation = new Conversation(this.#listener);
+    const translator = translation && new ReplyTranslator(this.#conversation, translation);
+    const commands = translation && new CommandTranslator(this.#conversation, translation);
+    // Without a translation, writing comes first, so that the other side works while the bytes are read here.
+    client.on('data', (chunk: Buffer) => {
+      const bytes = commands?.translate(chunk, Date.now()) ?? chunk;
+      if (server.writable && !server.write(bytes, releaseOf(bytes))) {
+        client.pause();
+        this.#listener.onPause?.(true);
+      }
+      if (!commands) this.#conversation.fromClient(chunk, Date.now());
+    });
+    server.on('data', (chunk: Buffer) => {
+      const bytes = translator?.translate(chunk, Date.now()) ?? chunk;
+      if (client.writable && !client.write(bytes, releaseOf(bytes))) server.pause();
+      if (!translator) this.#conversation.fromServer(chunk, Date.now());
+    });
+    server.on('drain', () => {
+      this.#listener.onPause?.(false);
+      client.resume();
+    });
+    client.on('drain', () => server.resume());
+    client.on('end', () => {
+      this.#noteClientEnd();
+      if (this.#isSilent) client.destroy();
+      else server.end();
+    });
+    client.on('close', () => {
+      this.#noteClientEnd();
+      // What the client sent last may still be on its way.
+      server.end(() => server.destroy());
+      this.#listener.onClose(Date.now());
+    });
+    const onServerEnd = (): void => {
+      if (this.#isSilent || this.#hasServerEnded) return;
+      if (hidesServerEnd()) this.silence();
+      else {
+        this.#noteServerEnd();
+        client.end(() => client.destroy());
+      }
+    };
+    server.on('end', onServerEnd).on('close', onServerEnd);
+    // An error closes its stream, which is how the other side and the listener learn of it.
+    for (const stream of [client, server]) stream.on('error', () => stream.destroy());
+  }
+
+  get isSilent(): boolean {
+    return this.#isSilent;
+  }
+
+  close(): void {
+    this.#noteServerEnd();
+    this.#server.destroy();
+    this.#client.destroy();
+  }
+
+  /** From now on, the client's commands go nowhere, and its connection stays open until it gives up. */
+  silence(): void {
+    if (this.#hasClientEnded) this.#client.destroy();
+    this.#isSilent = true;
+    this.#noteServerEnd();
+    this.#server.destroy();
+    this.#client.resume();
+  }
+
+  #noteClientEnd(): void {
+    if (this.#hasClientEnded) return;
+    this.#hasClientEnded = true;
+    this.#listener.onClientEnd(Date.now());
+  }
+
+  #noteServerEnd(): void {
+    if (!this.#hasServerEnded && !this.#hasClientEnded) this.#listener.onServerEnd(Date.now());
+    this.#hasServerEnded = true;
+  }
+}

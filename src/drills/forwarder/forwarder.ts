@@ -1,0 +1,119 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
+import type { ConnectionListener, ForwardedCommand } from '../programs/exchange';
+import { ForwardedConnection } from './forwarded-connection';
+import type { Translation } from './translate-addresses';
+
+/** An open connection to the server that a client is to use. */
+export interface Upstream {
+  /** The server's name. */
+  readonly node: string;
+  readonly stream: Duplex;
+}
+
+export interface NewConnection {
+  readonly node: string;
+  /** The client's address. */
+  readonly host: string;
+  /** The commands that wait for a reply, the oldest first. */
+  unanswered(): readonly ForwardedCommand[];
+}
+
+export interface ForwarderOptions {
+  /** If given, clients must use TLS. In PEM. */
+  readonly tls?: { readonly certificate: string; readonly key: string } | undefined;
+  /** Called for each client. If it rejects, the client's connection is closed. */
+  connect(): Promise<Upstream>;
+  onConnection(connection: NewConnection): ConnectionListener;
+  /** A client could not be accepted, or not be connected to a server. */
+  onError(error: unknown): void;
+  /** Whether a connection that this node closes now should go silent instead. */
+  hidesEndOf?(node: string): boolean;
+  /** If given, the addresses of nodes in replies and commands are replaced. */
+  readonly translation?: Translation | undefined;
+}
+
+/** Listens on a port, passes each connection on to a server, and reports its commands and replies. */
+export class Forwarder {
+  readonly #options: ForwarderOptions;
+  readonly #server: Server;
+  readonly #secureContext: SecureContext | undefined;
+  /** Including those that have no link yet. */
+  readonly #sockets = new Set<Socket>();
+  /** With the names of their nodes. */
+  readonly #links = new Map<ForwardedConnection, string>();
+
+  constructor(options: ForwarderOptions) {
+    this.#options = options;
+    const { tls } = options;
+    this.#secureContext = tls && createSecureContext({ cert: tls.certificate, key: tls.key });
+    this.#server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
+      this.#sockets.add(socket);
+      socket.once('close', () => this.#sockets.delete(socket));
+      void this.#accept(socket);
+    });
+    this.#server.on('error', (error) => this.#server.listening && options.onError(error));
+  }
+
+  /** @param port 0 for any free one @returns the port @throws Error if it cannot be had */
+  async listen(host: string, port: number): Promise<number> {
+    await once(this.#server.listen(port, host), 'listening');
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Refuses new connections until it is told to listen again. Open ones stay. */
+  stopListening(): void {
+    this.#server.close();
+  }
+
+  linksTo(node: string): ForwardedConnection[] {
+    return [...this.#links].flatMap(([link, to]) => (to === node ? [link] : []));
+  }
+
+  /** Stops listening and closes all connections. */
+  async close(): Promise<void> {
+    const closed = new Promise((resolve) => this.#server.close(resolve));
+    for (const link of this.#links.keys()) link.close();
+    for (const socket of this.#sockets) socket.destroy();
+    await closed;
+  }
+
+  async #accept(socket: Socket): Promise<void> {
+    const options = this.#options;
+    const host = socket.remoteAddress ?? '';
+    socket.on('error', () => socket.destroy());
+    let upstream: Upstream;
+    try {
+      upstream = await options.connect();
+    } catch (error) {
+      socket.destroy();
+      options.onError(error);
+      return;
+    }
+    const { node, stream } = upstream;
+    // A client that has left without a word has no further events.
+    if (socket.destroyed || socket.readableEnded) {
+      stream.destroy();
+      socket.destroy();
+      return;
+    }
+    // Only now, so that a client's handshake hangs for as long as that with a frozen server does.
+    const secureContext = this.#secureContext;
+    const client = secureContext
+      ? new TLSSocket(socket, { isServer: true, secureContext }).on('error', (error) =>
+          options.onError(error),
+        )
+      : socket;
+    const link = new ForwardedConnection(
+      client,
+      stream,
+      (unanswered) => options.onConnection({ node, host, unanswered }),
+      () => options.hidesEndOf?.(node) ?? false,
+      options.translation,
+    );
+    this.#links.set(link, node);
+    client.once('close', () => this.#links.delete(link));
+  }
+}

@@ -1,0 +1,301 @@
+import { formatCount } from '../../../core/model/format';
+import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
+import { fitsPattern } from '../../../core/model/slots/key-names';
+import type { Shape } from '../../../core/model/spec';
+import { joinTexts, text } from '../../../core/model/text';
+import type { ClientLibrary, Fix } from '../../../topologies/connection-code/libraries/client-library';
+import { countRange, workList } from '../program-impact';
+import { oldMasterFixes, otherWaits, TRACKS_IN_VAIN, tracksMaster } from './waiting-advice';
+
+/** Why a program failed, with the code of its client library that cures it. */
+export function fixesOf(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
+  const { ending, refusals, node } = program;
+  const code =
+    ending === 'refused' ? refusals.findLast((one) => one.node === node && !one.doubtful)?.code : undefined;
+  const facts = [...losses(program), ...locks(program), ...otherWaits(program), ...tooQuiet(program)];
+  if (ending === 'disconnected') return [...facts, disconnected(program, library)];
+  if (code === 'READONLY' || code === 'MOVED')
+    return [...facts, ...crashed(program, library), ...misdirected(program, library, shape)];
+  const leaving = oldMasterFixes(program, library, shape);
+  // The advice of `forgottenState` is a guess. If there is code for a certain cause, the guess is shown only as a detail.
+  const isDetail = leaving.some(({ line }) => line);
+  return [
+    ...facts,
+    ...leaving,
+    ...(ending === 'stopped' ? (program.stuckLocks ? behindLock(program) : [stopped(program)]) : []),
+    ...(code ? [refused(code, node ?? '?', library)] : []),
+    ...(program.stuckLocks ? [] : forgottenState(program, code)).map((fix) => ({ ...fix, isDetail })),
+  ];
+}
+
+function locks({ stuckLocks = [] }: ProgramImpact): Fix[] {
+  const blocked = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? key : [])).join(', ');
+  const held = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? [] : key)).join(', ');
+  return [
+    blocked &&
+      text(
+        'the lock {0} was left behind: the fault lost an unlock, or the reply that granted the lock. Retry a failed unlock, and give the lock a short expiry that its holder renews while it works.',
+        blocked,
+      ),
+    held &&
+      text(
+        'the lock {0} is no longer released. If it is reentrant, a lost unlock or a repeated lock command leaves its holder with one hold too many. After the outermost unlock, even a failed one, unlock until the holder no longer has it.',
+        held,
+      ),
+  ].flatMap((why) => (why ? [{ why }] : []));
+}
+
+/** The traffic does not show which work a lock guards. */
+function behindLock({ missingWork = [], stuckLocks = [] }: ProgramImpact): Fix[] {
+  const others = missingWork.filter(
+    (work) => !stuckLocks.some(({ key }) => fitsPattern(key, work.split(' ')[1] ?? '')),
+  );
+  if (others.length === 0) return [];
+  return [
+    {
+      why: text(
+        'it also no longer sends {0}. If that work does not need the lock, check whether its task still runs.',
+        others.join(', '),
+      ),
+    },
+  ];
+}
+
+/** Other programs that happen to be idle were not meant to be judged. */
+const tooQuiet = ({ outcome, stillRunning }: ProgramImpact): Fix[] =>
+  outcome === 'idle' && stillRunning
+    ? [
+        {
+          why: text(
+            'it sent too little to be judged. Give it work more often during the drill, about once a second. If it waits in a blocking command, its timeout must be longer than that wait.',
+          ),
+        },
+      ]
+    : [];
+
+function misdirected(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
+  if (program.via === 'endpoint') return [staysOnReplica(library)];
+  // Say a healthy node holds a search that needs all shards. CLUSTER SLOTS waits behind it on the same connection,
+  // so the client cannot learn of the new master.
+  if (shape === 'cluster' && program.waited?.some(({ on }) => on === 'healthyNode')) return [];
+  if (tracksMaster(program, shape)) return [{ why: TRACKS_IN_VAIN }];
+  // This library keeps its connection after a timeout.
+  // So even as a Sentinel or cluster client, it needs more code to leave a frozen master.
+  const needsMore = library?.keepsConnection && shape !== 'replication';
+  const first = fixedAddress(library, shape);
+  const more = needsMore ? oldMasterFixes(program, library, shape) : [];
+  return [first, ...more.map((fix) => ({ ...fix, failure: fix.failure && first.failure }))];
+}
+
+function refused(code: string, node: string, library: ClientLibrary | undefined): Fix {
+  switch (code) {
+    case 'NOSCRIPT':
+      return {
+        why: text('the new master does not have the program’s script.'),
+        how: library?.script ? undefined : text('Send the script again after a NOSCRIPT error.'),
+        line: library?.script,
+        failure: 'script',
+      };
+    case 'NOPERM':
+      return {
+        why: text(
+          'its ACL user has fewer permissions on {0}. Users are not replicated, so define them identically on every node.',
+          node,
+        ),
+      };
+    case 'NOAUTH':
+    case 'WRONGPASS':
+      return {
+        why: text(
+          'it is not logged in on {0} ({1}). Put the login into the client’s options, so that every new connection sends it, and define users identically on every node.',
+          node,
+          code,
+        ),
+      };
+    case 'NOGROUP':
+      return {
+        why: text(
+          'it does not find its stream or consumer group on {0} (NOGROUP). If the failure lost them, create them again after that error, with XGROUP CREATE and MKSTREAM.',
+          node,
+        ),
+      };
+    default:
+      return {
+        why: SERVER_STATES.has(code)
+          ? text(
+              '{0} refuses its commands with {1}, which is caused by the state of the server. Check the findings of the topology.',
+              node,
+              code,
+            )
+          : text(
+              '{0} answers with {1} errors, which the program did not get before. Log the full error, and check whether the program relies on something that it sets up only at its start, such as a key or the state of a connection.',
+              node,
+              code,
+            ),
+      };
+  }
+}
+
+const SERVER_STATES = new Set([
+  'BUSY',
+  'CLUSTERDOWN',
+  'LOADING',
+  'MASTERDOWN',
+  'MISCONF',
+  'NOREPLICAS',
+  'OOM',
+  'TRYAGAIN',
+]);
+
+const CACHED_READ = /^(?:M?GET|HM?GET|HGETALL|JSON\.GET)\b/;
+
+/** Work can also be missing because a new connection lacks what the program had set on the old one. */
+function forgottenState(
+  { missingWork = [], changedWork = [], ending, cutShort, suspectedError }: ProgramImpact,
+  code: string | undefined,
+): Fix[] {
+  if (missingWork.length === 0 || cutShort || ending === 'silent') return [];
+  const elsewhere = missingWork.filter((work) => / \(database \d+\)$/.test(work));
+  return [
+    elsewhere.length > 0 &&
+      (code === undefined || ['NOGROUP', 'WRONGTYPE', 'ERR'].includes(code)) &&
+      text(
+        '{0} may have continued in database 0, where every new connection starts. If the program sends SELECT itself, put the database into the client’s options or URL instead.',
+        workList(elsewhere),
+      ),
+    ending === 'stopped' &&
+      suspectedError !== undefined &&
+      text('since the fault, some of its commands get {0} errors.', suspectedError),
+    changedWork.some(({ work, change }) => change === 'silent' && work.includes(' __key')) &&
+      text(
+        'CONFIG SET is not replicated, so the new master may not send keyspace notifications. Set notify-keyspace-events on every node.',
+      ),
+    ending !== 'refused' &&
+      missingWork.every((work) => CACHED_READ.test(work)) &&
+      text(
+        'if it caches {0} with CLIENT TRACKING, it may be serving stale values. After each reconnect, empty the cache and turn tracking on again.',
+        workList(missingWork),
+      ),
+  ].flatMap((why) => (why ? [{ why }] : []));
+}
+
+/** A refusal may just have been the last reply before a closed connection ended the program. */
+function crashed(program: ProgramImpact, library: ClientLibrary | undefined): Fix[] {
+  if (!program.hasExited || !library?.reconnect) return [];
+  return [disconnected(program, library)];
+}
+
+function disconnected({ via, stillRunning }: ProgramImpact, library: ClientLibrary | undefined): Fix {
+  if (via === 'endpoint')
+    return {
+      why: stillRunning
+        ? text(
+            'it has not reconnected, although {0} is still running. Open a new connection after a connection error, and never stop trying.',
+            stillRunning,
+          )
+        : text(
+            'it has exited, or has stopped trying to reconnect. Handle connection errors, and never stop reconnecting.',
+          ),
+      line: library?.endpoint?.reconnect ?? library?.reconnect,
+      failure: 'exit',
+    };
+  return {
+    why: stillRunning
+      ? text(
+          'it has not reconnected, although {0} is still running. It has stopped trying, or uses the fixed address of a node that is no longer master. If it also uses a single address in production, run the drill with the program connected through an endpoint.',
+          stillRunning,
+        )
+      : text(
+          'it has exited, or uses the fixed address of a node that is no longer master. If it has exited, handle its connection errors. If it also uses a single address in production, run the drill with the program connected through an endpoint.',
+        ),
+    line: library?.reconnect,
+    failure: 'exit',
+  };
+}
+
+/** Which commands a program lost, so that heartbeats can be told from jobs. */
+function losses({ lostCommands = [] }: ProgramImpact): Fix[] {
+  const lost = joinTexts(
+    lostCommands
+      .filter(({ certain }) => certain > 0)
+      .map(({ command, certain, possible }) => text('{0} × {1}', countRange(certain, possible), command)),
+    ', ',
+  );
+  const doubtful = joinTexts(
+    lostCommands
+      .filter(({ certain }) => certain === 0)
+      .map(({ command, possible }) => text('up to {0} × {1}', formatCount(possible), command)),
+    ', ',
+  );
+  return [
+    lost && text('the old master acknowledged and then dropped {0}.', lost),
+    doubtful && text('the old master may have acknowledged and then dropped {0}.', doubtful),
+  ].flatMap((why) => (why ? [{ why, isDetail: true }] : []));
+}
+
+function staysOnReplica(library: ClientLibrary | undefined): Fix {
+  const line = library?.endpoint?.readOnly ?? library?.endpoint?.onReadOnly;
+  return {
+    why: text('it keeps its connection to the old master, which is a replica now.'),
+    how: line ? undefined : text('Reconnect after a READONLY error.'),
+    line,
+    failure: 'readOnly',
+  };
+}
+
+function stopped({ refusals, missingWork = [] }: ProgramImpact): Fix {
+  // Other work may have met READONLY later, and got over it.
+  const isConsumer = missingWork.some((work) => KNOWN_WAITING.has(work.replace(/ .*/, '').toLowerCase()));
+  const last = (isConsumer && refusals.findLast(({ code }) => code === 'UNBLOCKED')) || refusals.at(-1);
+  if (last && !last.doubtful && ['UNBLOCKED', 'READONLY'].includes(last.code))
+    return {
+      why: text(
+        'it has stopped after the error {0}. Treat that like a lost connection, and reconnect.',
+        last.code,
+      ),
+      failure: 'stopped',
+    };
+  if (missingWork.length > 0 && missingWork.every((work) => /^[PS]?SUBSCRIBE /.test(work)))
+    return {
+      why: text(
+        'it has not sent {0} again. Subscribe to all channels after each reconnect.',
+        workList(missingWork),
+      ),
+    };
+  return {
+    failure: isConsumer ? 'stopped' : undefined,
+    why:
+      missingWork.length > 0
+        ? text(
+            'the part of the program that sends {0} has stopped; only its log can tell why. If an error ended it, catch that in its loop or task, retry, and let its client reconnect.',
+            workList(missingWork),
+          )
+        : text(
+            'a part of the program has stopped. Catch connection errors where the program waits for data, and retry.',
+          ),
+  };
+}
+
+function fixedAddress(library: ClientLibrary | undefined, shape: Shape): Fix {
+  if (shape === 'replication')
+    return {
+      why: text(
+        'it uses a fixed address. Without sentinels, nothing tells programs which node is master now.',
+      ),
+    };
+  const line = library?.follow[shape];
+  return shape === 'sentinel'
+    ? {
+        why: text('it uses the fixed address of the old master.'),
+        how: text('Let it ask the sentinels for the master.'),
+        line,
+        failure: 'fixedSentinel',
+      }
+    : {
+        why: text('it does not follow the cluster’s redirections.'),
+        how: text('Use a cluster client.'),
+        line,
+        failure: 'fixedCluster',
+      };
+}

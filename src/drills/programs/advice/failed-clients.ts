@@ -1,0 +1,52 @@
+import type { ClientWork, ProgramImpact } from '../../../core/model/observed/program-impact';
+
+/**
+ * A process may use several client libraries, of which only one has failed.
+ * @returns the program once for each of those that failed, with only the work of that one
+ */
+export function failedClients(program: ProgramImpact): ProgramImpact[] {
+  const { clients = [] } = program;
+  if (clients.length < 2) return [program];
+  const all = clients.map((client) => withOnly(client, program));
+  const leftBehind = all.filter(({ waited = [], lostWrites }) => waited.length > 0 || lostWrites);
+  // Work is also missing if its task waits for another client.
+  const failed = leftBehind.length > 0 ? leftBehind : all.filter(({ missingWork = [] }) => missingWork[0]);
+  return failed.length > 0 ? failed : [program];
+}
+
+function withOnly(client: ClientWork, program: ProgramImpact): ProgramImpact {
+  const { library, work, closesAfterMs } = client;
+  const lostCommands = program.lostCommands?.filter(({ command }) =>
+    work.some((one) => one === command || one.startsWith(`${command} (database`)),
+  );
+  return {
+    ...program,
+    library,
+    work,
+    clients: [client],
+    behavior: { ...program.behavior, closesAfterMs },
+    waited: program.waited?.filter((one) =>
+      one.library === undefined ? work.includes(one.work ?? '') : one.library === library,
+    ),
+    missingWork: program.missingWork?.filter((one) => work.includes(one)),
+    lostCommands,
+    lostWrites: lostCommands?.reduce((sum, { certain }) => sum + certain, 0),
+  };
+}
+
+/** The longest time for which one of its blocking commands asked to wait; 0 if none has a limit. */
+export function longestWaitSeconds({ clients = [], waited = [] }: ProgramImpact): number {
+  const waits = [
+    ...clients.map(({ longestWaitMs }) => longestWaitMs),
+    ...waited.map(({ blockMs }) => blockMs),
+  ];
+  return Math.ceil(Math.max(0, ...waits.filter((ms) => ms !== undefined)) / 1000);
+}
+
+/** Its blocking commands that wait without a limit. No timeout is longer than that. */
+export const endlessWaits = ({ clients = [], waited = [] }: ProgramImpact): string[] => [
+  ...new Set([
+    ...waited.flatMap(({ work, blockMs }) => (blockMs === 0 && work) || []),
+    ...clients.flatMap(({ endlessWork = [] }) => endlessWork),
+  ]),
+];

@@ -1,0 +1,71 @@
+import type { ClientBehavior } from '../../core/model/observed/program-impact';
+import { plainClientName } from '../../core/model/parse/client-list';
+import { getOrCreate } from '../../core/model/util/cache';
+import type { ConnectionListener, ForwardedCommand } from './exchange';
+import { ArrivalTimes } from './work/arrival-times';
+
+/** Some clients give each connection a name of its own. */
+const MAX_NAMES = 1000;
+
+/**
+ * The interval at which requests for the slots count as a periodic refresh. Quicker ones follow a start or an error;
+ * slower ones are too slow for a failover, as the default of go-redis is. ms
+ */
+const REFRESH_MS = { least: 1000, most: 6000 };
+
+interface Refreshes {
+  readonly arrivals: ArrivalTimes;
+  /** When a request for the slots first followed another at such an interval, ms since 1970. */
+  periodicAt?: number;
+}
+
+/** Notices how clients follow a topology, by client name. They do that on connections that carry no work. */
+export class ClientOptions {
+  readonly #refreshes = new Map<string, Refreshes>();
+  readonly #listening = new Set<string>();
+
+  add(clientName: string, { subcommand, sentAt }: ForwardedCommand): void {
+    if (!subcommand || !/^(?:slots|nodes|shards)$/.test(subcommand) || this.#refreshes.size >= MAX_NAMES)
+      return;
+    const refreshes = getOrCreate(
+      this.#refreshes,
+      clientName,
+      (): Refreshes => ({ arrivals: new ArrivalTimes() }),
+    );
+    const gapMs = sentAt - refreshes.arrivals.lastAt;
+    if (gapMs >= REFRESH_MS.least && gapMs <= REFRESH_MS.most) refreshes.periodicAt ??= sentAt;
+    refreshes.arrivals.add(sentAt);
+  }
+
+  /** Hears a connection to a sentinel. */
+  openSentinel(): ConnectionListener {
+    let clientName = '';
+    return {
+      onCommand: (command) => {
+        clientName = plainClientName(command.clientName ?? clientName);
+        if (/^p?subscribe$/.test(command.name) && this.#listening.size < MAX_NAMES)
+          this.#listening.add(clientName);
+      },
+      onReply() {},
+      onUnknown() {},
+      onClientEnd() {},
+      onServerEnd() {},
+      onClose() {},
+    };
+  }
+
+  /** @param clientName undefined if all connections are those of one program */
+  of(clientName: string | undefined, faultAt: number, now: number): ClientBehavior {
+    const isOwn = (name: string): boolean => clientName === undefined || name === clientName;
+    const refreshesSlots = [...this.#refreshes].some(
+      // Lettuce's refresh stalls on a frozen master, so it may only show before the fault.
+      ([name, { arrivals, periodicAt = now }]) =>
+        isOwn(name) &&
+        (periodicAt < faultAt || (arrivals.isGoingOn(now) && arrivals.longestGapMs <= REFRESH_MS.most)),
+    );
+    return {
+      ...(refreshesSlots && { refreshesSlots }),
+      ...([...this.#listening].some(isOwn) && { listensToSentinels: true }),
+    };
+  }
+}

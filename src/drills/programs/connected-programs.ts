@@ -1,0 +1,193 @@
+import { errorMessage } from '../../core/model/failure';
+import type { ListedClient } from '../../core/model/parse/client-list';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { deepEqual } from '../../core/model/util/deep-equal';
+import type { TopologySource } from '../../core/monitor/topology-source';
+import { type ConnectedProgram, groupByProgram, mayBeSameProgram, programKey } from './program-identity';
+import { programsIn } from './sampled/unnamed-nodes';
+
+type Monitor = Pick<TopologySource, 'connectionTo' | 'log' | 'now'>;
+
+/**
+ * Time between two listings of a node's clients, ms. Listing thousands of connections blocks a server for milliseconds,
+ * so it is rare while their number, which every poll reports anyway, stays the same.
+ */
+const EVERY_MS = { changing: 2000, steady: 30_000 };
+
+/**
+ * A node with more connections is not asked. Each adds about 350 bytes to the reply, which over a slow tunnel would hold up
+ * the polls on the same connection until the node counts as down.
+ */
+const MAX_CLIENTS = 1000;
+
+/** A program that disconnects this soon after a node failed or changed its role probably did so because of that. ms */
+const AFFECTED_MS = 20_000;
+
+/** How long such a program stays in the list: as long as the dashboard's chart shows the failure. ms */
+const REMEMBERED_MS = 5 * 60_000;
+
+/** How long a program stays that has left around a failure of other nodes, ms. */
+const QUIT_MS = 10_000;
+
+const isOver = ({ goneAt, hasQuit }: ConnectedProgram, now: number): boolean =>
+  goneAt !== undefined && now - goneAt > (hasQuit ? QUIT_MS : REMEMBERED_MS);
+
+/** The connections of programs to a node; undefined if the node does not list them. */
+async function programsOn(
+  monitor: Monitor,
+  node: NodeSnapshot,
+  nodes: readonly NodeSnapshot[],
+): Promise<ListedClient[] | undefined> {
+  try {
+    const connection = await monitor.connectionTo(node.id);
+    return programsIn(String(await connection.run(['CLIENT', 'LIST'])), nodes);
+  } catch (error) {
+    // Polling reports a node that does not respond, and a user may lack the permission.
+    monitor.log.debug(`programs on ${node.name}: ${errorMessage(error)}`);
+    return undefined;
+  }
+}
+
+/** The programs that are connected to some nodes now. Nodes that do not respond have none. */
+export async function connectedPrograms(
+  monitor: Monitor & Pick<TopologySource, 'store'>,
+  nodes: readonly NodeSnapshot[],
+): Promise<ConnectedProgram[]> {
+  const listed = nodes.map(async (node) => ({
+    node: node.name,
+    clients:
+      (await programsOn(monitor, node, monitor.store.findNode(node.id)?.topology.nodes ?? nodes)) ?? [],
+  }));
+  return groupByProgram(await Promise.all(listed));
+}
+
+/** What is known of the clients of a responding data node. */
+interface Listing {
+  readonly node: string;
+  /** The server process and its role. If either changes, its clients are affected. */
+  readonly tenure: string;
+  clients: readonly ListedClient[];
+  /** The number of connections that the node reported before it was last asked. */
+  count?: number;
+  /** Whether that number was the same the time before. A new connection is not counted until it has introduced itself. */
+  steady?: boolean;
+  askedAt?: number;
+  asking?: boolean;
+}
+
+/** The programs that use a topology, and those that a failure has driven away. Has no timer: it follows the polls. */
+export class ProgramList {
+  readonly #monitor: Monitor;
+  #onListed: (() => void) | undefined;
+  /** By node id. */
+  #listings = new Map<string, Listing>();
+  /** When a node last failed, restarted or changed its role. */
+  #failedAt = Number.NEGATIVE_INFINITY;
+  /** By key, the programs that were connected to such a node then, and have not connected anew since. */
+  readonly #affected = new Set<string>();
+  #programs: readonly ConnectedProgram[] = [];
+  /** By key, when each listed program last connected to another node. */
+  #joinedAt = new Map<string, number>();
+  #stale = false;
+
+  /** @param onListed called when a node has listed its clients, so that {@link update} has something new */
+  constructor(monitor: Monitor, onListed: () => void) {
+    this.#monitor = monitor;
+    this.#onListed = onListed;
+  }
+
+  /** The programs as of the last {@link update}; the same array until they change. */
+  get current(): readonly ConnectedProgram[] {
+    return this.#programs;
+  }
+
+  /** Takes in the answers so far, and asks the nodes that are due without waiting for them. */
+  update({ nodes }: TopologySnapshot): void {
+    const now = this.#monitor.now();
+    const before = this.#listings;
+    this.#listings = new Map();
+    for (const node of nodes) {
+      if (node.answer.kind !== 'data') continue;
+      const { server, replication } = node.answer;
+      const tenure = `${server.runId} ${replication.role}`;
+      const known = before.get(node.id);
+      const clients = known?.clients ?? [];
+      const listing = known?.tenure === tenure ? known : { node: node.name, tenure, clients };
+      this.#listings.set(node.id, listing);
+      void this.#askIfDue(node, listing, server.connectedClients, now, nodes);
+    }
+    const failed = [...before].flatMap(([id, listing]) =>
+      this.#listings.get(id) === listing ? [] : listing,
+    );
+    if (now - this.#failedAt > AFFECTED_MS) this.#affected.clear();
+    if (failed.length > 0) this.#failedAt = now;
+    for (const program of groupByProgram(failed)) this.#affected.add(programKey(program));
+    if (failed.length > 0 || this.#stale || this.#programs.some((one) => isOver(one, now)))
+      this.#regroup(now);
+  }
+
+  /** Answers that are still on their way are no longer reported. */
+  dispose(): void {
+    this.#onListed = undefined;
+  }
+
+  async #askIfDue(
+    node: NodeSnapshot,
+    listing: Listing,
+    count: number,
+    now: number,
+    nodes: readonly NodeSnapshot[],
+  ): Promise<void> {
+    const same = count === listing.count;
+    const everyMs = same && listing.steady ? EVERY_MS.steady : EVERY_MS.changing;
+    if (listing.asking || (listing.askedAt !== undefined && now - listing.askedAt < everyMs)) return;
+    Object.assign(listing, { count, steady: same, askedAt: now, asking: true });
+    const clients = count > MAX_CLIENTS ? [] : await programsOn(this.#monitor, node, nodes);
+    listing.asking = false;
+    if (!clients) return;
+    listing.clients = clients;
+    this.#stale = true;
+    this.#onListed?.();
+  }
+
+  #regroup(now: number): void {
+    this.#stale = false;
+    const byKey = new Map<string, ConnectedProgram>();
+    for (const program of this.#programs) {
+      const goneAt = program.goneAt ?? (now - this.#failedAt <= AFFECTED_MS ? now : undefined);
+      if (goneAt === undefined || isOver(program, now)) continue;
+      const hasQuit = program.goneAt === undefined && !this.#affected.has(programKey(program));
+      byKey.set(programKey(program), { ...program, connections: {}, goneAt, ...(hasQuit && { hasQuit }) });
+    }
+    const earlier = new Map(this.#programs.map((program) => [programKey(program), program.connections]));
+    for (const program of groupByProgram(this.#listings.values())) {
+      const key = programKey(program);
+      if (Object.keys(program.connections).some((node) => !earlier.get(key)?.[node])) {
+        this.#affected.delete(key);
+        this.#joinedAt.set(key, now);
+      }
+      byKey.set(key, program);
+    }
+    for (const program of [...byKey.values()])
+      for (const former of this.#formerIdentities(program, [...byKey.values()]))
+        byKey.delete(programKey(former));
+    this.#joinedAt = new Map([...this.#joinedAt].filter(([key]) => byKey.has(key)));
+    const all = [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, program]) => program);
+    if (!deepEqual(all, this.#programs)) this.#programs = all;
+  }
+
+  /** The missing programs that have come back as this one, on a node that differs in whether it lists libraries. */
+  #formerIdentities(program: ConnectedProgram, all: readonly ConnectedProgram[]): ConnectedProgram[] {
+    const joinedAt = (one: ConnectedProgram): number => this.#joinedAt.get(programKey(one)) ?? 0;
+    const former = all.filter(
+      (one) =>
+        one.goneAt !== undefined &&
+        (one.isLibraryUnknown || program.isLibraryUnknown) &&
+        mayBeSameProgram(one, program) &&
+        joinedAt(program) > Math.max(joinedAt(one), one.goneAt - AFFECTED_MS),
+    );
+    const connections = Object.values(program.connections).reduce((sum, one) => sum + one, 0);
+    // Say two programs are missing, and this one has a single connection. It cannot be both, so both stay missing.
+    return connections >= former.length ? former : [];
+  }
+}

@@ -1,0 +1,114 @@
+import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
+import { addressOf, isProgram, type ListedClient } from '../../../core/model/parse/client-list';
+import type { MonitoredCommand } from '../../../core/model/parse/monitor';
+import { identityOf } from '../program-identity';
+
+/**
+ * Whether the program learned that the writes had succeeded. A server that continues also executes what was sent over
+ * connections that have been closed since, and a program that gave up on those has lost nothing.
+ * - `received`: the connection stayed open.
+ * - `likely`: it was open right afterwards, but not for long.
+ * - `unlikely`: it was not seen afterwards.
+ * - `unknown`: the writes may be those of another program, or were followed by WAIT.
+ */
+type Acknowledgment = 'received' | 'likely' | 'unlikely' | 'unknown';
+
+/** Writes that a master executed after it had been replaced. */
+export interface DroppedWrites {
+  readonly program: ProgramIdentity;
+  readonly node: string;
+  /** When the first was executed, ms since 1970. */
+  readonly at: number;
+  readonly writes: number;
+  readonly acknowledgment: Acknowledgment;
+  /** How many of them it began before it was replaced, and may have replicated in time. */
+  readonly inFlight?: number;
+}
+
+/** By then, a server has worked off and closed any connection that its client had closed before. ms */
+export const STAYED_MS = 200;
+
+/**
+ * How long a program may still read the replies of a master that it has left. ioredis closes only its own direction at
+ * first, and the other after 2 s (`disconnectTimeout`). A server cannot tell that from a closed connection. ms
+ */
+export const LINGER_MS = 2500;
+
+/** By then, a server that continues has executed all that was waiting for it. ms */
+const BACKLOG_MS = 1000;
+
+interface Writer {
+  readonly at: number;
+  writes: number;
+  inFlight: number;
+  /** When the server last listed it. */
+  listedAt?: number;
+  waits?: boolean;
+}
+
+/** Counts the writes of each connection to a replaced master. A script counts as one. */
+export class WriteTally {
+  readonly #node: string;
+  readonly #isWrite: (command: string) => boolean;
+  readonly #clients = new Map<string, ListedClient>();
+  /** By address. */
+  readonly #writers = new Map<string, Writer>();
+  /** The connection of the last command, until that has been counted. */
+  #caller: string | undefined;
+  #firstAt: number | undefined;
+
+  constructor(node: string, isWrite: (command: string) => boolean) {
+    this.#node = node;
+    this.#isWrite = isWrite;
+  }
+
+  /**
+   * @param isInFlight whether the server began it before it was replaced, and only answered afterwards
+   * @returns whether it was the first write of its connection
+   */
+  add({ at, source, name }: MonitoredCommand, isInFlight = false): boolean {
+    this.#firstAt ??= at;
+    if (source !== 'lua') this.#caller = source;
+    const caller = this.#caller;
+    if (caller === undefined) return false;
+    const known = this.#writers.get(caller);
+    if (known && name === 'wait') known.waits = true;
+    if (!this.#isWrite(name)) return false;
+    this.#caller = undefined;
+    const writer = known ?? { at, writes: 0, inFlight: 0 };
+    writer.writes++;
+    if (isInFlight) writer.inFlight++;
+    this.#writers.set(caller, writer);
+    return !known;
+  }
+
+  /** @param at ms since 1970 */
+  listed(clients: readonly ListedClient[], at: number): void {
+    for (const client of clients) {
+      this.#clients.set(addressOf(client), client);
+      const writer = this.#writers.get(addressOf(client));
+      if (writer && !client.closing) writer.listedAt = at;
+    }
+  }
+
+  get dropped(): DroppedWrites[] {
+    return [...this.#writers].flatMap(([address, writer]): DroppedWrites[] => {
+      const client = this.#clients.get(address);
+      const found = { node: this.#node, at: writer.at, writes: writer.writes, inFlight: writer.inFlight };
+      if (client)
+        return isProgram(client)
+          ? [{ ...found, program: identityOf(client), acknowledgment: acknowledgmentOf(writer) }]
+          : [];
+      // Some programs connect for each request, so that they are never listed.
+      if (writer.at - (this.#firstAt ?? writer.at) < BACKLOG_MS) return [];
+      const program = { name: '', library: '', user: '', host: address.slice(0, address.lastIndexOf(':')) };
+      return [{ ...found, program, acknowledgment: 'received' }];
+    });
+  }
+}
+
+function acknowledgmentOf({ at, listedAt, waits }: Writer): Acknowledgment {
+  if (listedAt === undefined) return 'unlikely';
+  if (waits) return 'unknown';
+  return listedAt - at >= STAYED_MS ? 'received' : 'likely';
+}

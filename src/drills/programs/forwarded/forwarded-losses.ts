@@ -1,0 +1,93 @@
+import type { ProgramImpact } from '../../../core/model/observed/program-impact';
+import { getOrCreate } from '../../../core/model/util/cache';
+import type { ForwardedCommand, ForwardedReply } from '../exchange';
+import { LINGER_MS } from './dropped-writes';
+import { commandPattern } from './pattern-trackers';
+
+/** A later reply may not reach the program: GLIDE gives up after 250 ms by default, and keeps its connection. ms */
+const PROMPT_REPLY_MS = 200;
+
+/** A WAIT that follows a write more closely than this belongs to it. ms */
+const CONFIRMED_WITHIN_MS = 100;
+
+/**
+ * Command patterns that are told apart among lost writes. Further ones, as of random keys, are counted by their
+ * command alone.
+ */
+const MAX_LOST_PATTERNS = 50;
+
+/** Writes that a replaced master acknowledged, by command and key pattern. */
+export class LostWrites {
+  readonly #counts = new Map<string, { certain: number; possible: number }>();
+
+  get total(): number {
+    return [...this.#counts.values()].reduce((sum, { certain, possible }) => sum + certain + possible, 0);
+  }
+
+  get facts(): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands'> {
+    const lostCommands = [...this.#counts]
+      .map(([command, counts]) => ({ command, ...counts }))
+      .sort((a, b) => b.certain + b.possible - a.certain - a.possible);
+    const lostWrites = lostCommands.reduce((sum, one) => sum + one.certain, 0);
+    return {
+      lostWrites,
+      ...(this.total > lostWrites && { possiblyLostWrites: this.total - lostWrites }),
+      ...(lostCommands.length > 0 && { lostCommands }),
+    };
+  }
+
+  add(pattern: string, certain: number, possible: number): void {
+    const hasRoom = this.#counts.has(pattern) || this.#counts.size < MAX_LOST_PATTERNS;
+    const label = hasRoom ? pattern : pattern.replace(/ .*/, '');
+    const count = getOrCreate(this.#counts, label, () => ({ certain: 0, possible: 0 }));
+    count.certain += certain;
+    count.possible += possible;
+  }
+
+  addAll(other: LostWrites): void {
+    for (const [pattern, { certain, possible }] of other.#counts) this.add(pattern, certain, possible);
+  }
+
+  clear(): void {
+    this.#counts.clear();
+  }
+}
+
+/** What a replaced master has acknowledged on one connection. */
+export class ConnectionLosses {
+  readonly #settled = new LostWrites();
+  /** The latest writes, which a WAIT may still follow. */
+  readonly #latest = new LostWrites();
+  #latestAt = Number.NEGATIVE_INFINITY;
+
+  /**
+   * @param isWrite false for a script, which may have changed nothing, as may a write that returns nothing
+   * @param leftAt when the client closed the connection, if it has
+   */
+  add(command: ForwardedCommand, { at, kind }: ForwardedReply, isWrite: boolean, leftAt?: number): void {
+    if (leftAt !== undefined && at - leftAt > LINGER_MS) return;
+    this.#settleBefore(command);
+    const isCertain =
+      isWrite && kind === 'value' && leftAt === undefined && at - command.sentAt < PROMPT_REPLY_MS;
+    this.#latest.add(commandPattern(command), Number(isCertain), Number(!isCertain));
+    this.#latestAt = at;
+  }
+
+  /** A program that asks for replicas, and does not get them, knows that its last writes are not safe. */
+  endWait(wait: ForwardedCommand, replicas = 0): void {
+    this.#settleBefore(wait);
+    if (replicas >= (wait.replicas ?? 0)) this.#settled.addAll(this.#latest);
+    this.#latest.clear();
+  }
+
+  addTo(all: LostWrites): void {
+    all.addAll(this.#settled);
+    all.addAll(this.#latest);
+  }
+
+  #settleBefore({ sentAt }: ForwardedCommand): void {
+    if (sentAt - this.#latestAt < CONFIRMED_WITHIN_MS) return;
+    this.#settled.addAll(this.#latest);
+    this.#latest.clear();
+  }
+}

@@ -1,0 +1,204 @@
+import type { ClientBehavior, ProgramIdentity, Refusal } from '../../../core/model/observed/program-impact';
+import { stemOf } from '../../../core/model/slots/key-names';
+import { getOrCreate } from '../../../core/model/util/cache';
+import type { ProgramState } from '../evidence';
+import type { ForwardedCommand } from '../exchange';
+import { identityOf, programKey } from '../program-identity';
+import type { Workload } from '../work/workload';
+import { ClientLibraries } from './client-work';
+import type { ConnectionLosses } from './forwarded-losses';
+import type { LeftConnection } from './left-connection';
+import { type PatternTracker, PatternTrackers } from './pattern-trackers';
+import { ProgramPace } from './program-pace';
+import { SubscribedChannels, type Subscriptions } from './subscribed-channels';
+
+/** What is known about one program from its commands and their replies. */
+export interface ProgramTraffic {
+  identity: ProgramIdentity;
+  /** By kind of work and shard. */
+  readonly workloads: Map<string, Workload>;
+  readonly trackers: PatternTrackers;
+  readonly channels: SubscribedChannels;
+  readonly clients: ClientLibraries;
+  readonly pace: ProgramPace;
+  /** By node and code, the most recent last. */
+  readonly refusals: Map<string, Refusal>;
+  /** Writes that a replaced master acknowledged. */
+  readonly losses: Map<TrafficConnection, ConnectionLosses>;
+  /** How it was doing when its time to move was up, and the connections that it seemed to have left by then. */
+  atRelease?: ProgramState | undefined;
+  left: LeftConnection[];
+  behavior: ClientBehavior;
+  /** Its open connections that have done work, and the most at a time. */
+  readonly connections: Set<TrafficConnection>;
+  mostConnections: number;
+  /** When a connection last began work that was new to it, ms since 1970. */
+  openedAt: number;
+  /** Whether one of its connections could not be followed. */
+  isUnreadable: boolean;
+  /** Until when it may still read replies on a connection that it has left, ms since 1970. */
+  lingersUntil: number;
+}
+
+/** A workload, and the program that it belongs to. */
+export interface Work {
+  readonly program: ProgramTraffic;
+  readonly workload: Workload;
+}
+
+export interface OpenedConnection {
+  readonly node: string;
+  readonly host: string;
+  unanswered(): readonly ForwardedCommand[];
+}
+
+export interface TrafficConnection extends OpenedConnection {
+  name: string;
+  library: string;
+  libraryVersion: string;
+  /** What it has done, by kind of work and shard. */
+  readonly work: Map<string, Work>;
+  /** The entry of `work` that was last looked up, which the reply and often the next command need again. */
+  lastWork?: (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: Work }) | undefined;
+  /** When the connection last sent each tracked command, ms since 1970. */
+  readonly trackers: Map<PatternTracker, number>;
+  /** When it was first and last given work, ms since 1970. */
+  firstUsedAt: number;
+  usedAt: number;
+  database: number;
+  readonly subscriptions: Subscriptions;
+  /** Where it is blocked or subscribed, and where it has ever been. */
+  readonly waitsIn: Set<Workload>;
+  readonly waitedIn: Set<Workload>;
+  /** The writes of its open transaction, by command and key. */
+  queued: ForwardedCommand[];
+  /** The shard of each transaction that has not been answered, by its EXEC. */
+  readonly transactions: Map<ForwardedCommand, number | undefined>;
+  /** Its latest command that had a key. */
+  lastKeyed?: ForwardedCommand;
+  isUnreadable?: boolean;
+  hasQuit?: boolean;
+  /** Whether the server is no longer at its other end. */
+  isCutOff?: boolean;
+  cutOffAt?: number;
+  isPaused?: boolean;
+  left?: LeftConnection | undefined;
+  /** When the client closed it, ms since 1970. */
+  leftAt?: number;
+}
+
+/** The name and version of a connection's library; empty if it has not introduced itself. */
+export const libraryOf = ({ library, libraryVersion }: TrafficConnection): string =>
+  library && `${library} ${libraryVersion}`.trim();
+
+/** What is known about the programs before they connect. */
+export interface Naming {
+  /** The command that started them. A program without a client name is called by it. */
+  readonly command?: string | undefined;
+  /** Whether all connections count as that one program, whatever their names. */
+  readonly isOneProgram?: boolean | undefined;
+  /** The user that they are told to log in as. */
+  readonly user?: string | undefined;
+}
+
+/** Decides which program a connection and its work belong to. */
+export class TrafficPrograms {
+  readonly #programs = new Map<string, ProgramTraffic>();
+  readonly #naming: Naming;
+
+  constructor(naming: Naming) {
+    this.#naming = naming;
+  }
+
+  get all(): ProgramTraffic[] {
+    return [...this.#programs.values()];
+  }
+
+  forget(isOver: (program: ProgramTraffic) => boolean): void {
+    for (const [key, program] of this.#programs) if (isOver(program)) this.#programs.delete(key);
+  }
+
+  /** The program whose name a connection has, if that has done any work. */
+  find(connection: TrafficConnection): ProgramTraffic | undefined {
+    return this.#programs.get(this.#keyOf(connection));
+  }
+
+  /** The program that a connection belongs to. Unlike `find`, this adds the program if it is new. */
+  of(connection: TrafficConnection): ProgramTraffic {
+    const identity = { ...this.#identityOf(connection), library: libraryOf(connection) };
+    const program = getOrCreate(this.#programs, this.#keyOf(connection), () => ({
+      identity,
+      workloads: new Map(),
+      pace: new ProgramPace(),
+      refusals: new Map(),
+      trackers: new PatternTrackers(),
+      channels: new SubscribedChannels(),
+      clients: new ClientLibraries(),
+      losses: new Map(),
+      left: [],
+      behavior: {},
+      connections: new Set<TrafficConnection>(),
+      mostConnections: 0,
+      openedAt: 0,
+      isUnreadable: false,
+      lingersUntil: 0,
+    }));
+    if (program.identity.library === '') program.identity = identity;
+    return program;
+  }
+
+  /** Finds the workload for work that is new to a connection. */
+  assign(
+    connection: TrafficConnection,
+    key: string,
+    command: ForwardedCommand,
+    create: () => Workload,
+  ): Work {
+    const program = this.#formerNamesake(connection, key, command) ?? this.of(connection);
+    const workload = getOrCreate(program.workloads, key, create);
+    if (connection.leftAt === undefined) program.connections.add(connection);
+    program.mostConnections = Math.max(program.mostConnections, program.connections.size);
+    program.openedAt = command.sentAt;
+    return { program, workload };
+  }
+
+  /** Forgets whose work a connection has done, because it is closed or has another name. */
+  release(connection: TrafficConnection): void {
+    for (const { program } of connection.work.values()) program.connections.delete(connection);
+  }
+
+  /**
+   * Some programs, such as RQ, name only their first connection. So one without a name continues the commands and keys of a
+   * named program that has lost all of its own, unless programs without a name were doing that work too.
+   */
+  #formerNamesake(
+    connection: TrafficConnection,
+    key: string,
+    { name, key: usedKey = '' }: ForwardedCommand,
+  ): ProgramTraffic | undefined {
+    if (connection.name !== '' || this.find(connection)?.workloads.get(key)?.isExpected) return undefined;
+    return this.all.find(({ identity, workloads, connections }) => {
+      const workload = workloads.get(key);
+      return (
+        workload?.isExpected &&
+        workload.keys.has(name) &&
+        stemOf(workload.keys.get(name) ?? '') === stemOf(usedKey) &&
+        identity.host === connection.host &&
+        identity.library.split(' ', 1)[0] === connection.library &&
+        [...connections].every((one) => one.name === '' || one.isCutOff)
+      );
+    });
+  }
+
+  #identityOf({ name, library, host }: TrafficConnection): ProgramIdentity {
+    const { command, isOneProgram, user = '' } = this.#naming;
+    return {
+      ...identityOf({ name: isOneProgram ? '' : name, library, user, host }),
+      ...(command && { command }),
+    };
+  }
+
+  #keyOf(connection: TrafficConnection): string {
+    return this.#naming.isOneProgram ? '' : programKey(this.#identityOf(connection));
+  }
+}

@@ -1,0 +1,52 @@
+import type { ProgramIdentity } from '../../core/model/observed/program-impact';
+import type { ListedClient } from '../../core/model/parse/client-list';
+import { bullQueueOf } from './bullmq';
+
+/** A program that is connected now, or was until a failure. */
+export interface ConnectedProgram extends ProgramIdentity {
+  /** The number of its connections by the name of the node. */
+  readonly connections: Readonly<Record<string, number>>;
+  /** Since when no responding node has listed it, ms since 1970. */
+  readonly goneAt?: number;
+  /** Set if it has left although none of its nodes had failed, so it was probably ended on purpose. */
+  readonly hasQuit?: boolean;
+  /** Set if one of its nodes lists no client libraries. */
+  readonly isLibraryUnknown?: true;
+}
+
+/** The program that a connection belongs to. The workers and listeners of a BullMQ queue count as one. */
+export const identityOf = ({ name, library, user, host }: ProgramIdentity): ProgramIdentity => ({
+  name: bullQueueOf(name)?.stem ?? name,
+  library,
+  user,
+  host,
+});
+
+/** Equal for the connections of one program. */
+export const programKey = ({ name, library, user, host }: ProgramIdentity): string =>
+  JSON.stringify([name, library, user, host]);
+
+/** Turns the connections of each node into programs. */
+export function groupByProgram(
+  nodes: Iterable<{ readonly node: string; readonly clients: readonly ListedClient[] }>,
+): ConnectedProgram[] {
+  const programs = new Map<string, ConnectedProgram & { connections: Record<string, number> }>();
+  for (const { node, clients } of nodes)
+    for (const client of clients) {
+      const identity = identityOf(client);
+      const key = programKey(identity);
+      const program = programs.get(key) ?? { ...identity, connections: {} };
+      program.connections[node] = (program.connections[node] ?? 0) + 1;
+      programs.set(key, client.isLibraryUnknown ? { ...program, isLibraryUnknown: true } : program);
+    }
+  return [...programs.values()];
+}
+
+/** Equal for programs that an old server cannot tell apart. */
+export const keyWithoutLibrary = (program: ProgramIdentity): string =>
+  programKey({ ...program, library: '' });
+
+/** Whether two identities are equal, or differ only in that one of them has no library. */
+export const mayBeSameProgram = (a: ProgramIdentity, b: ProgramIdentity): boolean =>
+  keyWithoutLibrary(a) === keyWithoutLibrary(b) &&
+  (a.library === b.library || a.library === '' || b.library === '');

@@ -1,0 +1,324 @@
+import { formatCount, formatDuration } from '../../core/model/format';
+import type { ProgramIdentity, ProgramImpact } from '../../core/model/observed/program-impact';
+import { OUTCOMES } from '../../core/model/observed/program-impact';
+import { TERMINAL_NAME } from '../../core/model/parse/client-list';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { bullQueueOf } from './bullmq';
+import { describeLock } from './locks/stuck-lock';
+import { describeChanged, describeStopped } from './work/work-report';
+
+/** Shorter interruptions cannot be told from the time between two samples. ms */
+export const NOTICED_MS = 700;
+
+/** Whether it has had its time, and still asks in vain for a lock. */
+export const isLockedOut = ({ stuckLocks = [], cutShort }: ProgramImpact): boolean =>
+  !cutShort && stuckLocks.some(({ state }) => state !== 'held');
+
+/** Whether a program got through an event: `survived` only if it was seen to work again, and nothing speaks against it. */
+export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 'unknown' {
+  const { outcome, hung, lostWrites, possiblyLostWrites, missingConnections, suspectedError, name } = program;
+  if (
+    (outcome === 'gone' && !program.cutShort && !program.isAmbiguous) ||
+    hung ||
+    lostWrites ||
+    isLockedOut(program)
+  )
+    return 'failed';
+  const isDoubtful =
+    outcome === 'idle' ||
+    program.cutShort ||
+    program.isAmbiguous ||
+    lostWrites === undefined ||
+    possiblyLostWrites ||
+    suspectedError ||
+    program.missingConsumers ||
+    program.missingWork ||
+    program.limitedWork ||
+    program.stuckLocks ||
+    program.unreadable ||
+    // Say 3 of 5 connections are back. With a client name, that may be a pool that has shrunk.
+    // Without one, the other two may be separate programs that have failed.
+    (missingConnections && name === '');
+  return isDoubtful ? 'unknown' : 'survived';
+}
+
+const rankOf = (program: ProgramImpact): number =>
+  OUTCOMES.indexOf(program.outcome) + (programVerdict(program) === 'failed' ? 0 : OUTCOMES.length);
+
+/** Sorts programs by how they fared. */
+export const worstFirst = (a: ProgramImpact, b: ProgramImpact): number =>
+  rankOf(a) - rankOf(b) || b.silentMs - a.silentMs;
+
+/** Whether anything is known about a program, beyond that it was connected. */
+export const wasObserved = ({
+  outcome,
+  lostWrites,
+  possiblyLostWrites,
+  stuckLocks,
+}: ProgramImpact): boolean =>
+  outcome !== 'idle' || Boolean(lostWrites) || Boolean(possiblyLostWrites) || Boolean(stuckLocks);
+
+/** Whether a program that was working did not survive, or may not have. */
+export const hasTrouble = (programs: readonly ProgramImpact[]): boolean =>
+  programs.some((one) => wasObserved(one) && programVerdict(one) !== 'survived');
+
+/** Whether it has neither a client name nor a command to be called by. */
+export const isUnnamed = ({ name, command }: ProgramIdentity): boolean => name === '' && !command;
+
+/** go-redis adds the version of Go to its name, as in `go-redis(,go1.26.3)`. */
+const plainLibrary = (library: string): string => library.replace(/\(,go[^)]*\)/, '');
+
+const libraryName = (library: string): string => plainLibrary(library).split(' ', 1)[0] ?? '';
+
+/** The name that a program gave itself, or the best there is. */
+export function programName({ name, command, library, host }: ProgramIdentity): Text | string {
+  const queue = bullQueueOf(name)?.queue;
+  if (queue !== undefined) return text('BullMQ queue {0}', queue);
+  if (name === TERMINAL_NAME) return text('your terminal');
+  if (name !== '') return name;
+  if (command) return command;
+  return library === ''
+    ? text('unnamed program at {0}', host)
+    : text('unnamed {0} program at {1}', libraryName(library), host);
+}
+
+/** A shell, an interpreter, or a script whose name says only that it starts something. */
+const LAUNCHER =
+  /^(?:(?:ba|da|z)?sh|env|node|python[\d.]*|php[\d.]*|ruby|java|(?:run|start|(?:docker-)?entrypoint)\.(?:sh|cmd|bat))$/;
+
+/** Whether all that it could be called by is a command such as `java` or `run.sh`. */
+export const hasOnlyLauncher = ({ name, command = '' }: ProgramIdentity): boolean =>
+  name === '' && command.split(' ').every((word) => LAUNCHER.test(word));
+
+/** `programName` for the start of a sentence. A program without a name needs its address only if others look like it. */
+export function programTitle(program: ProgramIdentity, all: readonly ProgramIdentity[]): Text | string {
+  if (hasOnlyLauncher(program)) {
+    if (program.builtWith) return text('Your {0} program', program.builtWith);
+    if (all.length === 1) return text('Your program');
+  }
+  const libraryOf = ({ library }: ProgramIdentity): string => libraryName(library);
+  const library = libraryOf(program);
+  const alike = all.filter((one) => library === '' || (isUnnamed(one) && libraryOf(one) === library));
+  if (!isUnnamed(program) || alike.length > 1) return programName(program);
+  return library === '' ? text('Your program') : text('Your {0} program', library);
+}
+
+/** A sentence names this much work. */
+const MAX_LISTED = 3;
+
+export const workList = (all: readonly string[]): Text | string =>
+  all.length > MAX_LISTED
+    ? text('{0} and {1} more', all.slice(0, MAX_LISTED).join(', '), all.length - MAX_LISTED)
+    : all.join(', ');
+
+/** Which work keeps a program from having survived, if that is known. */
+export function workTroubles(program: ProgramImpact): Text[] {
+  const { ending, node, refusals, stoppedWork = [], changedWork = [], missingWork: [worst] = [] } = program;
+  const code = refusals.findLast((refusal) => refusal.node === node)?.code;
+  if (ending === 'refused') return worst && code ? [text('{0} now gets {1}', worst, code)] : [];
+  if (program.limitedWork)
+    return [
+      text(
+        '{0} was not judged, because the drill’s own requests hit a rate limit',
+        workList(program.limitedWork),
+      ),
+    ];
+  const all = program.stuckLocks?.map(describeLock) ?? [
+    ...stoppedWork.map(describeStopped),
+    ...changedWork.map(describeChanged),
+  ];
+  return all.slice(0, MAX_LISTED);
+}
+
+/** What happened to a program, in a few words. */
+function programOutcome(program: ProgramImpact): Text {
+  const {
+    outcome,
+    node = '?',
+    ending,
+    refusals,
+    silentMs,
+    hung,
+    missingConnections,
+    suspectedError,
+  } = program;
+  const missingWork = workList(program.missingWork ?? []);
+  const trouble = joinTexts(workTroubles(program), '; ');
+  if (outcome === 'idle' && !program.stuckLocks) return text('sent too little, so the effect is unknown');
+  if (program.isAmbiguous)
+    return text(
+      'cannot be told from another program, because servers before Redis 7.2 do not list client libraries',
+    );
+  if (program.cutShort && !hung) return text('the drill ended too early to tell whether it recovers');
+  if (outcome === 'gone') {
+    const after = formatDuration(silentMs);
+    if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', after);
+    if (ending === 'stopped' && trouble) return text('not back after {0}: {1}', after, trouble);
+    if (ending === 'stopped' && program.missingConsumers)
+      return text('not back after {0}: fewer of its connections send {1} than before', after, missingWork);
+    if (ending === 'stopped') return text('not back after {0}: it no longer sends {1}', after, missingWork);
+    if (ending === 'silent' && program.waited?.some(({ on }) => on === 'oldMaster'))
+      return text('not back after {0}: it still waits for the old master', after);
+    if (ending === 'silent')
+      return text(
+        'not back after {0}: it is connected to {1}, but sends no commands or gets no replies',
+        after,
+        node,
+      );
+    const code = refusals.findLast((refusal) => refusal.node === node)?.code ?? '';
+    const whose = code === 'READONLY' && program.via ? text('the old master') : node;
+    const refused = text('not back after {0}: {1} refuses its commands ({2})', after, whose, code);
+    return program.missingWork?.[0] ? text('{0}, such as {1}', refused, program.missingWork[0]) : refused;
+  }
+  if (hung) return text('hung until the fault was undone');
+  if (program.unreadable) return text('its traffic could not be analyzed, so the effect is unknown');
+  if (suspectedError) return text('may still get {0} errors from {1}', suspectedError, node);
+  if (trouble) return trouble;
+  if (missingWork) return text('may not have resumed sending {0}: no such command was seen', missingWork);
+  if (program.missingConsumers)
+    return text('back on {0}, but with fewer connections waiting for data than before', node);
+  if (missingConnections) return text('back on {0}, but without {1} connections', node, missingConnections);
+  if (outcome === 'back') return text('back on {0}', node);
+  return program.pauseMs
+    ? text('works, but sends too seldom to show a short interruption')
+    : text('not interrupted');
+}
+
+function lossCell({ lostWrites, possiblyLostWrites = 0 }: ProgramImpact): Text | string {
+  return lostWrites === undefined ? text('unknown') : countRange(lostWrites, possiblyLostWrites);
+}
+
+/** A range from 0 would read as a loss, although there may have been none. */
+export function countRange(certain: number, possible: number): Text | string {
+  if (possible === 0) return formatCount(certain);
+  if (certain === 0) return text('possibly up to {0}', formatCount(possible));
+  return text('{0} to {1}', formatCount(certain), formatCount(certain + possible));
+}
+
+function lossWords({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
+  if (lostWrites && possiblyLostWrites)
+    return text(
+      'lost {0} to {1} acknowledged writes',
+      formatCount(lostWrites),
+      formatCount(lostWrites + possiblyLostWrites),
+    );
+  if (lostWrites === 1) return text('lost 1 acknowledged write');
+  if (lostWrites) return text('lost {0} acknowledged writes', formatCount(lostWrites));
+  if (possiblyLostWrites) return text('may have lost up to {0} writes', formatCount(possiblyLostWrites));
+  return lostWrites === 0 ? text('lost no write') : text('may have lost writes');
+}
+
+/** What happened to a program, on one line that follows its name. */
+export function programSummary(program: ProgramImpact): Text {
+  const { outcome, silentMs } = program;
+  if (!wasObserved(program)) return programOutcome(program);
+  return outcome === 'back' && !program.isAmbiguous
+    ? text(
+        '{0}; interrupted for {1}; {2}',
+        programOutcome(program),
+        formatDuration(silentMs),
+        lossWords(program),
+      )
+    : text('{0}; {1}', programOutcome(program), lossWords(program));
+}
+
+const PROGRAM_COLUMNS = [
+  text('Program'),
+  text('Connections'),
+  text('Commands before'),
+  text('Interrupted for'),
+  text('Lost writes'),
+  text('Afterwards'),
+  text('Refused commands'),
+  text('Not judged'),
+];
+
+/** Where a program's connections come from, and with what. */
+export const identityFacts = ({ library, user, host }: ProgramIdentity): (Text | string)[] => [
+  ...(library === '' ? [] : [plainLibrary(library)]),
+  ...(user === '' || user === 'default' ? [] : [text('as {0}', user)]),
+  text('from {0}', host),
+];
+
+/** The connections of a program: how many, with which library, as whom and from where. */
+const connectionFacts = (count: number, program: ProgramIdentity): Text | string =>
+  joinTexts([`${count}`, ...identityFacts(program)], ' · ') ?? '';
+
+/** One program in a report, with a cell for each of {@link PROGRAM_COLUMNS}. */
+export function programRow(
+  program: ProgramImpact,
+  all: readonly ProgramImpact[] = [program],
+): (Text | string)[] {
+  const { connections, perSecond, outcome, silentMs, pauseMs = NOTICED_MS, refusals } = program;
+  const silent = silentMs > 0 ? formatDuration(silentMs) : text('less than {0}', formatDuration(pauseMs));
+  return [
+    hasOnlyLauncher(program) ? programTitle(program, all) : programName(program),
+    connectionFacts(connections, program),
+    perSecond === undefined || outcome === 'idle' ? '' : text('{0} per second', rounded(perSecond)),
+    outcome === 'idle' || program.isAmbiguous ? '' : silent,
+    wasObserved(program) ? lossCell(program) : '',
+    programOutcome(program),
+    joinTexts(
+      refusals.map(({ node, code, times, doubtful }) =>
+        doubtful
+          ? text('perhaps {0} × {1} by {2}', formatCount(times), code, node)
+          : text('{0} × {1} by {2}', formatCount(times), code, node),
+      ),
+      ', ',
+    ) ?? '',
+    unjudgedCell(program),
+  ];
+}
+
+function unjudgedCell({
+  unjudgedWork,
+  limitedWork,
+  abandonedWrites,
+  withoutKeys,
+}: ProgramImpact): Text | string {
+  const all = [
+    ...(withoutKeys ? [text('its keys, because MONITOR could not be used')] : []),
+    ...(unjudgedWork ? [text('too rare, or finished: {0}', workList(unjudgedWork))] : []),
+    ...(limitedWork ? [text('behind a rate limit: {0}', workList(limitedWork))] : []),
+    ...(abandonedWrites
+      ? [text('{0} writes that it left behind on the old master', formatCount(abandonedWrites))]
+      : []),
+  ];
+  return joinTexts(all, '; ') ?? '';
+}
+
+/** The table of a report, without the columns that would be empty. */
+export function programTable(programs: readonly ProgramImpact[]): {
+  readonly head: readonly Text[];
+  readonly rows: readonly (readonly (Text | string)[])[];
+} {
+  const rows = programs.map((program) => programRow(program, programs));
+  const isUsed = (_: unknown, column: number): boolean => rows.some((row) => row[column] !== '');
+  return { head: PROGRAM_COLUMNS.filter(isUsed), rows: rows.map((row) => row.filter(isUsed)) };
+}
+
+function rounded(rate: number): string {
+  if (rate < 0.1) return '< 0.1';
+  return rate < 10 ? rate.toFixed(1) : formatCount(Math.round(rate));
+}
+
+/** Shown instead of the table. */
+export const NO_PROGRAMS = text(
+  'None of your programs was connected. Start one that uses this topology, and the next report shows how long it was interrupted, on which node it continued, and which commands were refused.',
+);
+
+/** How programs are observed, for readers who want to know what the figures mean. */
+const PROGRAMS_METHOD = text(
+  'Your programs are observed from the server side: four times a second, each data node lists its clients (CLIENT LIST). Connections with the same name, library, user and address count as one program. Once a master has been replaced, its replies do not count as successful, and the writes that it accepts count as lost (they are recorded with MONITOR, without their values). Servers count refused commands for all clients together, so the numbers may include commands of other programs.',
+);
+
+const FORWARDED_METHOD = text(
+  'Programs whose connections passed through Topology Lab were judged by their commands and replies; values are not kept. Writes that a replaced master acknowledged count as lost. If the reply took 200 ms or more, or the command may have changed nothing, they count as possibly lost.',
+);
+
+/** How these programs were observed. */
+export function methodFor(programs: readonly ProgramImpact[]): Text {
+  if (!programs.some(({ via }) => via)) return PROGRAMS_METHOD;
+  if (programs.every(({ via }) => via)) return FORWARDED_METHOD;
+  return joinTexts([FORWARDED_METHOD, PROGRAMS_METHOD], ' ') ?? FORWARDED_METHOD;
+}

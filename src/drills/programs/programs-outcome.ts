@@ -1,0 +1,119 @@
+import { formatCount, formatDuration } from '../../core/model/format';
+import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import {
+  hasOnlyLauncher,
+  isLockedOut,
+  isUnnamed,
+  NOTICED_MS,
+  programName,
+  programTitle,
+  programVerdict,
+  wasObserved,
+  workTroubles,
+  worstFirst,
+} from './program-impact';
+
+/** A headline names this many programs. */
+const MAX_NAMED = 3;
+
+const nameInSentence = (program: ProgramImpact): Text | string =>
+  program.builtWith && hasOnlyLauncher(program)
+    ? text('your {0} program', program.builtWith)
+    : programName(program);
+
+function namesOf(programs: readonly ProgramImpact[]): Text | string {
+  const names = joinTexts(programs.slice(0, MAX_NAMED).map(nameInSentence), ', ') ?? '';
+  return programs.length > MAX_NAMED ? text('{0} and {1} more', names, programs.length - MAX_NAMED) : names;
+}
+
+/** The writes that a program lost, to follow its name in a headline; undefined if it is not known to have lost any. */
+function headlineLoss({ lostWrites = 0, possiblyLostWrites = 0 }: ProgramImpact): Text | undefined {
+  const least = formatCount(lostWrites);
+  const most = formatCount(lostWrites + possiblyLostWrites);
+  if (lostWrites === 0) return possiblyLostWrites ? text('may have lost up to {0} writes', most) : undefined;
+  return possiblyLostWrites ? text('lost {0} to {1} writes', least, most) : text('lost {0} writes', least);
+}
+
+/** Such as "shop hung for 37 s." If it lost writes, the time includes that in which a replaced master answered it. */
+function failureSentence(program: ProgramImpact, all: readonly ProgramImpact[]): Text {
+  const { outcome, cutShort, hung, silentMs, pauseMs = NOTICED_MS } = program;
+  const name = programTitle(program, all);
+  const loss = headlineLoss(program);
+  const time = silentMs > 0 ? formatDuration(silentMs) : text('less than {0}', formatDuration(pauseMs));
+  if (program.isAmbiguous && loss) return text('{0} may have been interrupted, and {1}.', name, loss);
+  if (isLockedOut(program) && !hung && (outcome !== 'gone' || program.ending === 'stopped'))
+    return loss
+      ? text('{0} no longer gets a lock, and {1}.', name, loss)
+      : text('{0} no longer gets a lock.', name);
+  if (outcome === 'gone' && !cutShort)
+    return loss ? text('{0} did not come back and {1}.', name, loss) : text('{0} did not come back.', name);
+  if (hung && silentMs > 0)
+    return loss
+      ? text('{0} hung, was interrupted for {1}, and {2}.', name, time, loss)
+      : text('{0} hung for {1}.', name, time);
+  return loss
+    ? text('{0} was interrupted for {1} and {2}.', name, time, loss)
+    : text('{0} hung until the fault was undone.', name);
+}
+
+const troubleSentences = (program: ProgramImpact): Text[] =>
+  program.cutShort || program.isAmbiguous ? [] : workTroubles(program).map((one) => text('{0}.', one));
+
+/** Sums up what happened to all programs, the worst first. */
+export function programsOutcome(programs: readonly ProgramImpact[]): Text {
+  const judged = programs.filter(wasObserved);
+  const [only] = judged;
+  if (!only) return text('None of your programs was using the topology.');
+  const failed = judged.filter((one) => programVerdict(one) === 'failed').sort(worstFirst);
+  const unknown = judged.filter((one) => programVerdict(one) === 'unknown');
+  const [told, others] = failed.length > 2 ? [failed.slice(0, 1), failed.slice(1)] : [failed, []];
+  const sentences = [
+    ...told.flatMap((one) => [failureSentence(one, programs), ...troubleSentences(one)]),
+    others.length > 0 && text('{0} more programs failed: {1}.', others.length, namesOf(others)),
+    unknown.length > 0 &&
+      text('It is not certain that {0} came back without losing anything.', namesOf(unknown)),
+    ...(unknown.length === 1 ? unknown.flatMap(troubleSentences) : []),
+  ].filter((sentence) => sentence !== false);
+  const [first, ...more] = sentences;
+  if (first) return (more.length > 0 && joinTexts(sentences, ' ')) || first;
+  const passed = passedSentence(judged, programs, only);
+  const unjudged = [...new Set(judged.flatMap(({ unjudgedWork = [] }) => unjudgedWork))];
+  const named = unjudged.slice(0, MAX_NAMED).join(', ') + (unjudged.length > MAX_NAMED ? ', …' : '');
+  const limits = [
+    ...(judged.some(mayMissMessages) ? [text('Messages that subscribers missed are not counted.')] : []),
+    ...(unjudged.length > 0 ? [text('Work that did not run again was not judged: {0}.', named)] : []),
+  ];
+  return (limits.length > 0 && joinTexts([passed, ...limits], ' ')) || passed;
+}
+
+const mayMissMessages = ({ work = [], silentMs }: ProgramImpact): boolean =>
+  silentMs > 0 && work.some((one) => /^[PS]?SUBSCRIBE /.test(one));
+
+/** @param judged those that were seen working, and came back; `only` is the first of them */
+function passedSentence(
+  judged: readonly ProgramImpact[],
+  programs: readonly ProgramImpact[],
+  only: ProgramImpact,
+): Text {
+  if (judged.some((one) => isUnnamed(one) && one.connections > 1))
+    return text(
+      'No failure was seen in your programs. Their connections without a name cannot be told apart, so they were judged together.',
+    );
+  const longest = Math.max(...judged.map(({ silentMs }) => silentMs));
+  if (judged.length < programs.length)
+    return text(
+      'The programs that were active came back. The effect on {0} is unknown.',
+      namesOf(programs.filter((one) => !wasObserved(one))),
+    );
+  if (longest === 0 && judged.some(({ pauseMs }) => pauseMs))
+    return text('Your programs work, but some send too seldom to show a short interruption.');
+  if (judged.length > 1)
+    return longest === 0
+      ? text('No program of yours was interrupted.')
+      : text('All your programs came back, the last one after {0}.', formatDuration(longest));
+  const name = programTitle(only, programs);
+  return longest === 0
+    ? text('{0} was not interrupted and lost no writes.', name)
+    : text('{0} came back after {1} and lost no writes.', name, formatDuration(longest));
+}

@@ -1,0 +1,116 @@
+import { errorMessage } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import { writingCommands } from '../../core/model/parse/command-flags';
+import type { NodeConnection } from '../../core/redis/connection';
+import type { Target } from '../../core/redis/dial';
+import { type DroppedWrites, STAYED_MS } from './forwarded/dropped-writes';
+import type { NodeSample } from './sampled/node-sample';
+import type { LateWork } from './sampled/program-log';
+import type { Succession } from './succession';
+import { WriteTap } from './write-tap';
+
+/** Collects the writes that masters accept after they have been replaced. */
+export class ReplacedMasters {
+  readonly #succession: Succession;
+  readonly #log: Log;
+  /** The latest tap of each node, and when it opened (ms since 1970). */
+  readonly #current = new Map<string, { readonly tap: WriteTap; since?: number }>();
+  readonly #taps: WriteTap[] = [];
+  /** What no tap has seen, so that only the node's own counts tell. */
+  readonly #unseen: DroppedWrites[] = [];
+  readonly #lastSampleAt = new Map<string, number>();
+  #isClosed = false;
+  #writing: ReadonlySet<string> | undefined;
+
+  constructor(succession: Succession, log: Log) {
+    this.#succession = succession;
+    this.#log = log;
+  }
+
+  get dropped(): DroppedWrites[] {
+    return [...this.#taps.flatMap((tap) => tap.dropped), ...this.#unseen].filter(
+      ({ node }) => this.#succession.replacedAt(node) !== undefined,
+    );
+  }
+
+  /** Follows a node's commands from now on. If it refuses, its writes are counted without telling whose they are. */
+  async follow(node: string, connection: NodeConnection, target: Target): Promise<void> {
+    const writing = await this.#writingCommands(node, connection);
+    if (!writing || this.#isClosed) return;
+    const tap = new WriteTap(node, writing, () => this.#succession.replacedAt(node));
+    const entry: { tap: WriteTap; since?: number } = { tap };
+    this.#current.get(node)?.tap.close();
+    this.#current.set(node, entry);
+    this.#taps.push(tap);
+    try {
+      await tap.open(target);
+      entry.since = Date.now();
+    } catch (error) {
+      this.#log.warn(`the writes of each program on ${node} cannot be counted: ${errorMessage(error)}`);
+    }
+  }
+
+  /** Takes in a sample of a node, and what it showed if the node had been replaced. */
+  async add(
+    sample: NodeSample,
+    late: LateWork | undefined,
+    connection: NodeConnection,
+    target: Target,
+  ): Promise<void> {
+    const { node, at, isMaster } = sample;
+    const previous = this.#lastSampleAt.get(node) ?? at;
+    this.#lastSampleAt.set(node, at);
+    const current = this.#current.get(node);
+    const isSeen =
+      current?.tap.isOpen &&
+      current.since !== undefined &&
+      current.since <= Math.max(previous, this.#succession.replacedAt(node) ?? 0);
+    if (current && !isMaster) {
+      this.#current.delete(node);
+      setTimeout(() => current.tap.close(), STAYED_MS * 3).unref();
+    }
+    if (!late || isSeen || late.programs.length === 0) return;
+    const writing = await this.#writingCommands(node, connection);
+    const writes = [...late.commands].reduce(
+      (sum, [name, { done }]) => sum + (writing?.has(name) === false ? 0 : done),
+      0,
+    );
+    if (writes > 0)
+      this.#unseen.push(
+        ...late.programs.map((program) => ({
+          program,
+          node,
+          at,
+          writes,
+          acknowledgment: 'unknown' as const,
+        })),
+      );
+    // A node that has refused once is not asked again.
+    if (isMaster && (!current || (current.since !== undefined && !current.tap.isOpen)))
+      await this.follow(node, connection, target);
+  }
+
+  /** Stops following the nodes that were not replaced after all. */
+  spareTrueMasters(): void {
+    for (const [node, { tap }] of this.#current) {
+      if (this.#succession.isOutdated(node)) continue;
+      tap.close();
+      this.#current.delete(node);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const tap of this.#taps) tap.close();
+  }
+
+  /** Undefined if the node does not tell; then any command may be a write. */
+  async #writingCommands(node: string, connection: NodeConnection): Promise<ReadonlySet<string> | undefined> {
+    try {
+      this.#writing ??= writingCommands(await connection.run(['COMMAND']));
+    } catch (error) {
+      this.#log.debug(`commands of ${node}: ${errorMessage(error)}`);
+    }
+    return this.#writing;
+  }
+}

@@ -1,0 +1,79 @@
+import type { CommandCount, ListedClient } from '../../../core/model/parse/client-list';
+import type { ForwardedCommand } from '../exchange';
+
+/** A command that MONITOR has shown, with the address of its connection. */
+export interface ExecutedCommand {
+  readonly command: ForwardedCommand;
+  readonly source: string;
+  readonly database: number;
+}
+
+/** What one data node said about its clients at one moment. */
+export interface NodeSample {
+  /** Name of the node. */
+  readonly node: string;
+  /** When it was asked and when it answered, ms since 1970. */
+  readonly askedAt: number;
+  readonly at: number;
+  readonly isMaster: boolean;
+  /** The replication id, which a master and its replicas share. */
+  readonly replicationId: string;
+  readonly clients: readonly ListedClient[];
+  /** The commands that can wait for data, once a node has been asked for them. */
+  readonly waiting?: ReadonlySet<string> | undefined;
+  readonly commands: ReadonlyMap<string, CommandCount>;
+  /** How often it has refused commands so far, by code. */
+  readonly refusals: ReadonlyMap<string, number>;
+  /** How often it has returned any other error so far, by code. */
+  readonly errors?: ReadonlyMap<string, number>;
+  /** What it has executed since the last sample; undefined if that is not followed. */
+  readonly executed?: readonly ExecutedCommand[] | undefined;
+  /** How many reads have found no key so far. */
+  readonly misses?: number;
+  /** The addresses of the connections that call scripts which the node lacks; undefined if it does not show that. */
+  readonly lackingScripts: ReadonlySet<string> | undefined;
+}
+
+/** Shorter breaks between two samples mean nothing: samples are up to this far apart on a busy machine. ms */
+export const JOINED_MS = 600;
+
+/** Commands with which libraries set up and check connections. They are no sign that a program works. */
+export const isUpkeep = (command: string): boolean =>
+  /^(?:NULL|hello|auth|ping|echo|select|info|role|command|readonly|quit|reset|client|config|cluster|acl|memory|latency|slowlog|module)(?:\||$)/.test(
+    command,
+  );
+
+/** What a node has counted between two samples. */
+export interface CounterDelta {
+  readonly hasRestarted: boolean;
+  readonly commands: ReadonlyMap<string, CommandCount>;
+  /** Only the codes that occurred. */
+  readonly refusals: ReadonlyMap<string, number>;
+  readonly misses: number;
+  readonly errors: ReadonlyMap<string, number>;
+}
+
+export function growthBetween(before: NodeSample, sample: NodeSample): CounterDelta {
+  // Each sample sends INFO, so its count only falls if the node has restarted and counts anew.
+  const infos = ({ commands }: NodeSample): number => commands.get('info')?.done ?? 0;
+  const base = infos(sample) < infos(before) ? undefined : before;
+  const grownBy = (now: number, then = 0): number => (now >= then ? now - then : now);
+  const grown = (counts: 'refusals' | 'errors'): Map<string, number> =>
+    new Map(
+      [...(sample[counts] ?? [])]
+        .map(([code, count]) => [code, grownBy(count, base?.[counts]?.get(code))] as const)
+        .filter(([, times]) => times > 0),
+    );
+  return {
+    hasRestarted: base === undefined,
+    commands: new Map(
+      [...sample.commands].map(([name, { done, refused }]) => {
+        const then = base?.commands.get(name);
+        return [name, { done: grownBy(done, then?.done), refused: grownBy(refused, then?.refused) }];
+      }),
+    ),
+    refusals: grown('refusals'),
+    misses: grownBy(sample.misses ?? 0, base?.misses),
+    errors: grown('errors'),
+  };
+}

@@ -1,0 +1,66 @@
+/** A node cannot name its connection if its login is rejected, or if the server is busy with a script. It does not try again. */
+
+import { isLoopback } from '../../../core/model/addresses/addresses';
+import { isProgram, type ListedClient, parseClientList } from '../../../core/model/parse/client-list';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
+
+/** All that a sentinel sends while no failover is due. */
+const SENTINEL_COMMAND = /^(?:NULL|auth|ping|info|client(?:\|setname)?|script(?:\|kill)?|subscribe|publish)$/;
+
+/** All that a replica sends before it is logged in, and what probes and our own attempts to log in send in a pod. */
+const LOGIN_COMMAND = /^(?:NULL|auth|ping|info|client(?:\|setname)?)$/;
+
+/** One for commands, and one for the hello channel. */
+const LINKS_PER_SENTINEL = 2;
+
+const isUnnamed = ({ name, library, command }: ListedClient, commands: RegExp): boolean =>
+  name === '' && library === '' && commands.test(command);
+
+const isSentinelLink = ({ name }: ListedClient): boolean => name.startsWith('sentinel-');
+
+/**
+ * In the host's network, an address tells nothing. In a pod, the loopback address is that of probes, and of our own
+ * attempts to log in.
+ */
+const comesFrom = ({ host }: ListedClient, { container, pod }: NodeSnapshot): boolean =>
+  pod
+    ? isLoopback(host) || pod.ip === host
+    : !isLoopback(host) && container?.ip === host && container.networkName !== 'host';
+
+/** Programs may use the loopback address too, so it counts only if there are no more such connections than sentinels lack. */
+function sentinelsOnLoopback(
+  clients: readonly ListedClient[],
+  nodes: readonly NodeSnapshot[],
+): ListedClient[] {
+  const sentinels = nodes.filter(
+    ({ intended, container }) =>
+      intended === 'sentinel' && container?.state === 'running' && isLoopback(container.ip ?? ''),
+  );
+  const local = clients.filter(({ host }) => isLoopback(host));
+  const named = local.filter(isSentinelLink);
+  const unnamed = local.filter((one) => isUnnamed(one, SENTINEL_COMMAND));
+  return named.length + unnamed.length <= sentinels.length * LINKS_PER_SENTINEL ? unnamed : [];
+}
+
+/** A program can share a node's address, as a sidecar does. So only a sentinel that lacks a connection may publish or subscribe. */
+function unnamedOf(node: NodeSnapshot, clients: readonly ListedClient[]): ListedClient[] {
+  const there = clients.filter((one) => comesFrom(one, node));
+  const lacksLink = node.intended === 'sentinel' && there.filter(isSentinelLink).length < LINKS_PER_SENTINEL;
+  return there.filter((one) => isUnnamed(one, lacksLink ? SENTINEL_COMMAND : LOGIN_COMMAND));
+}
+
+/** A server's clients, without the unnamed connections of the topology's own nodes. */
+export function withoutUnnamedNodes(
+  clients: readonly ListedClient[],
+  nodes: readonly NodeSnapshot[],
+): ListedClient[] {
+  const own = new Set([
+    ...sentinelsOnLoopback(clients, nodes),
+    ...nodes.flatMap((node) => unnamedOf(node, clients)),
+  ]);
+  return clients.filter((one) => !own.has(one));
+}
+
+/** The connections of programs in a reply to `CLIENT LIST`. */
+export const programsIn = (clientList: string, nodes: readonly NodeSnapshot[]): ListedClient[] =>
+  withoutUnnamedNodes(parseClientList(clientList), nodes).filter(isProgram);

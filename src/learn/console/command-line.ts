@@ -1,0 +1,30 @@
+import { configString, splitWords } from '../../core/model/quoting';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+
+/** A command, and where it was typed. */
+export interface Typed {
+  readonly words: readonly string[];
+  readonly node: NodeSnapshot;
+  readonly topology: TopologySnapshot;
+}
+
+/** Splits a line as redis-cli does, keeping bytes that are not text; undefined if its quotes do not match. */
+export function splitLine(line: string): Uint8Array[] | undefined {
+  const words: Uint8Array[] = [];
+  for (const { pieces, isMalformed } of splitWords(line.trim())) {
+    if (isMalformed) return undefined;
+    const bytes = pieces.flatMap(({ value }) => [
+      ...(typeof value === 'string' ? new TextEncoder().encode(value) : value),
+    ]);
+    words.push(Uint8Array.from(bytes));
+  }
+  return words;
+}
+
+/** A line that redis-cli splits into these words. */
+export const joinWords = (words: readonly string[]): string =>
+  words.map((word) => (/^[^\s"'\p{Cc}]+$/u.test(word) ? word : configString(word))).join(' ');
+
+/** The full names of some subcommands, which are separated by spaces. */
+export const subcommands = (command: string, names: string): string[] =>
+  names.split(' ').map((name) => `${command} ${name}`);

@@ -1,0 +1,110 @@
+import { isText, type Text } from '../../core/model/text';
+import type { EvidenceMark } from '../exercises/goals/evidence';
+
+/** A command and what came of it. Contains no passwords. Nodes are given by name. */
+export interface ConsoleEntry {
+  readonly id: string;
+  /** Grows with each change, so that the newer of two copies can be told. */
+  readonly revision: number;
+  /** ms since 1970. */
+  readonly at: number;
+  /** `lab`: sent by Do It for Me. `check`: sent for an exercise's report. `action`: a node action, such as Stop Node. */
+  readonly by: 'user' | 'lab' | 'check' | 'action';
+  /** The index of the exercise's step; the number of its steps once all are done. */
+  readonly step?: number | undefined;
+  /** Empty for a Docker command. */
+  readonly node: string;
+  /** What redis-cli adds to its prompt, such as `[2](TX)`. */
+  readonly mode?: string | undefined;
+  readonly line: string;
+  /** `checking`: the server has replied, and we are looking at the effect. */
+  readonly state: 'running' | 'checking' | 'done' | 'failed';
+  /** Lines as redis-cli prints them. */
+  readonly reply: readonly string[];
+  readonly isCut?: boolean | undefined;
+  /** Set once SUBSCRIBE or MONITOR has begun. It is `running` until it ends, and `dropped` messages precede `reply`. */
+  readonly stream?: { readonly dropped: number } | undefined;
+  readonly note?: Note | undefined;
+  readonly path?: KeyPath | undefined;
+  /** What a check shows. */
+  readonly evidence?: EvidenceMark;
+  /** In the first entry of a check: the nodes at that time. Read it with `isLayout`. */
+  readonly layout?: unknown;
+}
+
+/** One sentence about a command. */
+export interface Note {
+  readonly what: Text;
+  readonly tone: 'info' | 'warning';
+  /** What to type instead, and where. */
+  readonly instead?: { readonly node: string; readonly line: string } | undefined;
+  /** The command works in a terminal. */
+  readonly needsTerminal?: boolean;
+  /** It only repeats the reply's strings as text, which the console shows beside them. */
+  readonly isReading?: boolean;
+}
+
+/** The way of the first key of a command that writes. */
+export interface KeyPath {
+  readonly key: string;
+  /** Only in a cluster. */
+  readonly slot?: number | undefined;
+  /** The nodes that redirected the command, the one that executed it, and then its replicas. */
+  readonly stops: readonly KeyStop[];
+}
+
+export interface KeyStop {
+  readonly node: string;
+  /** `copied`: a replica has caught up with the command and has the key. `behind`: it has not caught up. */
+  readonly seen: 'redirected' | 'stored' | 'copied' | 'absent' | 'behind' | 'unknown';
+}
+
+/** What a dashboard is told about its console. */
+export interface ConsoleNews {
+  /** New and changed entries. */
+  readonly entries: readonly ConsoleEntry[];
+  /** {@link ConsoleEntry.mode} for the next command, by node. */
+  readonly modes: Readonly<Record<string, string>>;
+  /** Why the transcript of an exercise could not be stored. */
+  readonly unsaved?: string | undefined;
+}
+
+/** How many entries a console shows. */
+export const SHOWN_ENTRIES = 200;
+
+export const info = (what: Text): Note => ({ what, tone: 'info' });
+
+export const warning = (what: Text, node?: { readonly name: string }, line?: string): Note => ({
+  what,
+  tone: 'warning',
+  instead: node && line ? { node: node.name, line } : undefined,
+});
+
+/** Whether the commands after this one can build on it. A warning means that its OK did not do what was meant. */
+export const hasWorked = ({ state, note }: ConsoleEntry): boolean =>
+  state !== 'failed' && note?.tone !== 'warning';
+
+export const promptOf = ({ node, mode = '' }: ConsoleEntry): string => (node ? `${node}${mode}>` : '$');
+
+/** The newest revision of each entry, oldest entry first. */
+export function uniteEntries(known: readonly ConsoleEntry[], more: readonly ConsoleEntry[]): ConsoleEntry[] {
+  const all = new Map(known.map((entry) => [entry.id, entry]));
+  for (const entry of more)
+    if (entry.revision > (all.get(entry.id)?.revision ?? -1)) all.set(entry.id, entry);
+  return [...all.values()].sort((a, b) => a.at - b.at);
+}
+
+/** Whether a value from a label or a message is an entry. */
+export function isConsoleEntry(value: unknown): value is ConsoleEntry {
+  const { id, revision, at, by, node, line, state, reply, note, path } = (value ??
+    {}) as Partial<ConsoleEntry>;
+  const instead = note?.instead ? [note.instead.node, note.instead.line] : [];
+  return (
+    Array.isArray(reply) &&
+    [id, by, node, line, state, ...reply, ...instead].every((part) => typeof part === 'string') &&
+    Number.isFinite(revision) &&
+    Number.isFinite(at) &&
+    (!note || isText(note.what)) &&
+    (!path || (Array.isArray(path.stops) && path.stops.every((stop) => typeof stop?.node === 'string')))
+  );
+}

@@ -1,0 +1,493 @@
+import { currentStep, MASTER_NAME } from '../../core/model/exercise-steps';
+import { isCommand } from '../../core/model/parse/typed-command';
+import { SLOT_COUNT } from '../../core/model/slot-ranges';
+import { keySlot } from '../../core/model/slots/key-slot';
+import { slotOwners } from '../../core/model/slots/slot-owners';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import {
+  dataNodes,
+  knows,
+  masterOf,
+  nodeAt,
+  observedRole,
+  ownSlots,
+  rightfulMaster,
+  rootMaster,
+  selfPeer,
+  sentinelNodes,
+  viewsOf,
+} from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import { closestWord } from '../../core/model/util/closest-word';
+import { monitorsRightly } from '../exercises/goals/sentinel-goals';
+import { addressAt, addressWords, meantNode, nodeWithId, redirectionIn } from './addresses';
+import { joinWords, type Typed } from './command-line';
+import { findCommand, type ListedCommand } from './command-list';
+import { type Note, warning } from './entry';
+import { toAscii } from './full-width';
+import { asSentinelSet, slotRangesIn } from './rewrite';
+import { isMistake, withSoundAdvice } from './suggestions';
+
+/** A command that a server has rejected, without its passwords. */
+export interface Rejected extends Typed {
+  readonly line: string;
+  readonly error: string;
+  readonly keys: readonly string[];
+  readonly list: readonly ListedCommand[];
+  /** If a sentinel has rejected it: the commands of a data node. */
+  readonly dataCommands?: readonly ListedCommand[] | undefined;
+}
+
+type Explanation = (rejected: Rejected) => Note | undefined;
+
+/** Why a command was rejected, and what to type instead; undefined if we know no more than the server says. */
+export function explainError(rejected: Rejected): Note | undefined {
+  for (const explain of [
+    byCode,
+    migrateLogin,
+    debug,
+    punctuation,
+    notACommand,
+    slots,
+    replicate,
+    address,
+    wrongKindOfNode,
+    sentinel,
+    spelling,
+  ]) {
+    const note = explain(rejected);
+    if (note) return withSoundAdvice(note, rejected.topology, rejected.list);
+  }
+  return undefined;
+}
+
+const debug: Explanation = ({ words, error }) =>
+  isCommand(words, 'DEBUG SLEEP', 'DEBUG SEGFAULT') && error.includes('not allowed')
+    ? warning(
+        text(
+          'This server does not allow DEBUG. To freeze or crash it, right-click the node, and choose Pause Node or Kill Node.',
+        ),
+      )
+    : undefined;
+
+const byCode: Explanation = (rejected) => {
+  const { error, node, topology, line, keys } = rejected;
+  const moved = redirectionIn(error, node, topology);
+  if (moved) {
+    const there = moved.to?.name ?? moved.address;
+    return moved.kind === 'ASK'
+      ? warning(
+          text('Slot {0} is moving to {1}: send ASKING there, and then this command.', moved.slot, there),
+          moved.to,
+          'ASKING',
+        )
+      : warning(
+          text(
+            'The key is in slot {0}, which belongs to {1}. Send the command to that node.',
+            moved.slot,
+            there,
+          ),
+          moved.to,
+          line,
+        );
+  }
+  switch (error.split(' ', 1)[0]) {
+    case 'CROSSSLOT':
+      return crossSlot(rejected);
+    case 'CLUSTERDOWN':
+      return clusterDown(rejected);
+    case 'READONLY': {
+      const master = rootMaster(node, topology);
+      const own = masterOf(node, topology);
+      if (own && !observedRole(own))
+        return warning(
+          text(
+            '{0} is a replica, and its master {1} is not responding. Start the master, or wait for a failover.',
+            node.name,
+            own.name,
+          ),
+        );
+      return warning(
+        text('{0} is a replica, and only its master accepts writes.', node.name),
+        master === node ? undefined : master,
+        line,
+      );
+    }
+    case 'NOAUTH':
+      return warning(text('{0} requires a password: type AUTH and the password.', node.name), node, 'AUTH ');
+    case 'WRONGPASS':
+      return warning(
+        text(
+          'The password is wrong, or it belongs to a named user. In that case, type the user name before the password.',
+        ),
+      );
+    case 'NOPERM':
+      return warning(text('The user of this connection lacks a permission.'), node, 'ACL WHOAMI');
+    case 'WRONGTYPE':
+      return warning(
+        text('This command does not work on the type of value that the key holds.'),
+        node,
+        keys[0] && joinWords(['TYPE', keys[0]]),
+      );
+    case 'OOM':
+      return warning(
+        text('{0} has reached its memory limit: delete keys, or raise maxmemory.', node.name),
+        node,
+        'INFO memory',
+      );
+    case 'NOREPLICAS':
+      return warning(
+        text('Fewer replicas are in sync than min-replicas-to-write demands.'),
+        node,
+        'INFO replication',
+      );
+    case 'MASTERDOWN':
+      return warning(
+        text(
+          '{0} has lost the connection to its master, and is configured not to serve stale data.',
+          node.name,
+        ),
+        node,
+        'INFO replication',
+      );
+    case 'TRYAGAIN':
+      return warning(
+        text(
+          'The slot is being migrated, and only some of these keys have been moved so far. Try again shortly.',
+        ),
+        node,
+        line,
+      );
+    case 'EXECABORT':
+      return warning(
+        text(
+          'A command after MULTI was rejected, so no command of the transaction was executed. Begin again with MULTI.',
+        ),
+        node,
+        'MULTI',
+      );
+    default:
+      return undefined;
+  }
+};
+
+function crossSlot({ keys, words, node }: Rejected): Note {
+  if (new Set(keys.map(keySlot)).size < 2)
+    return warning(
+      text('All keys of a command or transaction must be in one slot: give their names the same {tag}.'),
+    );
+  const found = [...new Set(keys.map(keySlot))];
+  const tagged = words.map((word, i) => (i > 0 && keys.includes(word) ? `{tag}${word}` : word));
+  // If a value equals a key, we cannot tell which of the two to change.
+  const isCertain = tagged.filter((word, i) => word !== words[i]).length === keys.length;
+  return warning(
+    text(
+      'These keys are in different slots ({0}). Use one command for each key, or put the same {tag} in all key names, so that only the tag determines the slot.',
+      [...found.slice(0, 4), ...(found.length > 4 ? ['…'] : [])].join(', '),
+    ),
+    node,
+    isCertain ? joinWords(tagged) : undefined,
+  );
+}
+
+function clusterDown({ node, topology }: Rejected): Note {
+  const assigned = node.answer.kind === 'data' ? node.answer.cluster?.slotsAssigned : undefined;
+  if (assigned !== undefined && assigned < SLOT_COUNT)
+    return warning(
+      topology.nodes.every((other) => other.id === node.id || knows(node, other))
+        ? text(
+            '{0} sees only {1} of 16384 slots assigned. Assign the rest with CLUSTER ADDSLOTSRANGE.',
+            node.name,
+            assigned,
+          )
+        : text(
+            '{0} sees only {1} of 16384 slots assigned: join all nodes with CLUSTER MEET, and assign the rest with CLUSTER ADDSLOTSRANGE.',
+            node.name,
+            assigned,
+          ),
+    );
+  const { unservedCount } = slotOwners(topology);
+  return warning(
+    unservedCount > 0
+      ? text(
+          'No master is responding for {0} of the slots. Start the master of those slots, or wait for a failover to a replica.',
+          unservedCount,
+        )
+      : text(
+          '{0} cannot reach all masters, or the cluster has only just started. Check the cluster’s state, and try again.',
+          node.name,
+        ),
+    node,
+    'CLUSTER INFO',
+  );
+}
+
+const migrateLogin: Explanation = ({ error }) => {
+  if (/Target instance replied with error: .*without any password configured/.test(error))
+    return warning(text('The target node has no password. Repeat MIGRATE without AUTH.'));
+  return /Target instance replied with error: (?:WRONGPASS|NOAUTH)/.test(error)
+    ? warning(
+        text(
+          'The target node needs its own password. Get it with {0}, and repeat MIGRATE with AUTH and that password.',
+          userAction('getPassword'),
+        ),
+      )
+    : undefined;
+};
+
+/** Habits from other languages, and a Chinese input method. */
+const punctuation: Explanation = ({ words, line, error, node }) => {
+  if (line.endsWith(';') && /unknown|invalid|not an integer|syntax/i.test(error))
+    return warning(text('Commands end without a semicolon.'), node, line.replace(/[; ]+$/, ''));
+  const plain = toAscii(line);
+  if (plain !== line && /unknown (sub)?command|invalid|not an integer|syntax|wrong number/i.test(error))
+    return warning(
+      text(
+        'The line has full-width characters or curly quotes, which the server does not treat as their ASCII equivalents.',
+      ),
+      node,
+      plain,
+    );
+  const comment = words.findIndex((word) => /^(#|\/\/)/.test(word));
+  return comment > 0 && /wrong number|syntax|unknown subcommand/i.test(error)
+    ? warning(
+        text('The server does not recognize comments, and reads them as extra arguments.'),
+        node,
+        joinWords(words.slice(0, comment)),
+      )
+    : undefined;
+};
+
+const notACommand: Explanation = ({ words, line, error, node, list }) => {
+  if (!/unknown command/i.test(error)) return undefined;
+  if (isCommand(words, 'HELP')) {
+    const found = findCommand(list, words.slice(1));
+    return warning(
+      found?.syntax
+        ? text('Usage: {0}', `${found.name} ${found.syntax}`)
+        : text('Begin to type a command: its subcommands and arguments appear below the input.'),
+    );
+  }
+  const isSetting = /^(requirepass|masterauth|maxmemory|appendonly|appendfsync|[a-z]+(-[a-z]+)+)$/i.test(
+    words[0] ?? '',
+  );
+  return isSetting && words.length === 2 && node.intended !== 'sentinel'
+    ? warning(
+        text('That looks like a line for redis.conf. On a running server, use CONFIG SET.'),
+        node,
+        `CONFIG SET ${line}`,
+      )
+    : undefined;
+};
+
+const slots: Explanation = ({ words, error, node, topology, list }) => {
+  if (!/^(?:cluster )?(add|del)slots/i.test(words.join(' ')) || topology.shape !== 'cluster')
+    return undefined;
+  const ranges = slotRangesIn(words);
+  if (ranges) {
+    const { name, pairs } = ranges;
+    const given = words.filter((word) => word.includes('{')).join(' ');
+    if (list.length > 0 && !list.some((command) => command.name === name))
+      return warning(
+        text(
+          'This server version does not accept slot ranges. Run redis-cli in Bash with the ADDSLOTS command as its arguments, so that Bash expands the braces into slot numbers.',
+        ),
+      );
+    return warning(
+      given
+        ? text(
+            'Only a shell such as Bash expands {0} into numbers. Here, use {1} with the first and the last slot.',
+            given,
+            name,
+          )
+        : text('Usage: {0}', `${name} start end`),
+      node,
+      [name, ...pairs.flat()].join(' '),
+    );
+  }
+  if (/out of range slot/.test(error)) return warning(text('Slots are whole numbers from 0 to 16383.'));
+  const busy = /Slot (\d+) is already busy/.exec(error)?.[1];
+  return busy === undefined
+    ? undefined
+    : warning(
+        text(
+          'Slot {0} already has an owner, so none of these slots was assigned. Note that a range includes both its first and its last slot.',
+          busy,
+        ),
+        node,
+        'CLUSTER NODES',
+      );
+};
+
+const replicate: Explanation = ({ words, error, node, topology }) => {
+  if (/not allowed in cluster mode/.test(error) && isCommand(words, 'REPLICAOF', 'SLAVEOF')) {
+    const master = meantNode(topology, words[1] ?? '', Number(words[2]));
+    const id = master && selfPeer(master)?.id;
+    return warning(
+      text('In a cluster, use CLUSTER REPLICATE with the master’s node id to make a node a replica.'),
+      node,
+      id && `CLUSTER REPLICATE ${id}`,
+    );
+  }
+  const [, , given, port] = words;
+  if (!isCommand(words, 'CLUSTER REPLICATE') || !given || topology.shape !== 'cluster') return undefined;
+  const master = nodeWithId(topology, given);
+  if (!master) {
+    const meant = meantNode(topology, given, port ? Number(port) : undefined);
+    const id = meant && selfPeer(meant)?.id;
+    return warning(
+      text('No responding node has that id. Run CLUSTER MYID on the master to see its 40-character id.'),
+      node,
+      id ? `CLUSTER REPLICATE ${id}` : 'CLUSTER NODES',
+    );
+  }
+  if (/Unknown node/.test(error))
+    return warning(
+      text(
+        '{0} does not know {1} yet. Connect them with CLUSTER MEET, then try again.',
+        node.name,
+        master.name,
+      ),
+      node,
+      `CLUSTER MEET ${addressWords(master)}`,
+    );
+  if (/myself/.test(error))
+    return warning(text('That is the id of {0} itself: type this on the future replica.', node.name));
+  if (/only replicate a/.test(error) && observedRole(master) === 'replica') {
+    const root = masterOf(master, topology);
+    const id = root && selfPeer(root)?.id;
+    return warning(
+      text('{0} is itself a replica, and a cluster does not allow replicas of replicas.', master.name),
+      node,
+      id && `CLUSTER REPLICATE ${id}`,
+    );
+  }
+  return /must be empty/.test(error) && ownSlots(node).length > 0
+    ? warning(
+        text(
+          '{0} has slots, so it must stay a master. Choose a node without slots as the replica.',
+          node.name,
+        ),
+      )
+    : undefined;
+};
+
+const address: Explanation = ({ words, error, node, topology }) => {
+  const at = addressAt(words) ?? -1;
+  const host = words[at];
+  if (!host || !/wrong number|invalid.*(address|port)|resolve/i.test(error)) return undefined;
+  const meant = meantNode(topology, host, Number(words[at + 1]));
+  if (!meant || words.slice(at, at + 2).join(' ') === addressWords(meant)) return undefined;
+  const rest = words.slice(at + (host.includes(':') ? 1 : 2));
+  return warning(
+    text('Give the IP address and the port of {0} as two arguments, separated by a space.', meant.name),
+    node,
+    joinWords([...words.slice(0, at), ...addressWords(meant).split(' '), ...rest]),
+  );
+};
+
+/** The data node for a command that was typed on a sentinel. */
+function dataNodeFor({ words, topology, dataCommands = [] }: Rejected): NodeSnapshot | undefined {
+  if (dataCommands.length > 0 && !findCommand(dataCommands, words)) return undefined;
+  const master = rightfulMaster(topology);
+  if (!isCommand(words, 'REPLICAOF', 'SLAVEOF'))
+    return master ?? dataNodes(topology).find((node) => observedRole(node) === 'master');
+  const source = nodeAt(topology, words[1] ?? '', Number(words[2]));
+  return dataNodes(topology).find(
+    (node) =>
+      observedRole(node) &&
+      node !== master &&
+      masterOf(node, topology) !== source &&
+      !isMistake({ words, node, topology }),
+  );
+}
+
+const wrongKindOfNode: Explanation = (rejected) => {
+  const { words, line, error, node, topology, list } = rejected;
+  if (/cluster support disabled/.test(error))
+    return warning(text('{0} is not a cluster node, so it has no CLUSTER commands.', node.name));
+  if (/SELECT is not allowed/.test(error)) return warning(text('This cluster has only database 0.'));
+  if (!/unknown command/i.test(error)) return undefined;
+  if (isCommand(words, 'SENTINEL'))
+    return warning(
+      text('Only sentinels have SENTINEL commands.'),
+      sentinelNodes(topology).find((one) => observedRole(one) && !isMistake({ words, node: one, topology })),
+      line,
+    );
+  if (node.intended !== 'sentinel' || closestWord(words[0] ?? '', ['SENTINEL'])) return undefined;
+  if (!isCommand(words, 'SET') && findCommand(list, ['SENTINEL', ...words])?.name.includes(' '))
+    return undefined;
+  return warning(
+    text('{0} is a sentinel, which stores no keys and supports only a few commands.', node.name),
+    dataNodeFor(rejected),
+    line,
+  );
+};
+
+const sentinel: Explanation = ({ words, error, node, topology }) => {
+  const isDuplicate = /Duplicate.* name/.test(error);
+  if (isDuplicate && words[2] === MASTER_NAME && currentStep(topology) && monitorsRightly(node, topology))
+    return warning(
+      text('{0} already monitors the master as this exercise asks. Leave it as it is.', node.name),
+    );
+  if (isDuplicate)
+    return warning(
+      text(
+        '{0} already monitors a master under this name. Remove that entry first with SENTINEL REMOVE.',
+        node.name,
+      ),
+      node,
+      joinWords(['SENTINEL', 'REMOVE', ...words.slice(2, 3)]),
+    );
+  const asCommand = /unknown.*subcommand/i.test(error) && asSentinelSet(words);
+  if (asCommand)
+    return warning(
+      text('That is a line for sentinel.conf. On a running sentinel, use SENTINEL SET.'),
+      node,
+      joinWords(asCommand),
+    );
+  return /No such (master|primary)/.test(error) ? unknownMasterName({ words, node }) : undefined;
+};
+
+/** For a SENTINEL command with a name that the sentinel does not monitor. */
+export function unknownMasterName({ words, node }: Omit<Typed, 'topology'>): Note {
+  const name = viewsOf(node)[0]?.masterName;
+  return name === undefined
+    ? warning(text('{0} monitors nothing yet: begin with SENTINEL MONITOR.', node.name))
+    : warning(
+        text('{0} monitors its master under the name “{1}”.', node.name, name),
+        node,
+        joinWords(words.map((word, i) => (i === 2 ? name : word))),
+      );
+}
+
+const spelling: Explanation = ({ words, error, node, list }) => {
+  const found = findCommand(list, words);
+  if (/wrong number of arguments|syntax error/.test(error) && found?.syntax)
+    return warning(text('Usage: {0}', `${found.name} ${found.syntax}`));
+  if (!/unknown (sub)?command/i.test(error)) return undefined;
+  const names = list.map(({ name }) => name);
+  const count = found ? 2 : 1;
+  const typed = words.slice(0, count).join(' ').toUpperCase();
+  const joined = names.find((name) => name === typed + words[count]?.toUpperCase());
+  if (joined)
+    return warning(
+      text('Write {0} as one word, without a space.', joined.split(' ').at(-1) ?? ''),
+      node,
+      joinWords([...joined.split(' '), ...words.slice(count + 1)]),
+    );
+  const meant =
+    names.find((name) => [`CLUSTER ${typed}`, `SENTINEL ${typed}`].includes(name)) ??
+    closestWord(
+      typed,
+      names.filter((name) => name.split(' ').length === count),
+    );
+  return meant
+    ? warning(
+        text('{0} has no such command. The most similar command is {1}.', node.name, meant),
+        node,
+        joinWords([...meant.split(' '), ...words.slice(count)]),
+      )
+    : undefined;
+};

@@ -1,0 +1,68 @@
+import { shortId } from '../../../core/model/format';
+import { formatSlots } from '../../../core/model/slot-ranges';
+import type { IntendedRole, TopologySnapshot } from '../../../core/model/snapshot';
+import {
+  addressOf,
+  hasContainer,
+  masterOf,
+  nodeAt,
+  observedRole,
+  ownSlots,
+  viewsOf,
+} from '../../../core/model/topology';
+import { isRecord } from '../../../core/model/util/json';
+
+/** What a report says about a node. It is stored with each check, because a stopped node has no role and no port. */
+export interface NodeLayout {
+  readonly name: string;
+  readonly container: string;
+  readonly containerId: string;
+  readonly address: string;
+  readonly publishedPort: string;
+  /** Empty if it did not respond. */
+  readonly role: IntendedRole | '';
+  /** The name or address of the node that it replicates or monitors; empty if there is none. */
+  readonly master: string;
+  readonly slots: string;
+  /** Undefined if it did not respond, or if it was not recorded. */
+  readonly version?: string | undefined;
+}
+
+export const layoutOf = (topology: TopologySnapshot): NodeLayout[] =>
+  topology.nodes.filter(hasContainer).map((node) => {
+    const [view] = viewsOf(node);
+    const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+    const master = view ? nodeAt(topology, view.masterIp, view.masterPort) : masterOf(node, topology);
+    const replicated = facts?.role === 'replica' ? `${facts.masterHost}:${facts.masterPort}` : '';
+    return {
+      name: node.name,
+      container: node.container.name,
+      containerId: shortId(node.container.id),
+      address: addressOf(node) ?? '',
+      publishedPort: `${node.container.publishedPort ?? ''}`,
+      role: observedRole(node) ?? '',
+      master: master?.name ?? (view ? `${view.masterIp}:${view.masterPort}` : replicated),
+      slots: formatSlots(ownSlots(node)),
+      version: 'server' in node.answer ? node.answer.server.version : undefined,
+    };
+  });
+
+const FIELDS: readonly (keyof NodeLayout)[] = [
+  'name',
+  'container',
+  'containerId',
+  'address',
+  'publishedPort',
+  'role',
+  'master',
+  'slots',
+];
+
+/** Whether a value from a label is a layout. */
+export const isLayout = (value: unknown): value is readonly NodeLayout[] =>
+  Array.isArray(value) &&
+  value.every(
+    (node) =>
+      isRecord(node) &&
+      [node.version ?? '', ...FIELDS.map((field) => node[field])].every((fact) => typeof fact === 'string'),
+  );

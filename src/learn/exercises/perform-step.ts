@@ -1,0 +1,112 @@
+import { currentStep, type StepId } from '../../core/model/exercise-steps';
+import { refuseLoss } from '../../core/model/loss';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { render, type Text, text } from '../../core/model/text';
+import type { Provisioner } from '../../core/monitor/roles';
+import { lossByFollowing } from '../../diagnosis/repair/plans/discarded-data';
+import { explained } from '../../topologies/nodes/node-handle';
+import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { startNodes, stopNodes } from '../../topologies/start-stop/lifecycle';
+import { joinWords } from '../console/command-line';
+import { planStep, type StepAction } from '../console/exercise-step';
+import { shortcomings } from './goals/progress';
+import { transcriptOf } from './transcript';
+
+/** Enough for a failover after a split vote. */
+const STEP_MS = 90_000;
+
+const keyOf = (action: StepAction): string =>
+  `${action.node.id} ${action.kind === 'start' ? '' : action.command.join(' ')}`;
+
+/**
+ * Does what the learner is shown for a step, each action once, until the servers' state ticks it.
+ * @throws LossRefused if a node would discard keys of its own; Failure, Cancelled
+ */
+export async function performStep(
+  monitor: Provisioner,
+  topologyId: string,
+  step: StepId,
+  operation: OperationContext,
+): Promise<void> {
+  const performed = new Set<string>();
+  await waitUntil(
+    text('waiting for the servers to complete the step'),
+    async () => {
+      const topology = await monitor.query(topologyId);
+      if (currentStep(topology) !== step) return true;
+      const actions = planStep(step, topology).filter((action) => !performed.has(keyOf(action)));
+      refuseLoss(
+        operation,
+        lossesOf(actions, topology),
+        topology.shape === 'cluster'
+          ? text('Note the keys that you need, and write them again afterwards.')
+          : text('Write the keys that you need to the master first.'),
+      );
+      await perform(monitor, topology, actions, operation);
+      for (const action of actions) performed.add(keyOf(action));
+      const missing = shortcomings(step, topology).map(({ what }) => render(what));
+      return new NotYet(missing.join(' ') || 'a finding is still open');
+    },
+    {
+      signal: operation.signal,
+      timeoutMs: STEP_MS,
+      everyMs: 250,
+      next: text('Check the findings, or start a new exercise.'),
+    },
+  );
+}
+
+const lossesOf = (actions: readonly StepAction[], topology: TopologySnapshot): Text[] =>
+  actions.flatMap((action) => {
+    if (action.kind !== 'command') return [];
+    const { node, command, copies } = action;
+    if (command[0] === 'FLUSHALL')
+      return [text('{0} would delete its keys in order to give up slots.', node.name)];
+    return copies && lossByFollowing(node.id, copies.id, topology)
+      ? [text('{0} would discard its own keys and copy those of {1}.', node.name, copies.name)]
+      : [];
+  });
+
+async function perform(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  actions: readonly StepAction[],
+  operation: OperationContext,
+): Promise<void> {
+  const step = topology.exercise?.done;
+  const record = (node: string, line: string, ...reply: string[]): void => {
+    transcriptOf(monitor, topology.id).add({ by: 'lab', step, node, line, reply, state: 'done' });
+  };
+  const recordDocker = (verb: string, { container, name }: NodeSnapshot): void =>
+    record('', `docker ${verb} ${container?.name ?? name}`);
+  const stopped = actions.filter(({ kind }) => kind === 'start').map(({ node }) => node);
+  if (stopped.length > 0)
+    await startNodes(
+      monitor,
+      stopped.map(({ id }) => id),
+      operation,
+    );
+  for (const node of stopped) recordDocker('start', node);
+  for (const action of actions) {
+    if (action.kind !== 'command') continue;
+    const { node, command } = action;
+    await operation.proveLock?.();
+    const what = text('{0}: {1}', node.name, command.join(' '));
+    operation.step(what);
+    try {
+      // SHUTDOWN has no reply that would tell success from a broken connection.
+      if (command[0] === 'SHUTDOWN') {
+        await stopNodes(monitor, [node.id], operation);
+        recordDocker('stop', node);
+      } else
+        record(
+          node.name,
+          joinWords(command),
+          String(await (await monitor.connectionTo(node.id)).run(command)),
+        );
+    } catch (error) {
+      throw explained(what, error);
+    }
+  }
+}

@@ -1,0 +1,84 @@
+/** The sentinels here may promote another replica than the author's did. The two replicas then change places. */
+
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { dataNodes, observedRole, sentinelsMaster, viewsOf } from '../../core/model/topology';
+import { type Alias, DEFAULT_PORT, splitAlias } from './aliases';
+import type { Role } from './headings';
+import type { Interruption } from './interruptions';
+import { WRITE } from './line-patterns';
+import { type NodeNames, namesToRemember, type TutorialServer } from './match-servers';
+import type { Paste } from './paste';
+import type { PasteSetting } from './paste-setting';
+import { masterNamedBy } from './pasted-command';
+import { pauseId } from './pauses';
+
+export function afterFailover(
+  matched: readonly TutorialServer[],
+  paste: Paste,
+  setting: Required<PasteSetting>,
+): { readonly servers: readonly TutorialServer[]; readonly names: NodeNames } {
+  const { topology, remembered } = setting;
+  const ours = sentinelsMaster(topology);
+  const hasFailedOver = topology.nodes.flatMap(viewsOf).some(({ configEpoch }) => configEpoch > 0);
+  const theirs =
+    ours && hasFailedOver && observedRole(ours) === 'master' && promotedInText(matched, paste, setting, ours);
+  const swap = new Map(
+    theirs
+      ? [
+          [ours.name, theirs],
+          [theirs.name, ours],
+        ]
+      : [],
+  );
+  const servers = matched.map((server) => ({
+    ...server,
+    node: swap.get(server.node?.name ?? '') ?? server.node,
+  }));
+  const earlier = Object.entries(remembered).map(([alias, name]) => [alias, swap.get(name)?.name ?? name]);
+  return { servers, names: { ...Object.fromEntries(earlier), ...namesToRemember(servers) } };
+}
+
+/** The replica here whose server is the master in the text, until its next failover. */
+function promotedInText(
+  servers: readonly TutorialServer[],
+  { commands, interruptions }: Paste,
+  { topology, progress, chosen }: Required<PasteSetting>,
+  master: NodeSnapshot,
+): NodeSnapshot | undefined {
+  // What the user has chosen stays.
+  const nodeOf = (alias: Alias = ''): NodeSnapshot | undefined =>
+    Object.hasOwn(chosen, alias) ? undefined : servers.find(({ aliases }) => aliases.includes(alias))?.node;
+  const failovers = interruptions.filter(({ action }) => action !== 'start');
+  const isPast = (one: Interruption): boolean => progress.done.has(pauseId(interruptions.indexOf(one)));
+  const latest = failovers.findLast(isPast);
+  const since = commands.slice(latest?.before, failovers.find((one) => !isPast(one))?.before);
+  if (!latest && since.some(masterNamedBy)) return undefined;
+  const shown = (role: Role): NodeSnapshot[] =>
+    since.flatMap(({ server, shownRole }) => (shownRole === role && nodeOf(server)) || []);
+  const candidates = dataNodes(topology).filter(
+    (node) =>
+      observedRole(node) === 'replica' &&
+      node.name !== progress.started &&
+      (latest || node.intended !== 'master'),
+  );
+  const nodeAt = (address: Alias = ''): NodeSnapshot | undefined => {
+    const { port } = splitAlias(address);
+    return nodeOf(address) ?? (port === DEFAULT_PORT ? undefined : nodeOf(`:${port}`));
+  };
+  const mayBePromoted = (node: NodeSnapshot | undefined): boolean =>
+    node === master || candidates.some((one) => one === node);
+  const named =
+    nodeAt(latest?.promoted) ??
+    [...since.map(({ shownMaster }) => nodeAt(shownMaster)), ...shown('master')].find(mayBePromoted);
+  if (named) return candidates.includes(named) ? named : undefined;
+  const [only, another] = candidates.filter((node) => !shown('replica').includes(node));
+  if (shown('replica').includes(master)) return another ? undefined : only;
+  // After a failover, a write without a printed reply is hardly meant to fail.
+  const written = since
+    .filter(
+      ({ words, doubt, expectsError }) => latest && WRITE.test(words[0] ?? '') && !doubt && !expectsError,
+    )
+    .map(({ server }) => nodeOf(server))
+    .find(mayBePromoted);
+  return written === master ? undefined : written;
+}

@@ -1,0 +1,42 @@
+import { isCommand } from '../../core/model/parse/typed-command';
+import { toolCallIn } from '../console/cluster-tool-command';
+import { findCommand, type ListedCommand } from '../console/command-list';
+import { withAsciiSyntax } from '../console/full-width';
+import { DIRECTIVE, PROSE, SENTINEL_COMMAND } from './line-patterns';
+import { soundsLikeProse } from './sentences';
+import { fits, REMARK, splitComment } from './split-comment';
+
+/** Whether a line that stands behind no prompt of redis-cli is a command. */
+export function looksLikeCommand(line: string, list: readonly ListedCommand[]): boolean {
+  const plain = withAsciiSyntax(line).replace(REMARK, '').replace(/;$/, '');
+  const words = plain.split(' ');
+  // Its address may be a placeholder in any language.
+  if (/^(?:replicaof|slaveof) \S+ (?:\d+|\S*(?:端口号?|port)>?)(?: +#.*)?$/i.test(plain)) return true;
+  if (PROSE.test(plain.replace(/(?:["'#＃]| \/\/| -- ).*/, ''))) return false;
+  if (isCommand(words, 'EXIT') || /^connect \S+ \d+$/i.test(plain)) return true;
+  if (isCommand(words, 'SENTINEL'))
+    return SENTINEL_COMMAND.test(plain) && /^(?:[a-z-]+|[A-Z-]+)$/.test(words[1] ?? '');
+  if (/^info \w*[:<[]/i.test(plain)) return false;
+  if (soundsLikeProse(plain) === 'yes') return false;
+  const found = listed(words, list);
+  if (!found) return list.length === 0 && /^[a-z][\w.]*$/i.test(words[0] ?? '') && !DIRECTIVE.test(plain);
+  return fits(found, splitComment(plain, list).words);
+}
+
+/** Undefined also if the server has only the command, but not that subcommand. */
+function listed(words: readonly string[], list: readonly ListedCommand[]): ListedCommand | undefined {
+  const found = findCommand(list, words);
+  const lacksSubcommand =
+    found && words.length > 1 && list.some(({ name }) => name.startsWith(`${found.name} `));
+  return lacksSubcommand ? undefined : found;
+}
+
+/** Why the server may not know a command. A data node lists neither the commands of sentinels nor those of redis-cli. */
+export function doubtByList(
+  words: readonly string[],
+  list: readonly ListedCommand[],
+): 'unchecked' | 'unlisted' | undefined {
+  if (toolCallIn(words)) return undefined;
+  if (list.length === 0) return 'unchecked';
+  return listed(words, list) || SENTINEL_COMMAND.test(words.join(' ')) ? undefined : 'unlisted';
+}

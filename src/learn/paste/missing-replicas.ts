@@ -1,0 +1,47 @@
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { dataNodes, masterOf, observedRole, viewsOf } from '../../core/model/topology';
+import type { PastePlan, PlannedCommand } from './plan-paste';
+
+/** Warns of the replicas that the text relies on, and that will not exist after the ticked commands. */
+export function missingReplicas({ commands, shownReplicas }: PastePlan, topology: TopologySnapshot): Text[] {
+  if (topology.shape === 'cluster') return [];
+  const nodes = dataNodes(topology);
+  const ticked = commands.filter(({ isTicked }) => isTicked);
+  const links = ticked.filter(({ line, target }) => target && /^(?:replica|slave)of /i.test(line));
+  const monitors = ticked.filter(({ line }) => /^sentinel +monitor /i.test(line));
+  const isTarget = (some: readonly PlannedCommand[], { id }: NodeSnapshot): boolean =>
+    some.some(({ target }) => target?.id === id);
+  // A master of the text is a replica only after a failover.
+  const spare = nodes.filter(
+    (one) =>
+      observedRole(one) === 'master' &&
+      !isTarget(commands, one) &&
+      !links.some(({ node }) => node?.id === one.id),
+  );
+  const hasReplica = (master: NodeSnapshot): boolean =>
+    isTarget(links, master) || nodes.some((one) => masterOf(one, topology)?.id === master.id);
+  const isUnmonitored =
+    monitors.length === 0 &&
+    topology.nodes.flatMap(viewsOf).length === 0 &&
+    ticked.some(({ line }) => /^sentinel /i.test(line));
+  return [
+    ...(isUnmonitored
+      ? [
+          text(
+            'The text asks the sentinels, but does not show their setup. Connect the replicas and monitor the master first.',
+          ),
+        ]
+      : []),
+    ...spare
+      .filter(({ id }) => shownReplicas.some((one) => one.id === id))
+      .map(({ name }) =>
+        text('The text expects {0} to be a replica, but no ticked command makes it one.', name),
+      ),
+    ...nodes
+      .filter((one) => spare.length > 0 && isTarget(monitors, one) && !hasReplica(one))
+      .map(({ name }) =>
+        text('No ticked command gives {0} a replica, so the sentinels cannot fail over.', name),
+      ),
+  ];
+}

@@ -1,0 +1,27 @@
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { ListedCommand } from '../console/command-list';
+import type { NodeNames } from './match-servers';
+
+/** How far a run has come, and what the user has decided. */
+export interface Progress {
+  /** The position of the first command after the latest pause. */
+  readonly from: number;
+  /** The ids of commands and pauses. */
+  readonly done: ReadonlySet<string>;
+  /** By command id: what the user has ticked or unticked. */
+  readonly ticks: ReadonlyMap<string, boolean>;
+  /** The node that was started at the latest pause. */
+  readonly started?: string | undefined;
+}
+
+export const NOT_BEGUN: Progress = { from: 0, done: new Set(), ticks: new Map() };
+
+export interface PasteSetting {
+  readonly progress?: Progress;
+  readonly topology: TopologySnapshot;
+  /** The console's node, for commands that name none. */
+  readonly current: NodeSnapshot;
+  readonly list: readonly ListedCommand[];
+  readonly chosen: NodeNames;
+  readonly remembered: NodeNames;
+}

@@ -1,0 +1,33 @@
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import type { PlannedCommand } from './plan-paste';
+
+/** A line to send, and the planned command that it belongs to. */
+export interface PasteStep {
+  readonly command: PlannedCommand;
+  readonly node: NodeSnapshot;
+  readonly line: string;
+}
+
+/**
+ * The lines to send for the commands that the user has confirmed, with a SELECT wherever the tutorial is in another database.
+ * @param modes the prompts' modes by node name
+ */
+export function stepsOf(
+  commands: readonly PlannedCommand[],
+  modes: Readonly<Record<string, string>>,
+): PasteStep[] {
+  const selected = new Map<string, number>();
+  const runs = commands.flatMap((command) => command.nodes.map((node) => ({ command, node })));
+  return runs.flatMap(({ command, node }) => {
+    const { line, database } = command;
+    const before = selected.get(node.name) ?? Number(/\d+/.exec(modes[node.name] ?? '')?.[0] ?? 0);
+    const own = /^select +(\d+)$/i.exec(line)?.[1];
+    selected.set(node.name, Number(own ?? database ?? before));
+    const needsSelect = own === undefined && database !== undefined && database !== before;
+    return [...(needsSelect ? [`SELECT ${database}`] : []), line].map((one) => ({
+      command,
+      node,
+      line: one,
+    }));
+  });
+}

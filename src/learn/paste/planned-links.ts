@@ -1,0 +1,125 @@
+import { isCommand } from '../../core/model/parse/typed-command';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { dataNodes, masterOf, observedRole, sentinelsMaster } from '../../core/model/topology';
+import { getOrCreate } from '../../core/model/util/cache';
+import type { Role } from './headings';
+import { WRITE } from './line-patterns';
+import type { PastedCommand } from './pasted-command';
+
+/** After these, it matters which replica got them. */
+const CHANGES_SERVER = /^(?:(?:replica|slave)of|shutdown|debug|config (?!get)|acl|client|cluster|flush)/i;
+
+/** Follows the roles from those that the nodes have now through the ticked commands, in the order of the text. */
+export class PlannedLinks {
+  /** By replica. */
+  readonly #masters = new Map<NodeSnapshot | undefined, NodeSnapshot | undefined>();
+  readonly #writable = new Set<NodeSnapshot | undefined>();
+  /** The nodes that are or were connected. The others are only spare. */
+  readonly #involved: Set<NodeSnapshot | undefined>;
+  /** All commands of a visit stay on its nodes, even if one of them changes the role. */
+  readonly #visits = new Map<PastedCommand['server'], readonly NodeSnapshot[]>();
+
+  /** @param named the nodes that the text names as masters */
+  constructor(
+    private readonly topology: TopologySnapshot,
+    private readonly named: readonly NodeSnapshot[],
+  ) {
+    for (const node of topology.nodes)
+      if (observedRole(node) === 'replica') this.#masters.set(node, masterOf(node, topology));
+    this.#involved = new Set([...named, ...[...this.#masters].flat(), sentinelsMaster(topology)]);
+  }
+
+  noteTicked({ words, line }: PastedCommand, node?: NodeSnapshot, target?: NodeSnapshot): void {
+    if (/^config set \w+-read-only no/i.test(line)) this.#writable.add(node);
+    if (!isCommand(words, 'REPLICAOF', 'SLAVEOF')) return;
+    this.#involved.add(node);
+    if (target) this.#masters.set(node, target);
+    else this.#masters.delete(node);
+  }
+
+  /** Undefined for a sentinel, and for a node that does not answer. */
+  roleOf(node: NodeSnapshot): Role | undefined {
+    if (node.answer.kind !== 'data') return undefined;
+    return this.#masters.has(node) ? 'replica' : 'master';
+  }
+
+  masterOf(node: NodeSnapshot): NodeSnapshot | undefined {
+    return this.#masters.get(node);
+  }
+
+  /** A node that was never connected, if a master has fewer replicas than that. */
+  spareFor(master: NodeSnapshot, count: number): NodeSnapshot | undefined {
+    const replicas = [...this.#masters.values()].filter((one) => one === master);
+    if (replicas.length >= count || this.topology.shape === 'cluster') return undefined;
+    return this.topology.nodes.find((one) => one !== master && !this.#involved.has(one) && this.roleOf(one));
+  }
+
+  /** @param started a node that is about to start. A former master stays one, unless sentinels demote it. */
+  masters(started?: NodeSnapshot): NodeSnapshot[] {
+    if (this.topology.shape === 'cluster') return [];
+    const returns = (node: NodeSnapshot): boolean =>
+      node === started && !this.roleOf(node) && this.named.includes(node) && !sentinelsMaster(this.topology);
+    return dataNodes(this.topology).filter(
+      (node) => returns(node) || (this.#involved.has(node) && this.roleOf(node) === 'master'),
+    );
+  }
+
+  /**
+   * The nodes for a command of whose server only the role is known; none if the user has to choose.
+   * @param started the name of the node that the text has just started
+   */
+  nodesByRole(
+    { role, server }: PastedCommand,
+    all: readonly PastedCommand[],
+    started: string | undefined,
+  ): readonly NodeSnapshot[] {
+    if (!role || this.topology.shape === 'cluster') return [];
+    return getOrCreate(this.#visits, server, () => {
+      const nodes = dataNodes(this.topology).filter((node) => this.roleOf(node) === role);
+      if (role === 'master') {
+        const masters = this.masters();
+        if (masters.length > 1) return [];
+        return masters.length === 0 && (nodes.length === 1 || this.#masters.size === 0)
+          ? nodes.slice(0, 1)
+          : masters;
+      }
+      if (nodes.length > 1 && all.some((one) => one.server === server && CHANGES_SERVER.test(one.line)))
+        return [];
+      const back = nodes.filter(({ name }) => name === started);
+      return back.length > 0 ? back : nodes;
+    });
+  }
+
+  /** In a cluster, a replica redirects a write instead. */
+  rejects({ words: [name = ''] }: PastedCommand, node: NodeSnapshot | undefined): boolean {
+    return (
+      WRITE.test(name) &&
+      this.#masters.has(node) &&
+      !this.#writable.has(node) &&
+      this.topology.shape !== 'cluster'
+    );
+  }
+
+  /** Why a command does not suit the roles here. */
+  cautionAbout(command: PastedCommand, node?: NodeSnapshot, target?: NodeSnapshot): Text | undefined {
+    const { words, form, shownRole, expectsError } = command;
+    if (!node) return undefined;
+    if (target && isCommand(words, 'REPLICAOF', 'SLAVEOF') && this.#masters.get(target) === node)
+      return text('{0} is still a replica here', target.name);
+    const isMaster = this.roleOf(node) === 'master';
+    if (
+      isMaster &&
+      [...this.#masters.values()].includes(node) &&
+      isCommand(words, 'REPLICAOF NO', 'SLAVEOF NO')
+    )
+      return text('{0} is already a master', node.name);
+    if (shownRole === 'replica' && isMaster && WRITE.test(words[0] ?? ''))
+      return text('the text expects a replica, but {0} may accept this write', node.name);
+    // Tutorials also write to a replica on purpose, to show that it fails.
+    const isAimed = form !== 'bare' || command.role !== undefined || command.visit?.isOpened;
+    return this.rejects(command, node) && !expectsError && (shownRole === 'master' || !isAimed)
+      ? text('{0} is still a replica here', node.name)
+      : undefined;
+  }
+}

@@ -1,0 +1,233 @@
+/** Reads a line that was written for a shell. Nothing here runs it. */
+
+import { SLOT_COUNT } from '../../core/model/slot-ranges';
+import { REMARK } from './split-comment';
+
+/** One of the commands that `;`, `&&` or `|` separate. */
+export interface ShellCommand {
+  readonly words: readonly ShellWord[];
+  /** It reads from a pipe or a file. */
+  readonly hasInput: boolean;
+  /** It writes to a pipe or a file. */
+  readonly hasOutput: boolean;
+}
+
+export interface ShellWord {
+  readonly value: string;
+  /** `variable`: only a shell knows its value. `range`: it has braces that a shell expands, such as `{0..9}`. */
+  readonly kind: 'plain' | 'variable' | 'range';
+}
+
+/** `windows`: PowerShell or cmd, and the text does not say which. */
+export type Shell = 'posix' | 'powershell' | 'cmd' | 'windows';
+
+interface Syntax {
+  /** One piece of a word. Its groups are the text in double quotes, in single quotes, and an escaped character. */
+  readonly piece: string;
+  readonly variable: RegExp;
+  readonly inDouble: (quoted: string) => string;
+  /** What cmd takes for ordinary characters. */
+  readonly separators: string;
+}
+
+const POWERSHELL: Syntax = {
+  piece: String.raw`"((?:[^"\x60]|\x60.|"")*)"|'((?:[^']|'')*)'|\x60(.)|\$\([^()]*\)|[^\s"'\x60;|&<>]`,
+  variable: /(?<!`)\$[\w{(]/,
+  inDouble: (quoted) =>
+    quoted.replace(/`(.)|""/g, (_, char = '"') => ({ n: '\n', r: '\r', t: '\t' })[char as 'n'] ?? char),
+  separators: ';|&',
+};
+
+const SYNTAX: Readonly<Record<Shell, Syntax>> = {
+  posix: {
+    piece: String.raw`"((?:[^"\\]|\\.)*)"|'([^']*)'|\\(.)|\$'(?:[^'\\]|\\.)*'|\$\((?:[^()]|\([^()]*\))*\)|\x60[^\x60]*\x60|[^\s"'\\;|&<>]`,
+    variable: /(?<!\\)(?:\$[\w{(]|`)/,
+    inDouble: (quoted) => quoted.replace(/\\(["\\$`])/g, '$1'),
+    separators: ';|&',
+  },
+  powershell: POWERSHELL,
+  cmd: {
+    piece: String.raw`"((?:\\"|""|[^"])*)"|(?!)()|\^(.)|[^\s"^|&<>]`,
+    variable: /%%?\w+%|%%\w/,
+    inDouble: (quoted) => quoted.replace(/\\"|""/g, '"'),
+    separators: '|&',
+  },
+  windows: { ...POWERSHELL, variable: /(?<!`)\$[\w{(]|%\w+%/ },
+};
+
+/** The shell for which a line without a prompt was written, by how it names its program. */
+export const shellOf = (line: string): Shell =>
+  /^& /.test(line)
+    ? 'powershell'
+    : /^(?:start )?["']?(?:[a-z]:\\|\S*\\\w|\S+\.exe\b)/i.test(line)
+      ? 'windows'
+      : 'posix';
+
+/** Whether PowerShell and cmd would pass different words to the program. */
+export const isAmbiguous = (line: string, shell: Shell): boolean =>
+  shell === 'windows' && /['`^;]|\\"/.test(line);
+
+/** Undefined if a quote is not closed. */
+export function splitShellLine(
+  line: string,
+  shell: Shell,
+): { commands: ShellCommand[]; comment: string } | undefined {
+  const syntax = SYNTAX[shell];
+  const token = new RegExp(
+    String.raw`\s*(?:(#.*|\\#\p{sc=Han}.*|//(?:\s|\p{sc=Han}).*)|(&&|\|\||[${syntax.separators}])|(<\p{L}[\p{L}\w-]*>\S*)|(\d?>>?&?|<+)|((?:${syntax.piece})+))`,
+    'uy',
+  );
+  const source = line
+    .trim()
+    // Of the hosts that a text offers, as in `[a|b]`, the first will do.
+    .replace(/(?<=-h )[[<]([\w.-]+)\|[\w.|-]+[\]>]|(?<= )[[<]([\w.-]+)\|[\w.|-]+[\]>](?=:\d)/g, '$1$2')
+    .replace(/\$\(seq (\d+) (\d+)\)|`seq (\d+) (\d+)`/g, '{$1$3..$2$4}');
+  const begin = (hasInput: boolean) => ({ words: [] as ShellWord[], hasInput, hasOutput: false });
+  let current = begin(false);
+  const commands = [current];
+  let isFileName = false;
+  const remarkAt = source.search(REMARK);
+  while (token.lastIndex < source.length) {
+    const match = token.exec(source);
+    if (!match) return undefined;
+    // To bash, these parentheses would be an error.
+    const isRemark = shell === 'posix' && match.index === remarkAt;
+    if (isRemark) return { commands, comment: source.slice(match.index) };
+    const [, comment, separator, placeholder, redirection, word = ''] = match;
+    if (comment) return { commands, comment };
+    if (separator) {
+      current.hasOutput ||= separator === '|';
+      current = begin(separator === '|');
+      commands.push(current);
+    } else if (redirection) current[redirection.startsWith('<') ? 'hasInput' : 'hasOutput'] = true;
+    else if (!isFileName)
+      current.words.push(placeholder ? { value: placeholder, kind: 'plain' } : readWord(word, syntax));
+    isFileName = redirection !== undefined;
+  }
+  return { commands, comment: '' };
+}
+
+function readWord(word: string, { piece, variable, inDouble }: Syntax): ShellWord {
+  /** What the shell looks into: all that is neither escaped nor in single quotes. */
+  let expanded = '';
+  let unquoted = '';
+  let isUnclear = false;
+  const value = word.replace(
+    new RegExp(piece, 'gu'),
+    (bare: string, double?: string, single?: string, escaped?: string) => {
+      if (single !== undefined || escaped !== undefined)
+        return single?.replaceAll("''", "'") ?? escaped ?? '';
+      if (bare.startsWith("$'")) {
+        const decoded = ansiString(bare.slice(2, -1));
+        isUnclear ||= decoded === undefined;
+        return decoded ?? bare;
+      }
+      expanded += bare;
+      if (double === undefined) unquoted += bare;
+      return double === undefined ? bare : inDouble(double);
+    },
+  );
+  return {
+    value,
+    kind:
+      isUnclear || variable.test(expanded) ? 'variable' : /\{\d+\.\.\d+\}/.test(unquoted) ? 'range' : 'plain',
+  };
+}
+
+const ANSI_ESCAPES: Readonly<Record<string, string>> = {
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  '\\': '\\',
+  "'": "'",
+  '"': '"',
+};
+
+/** The value of `$'…'`. Undefined if it has another escape, which may stand for a byte that is not text. */
+function ansiString(quoted: string): string | undefined {
+  let isClear = true;
+  const value = quoted.replace(/\\(?:x([0-7][\da-fA-F])|(.))/gs, (_, hex: string | undefined, char = '') => {
+    const decoded = hex && hex !== '00' ? String.fromCharCode(Number.parseInt(hex, 16)) : ANSI_ESCAPES[char];
+    isClear &&= decoded !== undefined;
+    return decoded ?? '';
+  });
+  return isClear ? value : undefined;
+}
+
+/** How many words the ranges in a text stand for, at most. */
+export function wordsInRanges(text: string): number {
+  let count = 0;
+  for (const [, first, last] of text.matchAll(/(?:\{|seq )(\d+)(?:\.\.| )(\d+)/g))
+    count += Math.min(Math.max(Number(last) - Number(first) + 1, 0) || 0, SLOT_COUNT);
+  return count;
+}
+
+/** Expands the one range in a word such as `key{1..3}`; undefined for a longer or more elaborate one. */
+export function expandBraces(word: string): string[] | undefined {
+  const [, before, first, last, after] = /^([^{]*)\{(0|[1-9]\d*)\.\.([1-9]\d*)\}([^{]*)$/.exec(word) ?? [];
+  const length = Number(last) - Number(first) + 1;
+  return length > 0 && length <= SLOT_COUNT
+    ? Array.from({ length }, (_, i) => `${before}${Number(first) + i}${after}`)
+    : undefined;
+}
+
+/** Options of `docker exec`, `docker compose exec` and `kubectl exec` that take a value. */
+const EXEC_VALUES = /^(?:-[euwnc]|--(?:env|env-file|user|workdir|index|namespace|container))$/;
+
+/** The container in which `docker exec` and its relatives run a program, and that program with its arguments. */
+export function readExec(
+  words: readonly ShellWord[],
+): { container: ShellWord; program: readonly ShellWord[] } | undefined {
+  const values = words.map(({ value }) => value);
+  const exec = values.indexOf('exec');
+  if (exec < 0 || !/^(?:docker|podman|nerdctl|kubectl)/.test(values[0] ?? '')) return undefined;
+  const afterOptions = (from: number): number => {
+    let at = from;
+    while (values[at]?.startsWith('-')) at += EXEC_VALUES.test(values[at] ?? '') ? 2 : 1;
+    return at;
+  };
+  const at = afterOptions(exec + 1);
+  const container = words[at];
+  return container && { container, program: words.slice(afterOptions(at + 1)) };
+}
+
+export const isCli = (program: string): boolean =>
+  /(?:^|[/\\])(?:redis|valkey)-cli(?:\.exe)?$/i.test(program);
+
+/** What redis-cli is told. */
+export interface CliCall {
+  readonly host: string | undefined;
+  readonly port: string | undefined;
+  readonly database: string;
+  /** Empty if it opens a prompt. */
+  readonly command: readonly ShellWord[];
+  /** An option with which redis-cli does something other than send the command once, such as `--scan`. */
+  readonly mode: string | undefined;
+}
+
+const CLI_VALUES = /^(?:-[hpnuatdD]|--(?:user|pass|cacert|cacertdir|cert|key|sni))$/;
+
+const CLI_FLAGS = /^(?:-[ce2346]|--(?:raw|no-raw|csv|json|tls|insecure|no-auth-warning|askpass))$/;
+
+/** @param words the arguments of redis-cli. Its login is ignored, since the console has its own. */
+export function readCliCall(words: readonly ShellWord[]): CliCall {
+  const options = new Map<string, string>();
+  let mode: string | undefined;
+  let at = 0;
+  for (; !mode && words[at]?.value.startsWith('-'); at++) {
+    const option = words[at]?.value ?? '';
+    // Tutorials write `-p6380`, although redis-cli refuses it.
+    if (/^-p\d+$/.test(option)) options.set('-p', option.slice(2));
+    else if (CLI_VALUES.test(option)) options.set(option, words[++at]?.value ?? '');
+    else if (!CLI_FLAGS.test(option)) mode = option;
+  }
+  const [, host, port, database] =
+    /^\w+:\/\/(?:.*@)?([^:/]+)(?::([^/]+))?(?:\/(\d+))?/.exec(options.get('-u') ?? '') ?? [];
+  return {
+    host: options.get('-h') ?? host,
+    port: options.get('-p') ?? port,
+    database: options.get('-n') ?? database ?? '0',
+    command: words.slice(at),
+    mode,
+  };
+}

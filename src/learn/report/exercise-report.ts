@@ -1,0 +1,131 @@
+import { type Document, note, type Section, type SectionPart, stamp } from '../../core/document';
+import { STEPS } from '../../core/model/exercise-steps';
+import type { Finding } from '../../core/model/rules/rule';
+import type { ExerciseProgress, TopologySnapshot } from '../../core/model/snapshot';
+import { nameList, type Text, text } from '../../core/model/text';
+import type { ConsoleEntry } from '../console/entry';
+import { EXERCISES } from '../exercises/goals/lessons';
+import { Appendix } from './exercise-appendix';
+import { containerTable, layoutsOf, resultParts, serverVersion } from './exercise-result';
+import { byStep, stepParts, wasHelped } from './exercise-steps';
+import { THEORY } from './exercise-theory';
+import { verificationParts } from './exercise-verification';
+
+/** What a learner has done in one exercise. */
+export interface ExerciseWork {
+  readonly topology: TopologySnapshot;
+  readonly progress: ExerciseProgress;
+  readonly entries: readonly ConsoleEntry[];
+  /** The version of the container engine. */
+  readonly engine: string | undefined;
+  readonly subnet: string | undefined;
+  readonly dockerRun: readonly string[];
+  /** The errors and warnings that it has now; undefined if no node responds. */
+  readonly findings: readonly Finding[] | undefined;
+}
+
+/** One chapter for each exercise. @param at ms since 1970 */
+export function exerciseDocument(works: readonly ExerciseWork[], at: number): Document {
+  const appendix = new Appendix();
+  const chapters = works.map((work, i) => chapter(work, i + 1, appendix));
+  return {
+    heading: text('Redis exercise report'),
+    lead: [
+      text('Name: ______________    Student number: ______________'),
+      ...works.map(summary),
+      text(
+        'Saved at {0}. The steps show the student’s commands as they were recorded. Topology Lab wrote the explanations, and collected the verification from the servers at the times given. Status replies, files and logs are excerpts.',
+        stamp(at),
+      ),
+    ],
+    sections: [...chapters, ...appendix.sections()],
+  };
+}
+
+/** How far an exercise has got, with whose help, and whether its result works. */
+function summary({ topology, progress: { shape, done }, entries, findings }: ExerciseWork): Text {
+  const steps = byStep(entries, STEPS[shape], layoutsOf(topology, entries));
+  const helped = steps.flatMap((step, i) => (wasHelped(step) ? [i + 1] : []));
+  const progress =
+    helped.length > 0
+      ? text(
+          'Steps done: {0} of {1}. The “Do It for Me” button was used in step {2}.',
+          done,
+          steps.length,
+          nameList(helped),
+        )
+      : text('Steps done: {0} of {1}.', done, steps.length);
+  return text('{0} exercise. {1} {2}', EXERCISES[shape].title, progress, findingsSentence(findings));
+}
+
+function findingsSentence(findings: ExerciseWork['findings']): Text {
+  if (!findings) return text('The nodes are not running, so they were not checked again.');
+  const [worst] = findings;
+  return worst
+    ? text('Open findings: {0}. The worst: {1}', findings.length, worst.what)
+    : text('No finding is open.');
+}
+
+const heading = (title: Text): SectionPart => ({ kind: 'heading', title });
+
+function chapter(work: ExerciseWork, number: number, appendix: Appendix): Section {
+  const { topology, entries, findings = [] } = work;
+  const { shape, done } = work.progress;
+  const { aim, why, how, limits, outcome, question } = THEORY[shape];
+  // A cluster's outcome says nothing about keys, which are its last step.
+  const isBuilt = STEPS[shape].slice(done).every((step) => step === 'spread');
+  const open = findings.map(({ what, why }) => note(text('{0}. {1}', what, why)));
+  const refer = (entry: ConsoleEntry): Text => appendix.refer(entry, entries);
+  return {
+    title: text('Exercise {0}: {1}', number, EXERCISES[shape].title),
+    parts: [
+      heading(text('{0}.1 Aim', number)),
+      note(aim),
+      { kind: 'subheading', title: text('Why it is used') },
+      { kind: 'list', items: why },
+      { kind: 'subheading', title: text('How it works') },
+      { kind: 'list', items: how },
+      note(limits),
+      heading(text('{0}.2 Environment', number)),
+      ...environmentParts(work),
+      heading(text('{0}.3 Steps', number)),
+      ...byStep(entries, STEPS[shape], layoutsOf(topology, entries)).flatMap((step, i) =>
+        stepParts(step, i + 1, i < done, refer),
+      ),
+      heading(text('{0}.4 Verification', number)),
+      ...verificationParts(shape, entries),
+      heading(text('{0}.5 Result', number)),
+      note(isBuilt ? outcome : text('Steps done: {0} of {1}.', done, STEPS[shape].length)),
+      ...resultParts(topology, entries),
+      ...(open.length > 0 ? [{ kind: 'subheading', title: text('Open findings') } as const, ...open] : []),
+      heading(text('{0}.6 Conclusions', number)),
+      note(question),
+      { kind: 'blank' },
+    ],
+  };
+}
+
+function environmentParts({ topology, entries, engine, subnet, dockerRun }: ExerciseWork): SectionPart[] {
+  const container = topology.nodes[0]?.container;
+  const version = serverVersion(topology, entries);
+  return [
+    {
+      kind: 'grid',
+      head: [
+        text('Container engine version'),
+        text('Image'),
+        text('Server version'),
+        text('Network'),
+        text('Subnet'),
+      ],
+      rows: [[engine, container?.image, version, container?.networkName, subnet].map((fact) => fact ?? '–')],
+    },
+    containerTable(topology, entries),
+    note(
+      text(
+        'Topology Lab created the network and the containers, as these commands would. --network and --ip give a container its address, and -p publishes its port on the host.',
+      ),
+    ),
+    { kind: 'commands', lines: dockerRun },
+  ];
+}

@@ -1,0 +1,83 @@
+import { type Box, note, type SectionPart, stamp } from '../../core/document';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { observedRole } from '../../core/model/topology';
+import type { ConsoleEntry } from '../console/entry';
+import { isLayout, layoutOf, type NodeLayout } from '../exercises/goals/layout';
+
+/** If no node responds, as of the last check, whose time is then given. */
+function finalLayout(
+  topology: TopologySnapshot,
+  entries: readonly ConsoleEntry[],
+): { readonly nodes: readonly NodeLayout[]; readonly at?: number } {
+  const check = topology.nodes.some(observedRole)
+    ? undefined
+    : entries.findLast(({ layout }) => isLayout(layout));
+  return isLayout(check?.layout) ? { nodes: check.layout, at: check.at } : { nodes: layoutOf(topology) };
+}
+
+/** The nodes now and at each check: one that is stopped has no address. */
+export const layoutsOf = (topology: TopologySnapshot, entries: readonly ConsoleEntry[]): NodeLayout[] => [
+  ...layoutOf(topology),
+  ...entries.flatMap(({ layout }) => (isLayout(layout) ? layout : [])),
+];
+
+export const serverVersion = (
+  topology: TopologySnapshot,
+  entries: readonly ConsoleEntry[],
+): string | undefined => finalLayout(topology, entries).nodes.find(({ version }) => version)?.version;
+
+export const containerTable = (
+  topology: TopologySnapshot,
+  entries: readonly ConsoleEntry[],
+): SectionPart => ({
+  kind: 'grid',
+  head: [
+    text('Container'),
+    text('Address'),
+    text('Published port'),
+    text('Final role'),
+    text('Container id'),
+  ],
+  rows: finalLayout(topology, entries).nodes.map((node) => [
+    node.container,
+    node.address,
+    node.publishedPort,
+    roleOf(node),
+    node.containerId,
+  ]),
+});
+
+/** What a learner has built, as a diagram. */
+export function resultParts(topology: TopologySnapshot, entries: readonly ConsoleEntry[]): SectionPart[] {
+  const { nodes, at } = finalLayout(topology, entries);
+  const sentinels = nodes.filter(({ role }) => role === 'sentinel');
+  return [
+    ...(at
+      ? [note(text('The nodes are not running. This is their state at the last check, {0}.', stamp(at)))]
+      : []),
+    { kind: 'diagram', rows: [sentinels, nodes.filter((node) => !sentinels.includes(node))].map(boxesOf) },
+  ];
+}
+
+function roleOf({ role, master, slots }: NodeLayout): Text {
+  if (role === 'replica') return text('replica of {0}', master);
+  if (role === 'sentinel') return master ? text('sentinel, monitors {0}', master) : text('sentinel');
+  if (role !== 'master') return text('not responding');
+  return slots ? text('master · slots {0}', slots) : text('master');
+}
+
+/** Each node with its replicas beneath it. */
+function boxesOf(nodes: readonly NodeLayout[]): Box[] {
+  const drawn = new Set<NodeLayout>();
+  const draw = (node: NodeLayout): Box[] => {
+    if (drawn.has(node)) return [];
+    drawn.add(node);
+    const { name, address, role } = node;
+    const below = nodes.filter((one) => one.role === 'replica' && one.master === name).flatMap(draw);
+    return [{ name, address, role, what: roleOf(node), below }];
+  };
+  // Replicas that are left after the others lead to no master.
+  const roots = [...nodes.filter(({ role }) => role !== 'replica'), ...nodes];
+  return roots.flatMap(draw);
+}

@@ -1,0 +1,119 @@
+import { note, type SectionPart, stamp } from '../../core/document';
+import type { Shape } from '../../core/model/spec';
+import { type Text, text } from '../../core/model/text';
+import type { ConsoleEntry } from '../console/entry';
+import { EVIDENCE, type EvidenceId, evidenceIn } from '../exercises/goals/evidence';
+import { failoverParts } from './exercise-failover';
+import { quoted } from './exercise-steps';
+
+/** `reading` is said only of replies that were collected. `isWide`: its lines are too long for columns. */
+const CAPTIONS: Readonly<
+  Record<EvidenceId, { readonly title: Text; readonly reading: Text; readonly isWide?: true }>
+> = {
+  unlinked: {
+    title: text('Roles before the setup'),
+    reading: text('Every node is a master of its own.'),
+  },
+  linked: {
+    title: text('Roles once replication is set up'),
+    reading: text('The master lists its replicas, and each of them reports that its link is up.'),
+  },
+  copied: {
+    title: text('The key on each node'),
+    reading: text('The master’s key is on every replica too.'),
+  },
+  refused: {
+    title: text('Replicas refuse writes'),
+    reading: text(
+      'READONLY is the expected reply: only the master takes writes. XX keeps this test from creating a key.',
+    ),
+    isWide: true,
+  },
+  config: {
+    title: text('The file sentinel.conf'),
+    reading: text(
+      'The monitor line has the master’s name, address and port, and the quorum; down-after-milliseconds is how long it may be silent. A sentinel saves its settings and the nodes that it has found, but omits defaults, such as failover-timeout 180000 and parallel-syncs 1.',
+    ),
+  },
+  quorum: {
+    title: text('The sentinels can reach their quorum'),
+    reading: text('The sentinels have found each other, and are enough for a failover.'),
+    isWide: true,
+  },
+  log: {
+    title: text('The sentinels’ log, and the failover’s timeline'),
+    reading: text('Every sentinel has switched to the new master.'),
+  },
+  promoted: {
+    title: text('Roles while the old master is down'),
+    reading: text('A former replica is the master, and the sentinels give clients its address.'),
+  },
+  rejoined: {
+    title: text('The old master returns as a replica'),
+    reading: text('The old master has not got its role back: it replicates the new one.'),
+  },
+  copiedAgain: {
+    title: text('The key on each node after the failover'),
+    reading: text('The new master’s key is on every replica, the old master included.'),
+  },
+  alone: {
+    title: text('The cluster’s state before the setup'),
+    reading: text('The node runs in cluster mode, but knows only itself.'),
+  },
+  clusterInfo: {
+    title: text('The cluster’s state after the setup'),
+    reading: text('All slots are assigned, and the cluster is up.'),
+  },
+  clusterNodes: {
+    title: text('The cluster’s nodes'),
+    reading: text('A master’s line ends with its slots, and a replica’s line has the id of its master.'),
+  },
+  slots: {
+    title: text('Who serves which slots'),
+    reading: text(
+      'Each item has a first and a last slot, and the master’s address. A replica follows once its replication offset is above 0.',
+    ),
+  },
+  redirected: {
+    title: text('A redirection'),
+    reading: text(
+      'MOVED is the expected reply: it names the key’s slot and its owner. The owner answers itself, with (nil) if there is no such key.',
+    ),
+    isWide: true,
+  },
+  spread: {
+    title: text('The number of keys on each node'),
+    reading: text('Each master and its replicas have keys.'),
+  },
+};
+
+/** What Topology Lab saw on the servers, and when. */
+export function verificationParts(shape: Shape, entries: readonly ConsoleEntry[]): SectionPart[] {
+  const ids: readonly EvidenceId[] = EVIDENCE[shape];
+  const missing = ids.filter((id) => evidenceIn(entries, id).length === 0);
+  const shown = ids
+    .filter((id) => !missing.includes(id))
+    .flatMap((id, i): SectionPart[] => {
+      const { title, reading, isWide } = CAPTIONS[id];
+      const seen = evidenceIn(entries, id);
+      const replies: SectionPart = {
+        kind: 'columns',
+        columns: isWide ? [seen.flatMap(quoted)] : seen.map(quoted),
+      };
+      return [
+        {
+          kind: 'subheading',
+          title: text('Check {0}: {1}', i + 1, title),
+          aside: text('Collected by Topology Lab, {0}', stamp(seen[0]?.at ?? 0)),
+        },
+        ...(id === 'log' ? failoverParts(seen) : [replies]),
+        note(reading),
+      ];
+    });
+  if (missing.length === 0) return shown;
+  return [
+    ...shown,
+    note(text('Not collected:')),
+    { kind: 'list', items: missing.map((id) => CAPTIONS[id].title) },
+  ];
+}

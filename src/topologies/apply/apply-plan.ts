@@ -1,0 +1,109 @@
+import type { ClientLocation } from '../../core/model/connection-info';
+import { Failure } from '../../core/model/failure';
+import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { Spec } from '../../core/model/spec';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { fieldTitle } from './field-titles';
+import type { NodeChange } from './rolling-restart/restart-plan';
+import type { Values, WantedSetting } from './settings';
+import type { Goal } from './wanted-spec';
+
+/** A field that is not as wanted. */
+export interface Difference {
+  /** Its name in a topology file. */
+  readonly field: string;
+  /** For display. Lists all values if the nodes disagree; empty if it is not set. */
+  readonly from: string;
+  /** The same as `from` if the change was begun, but not finished. */
+  readonly to: string;
+  /** False if only a new topology can have the wanted value. */
+  readonly inPlace: boolean;
+}
+
+export const PORT_FIELDS = ['firstPort', 'firstSentinelPort'] as const;
+
+export const isPort = ({ field }: Difference): boolean => PORT_FIELDS.some((name) => name === field);
+
+export function describeDifference(difference: Difference): Text {
+  const { from, to } = difference;
+  const field = fieldTitle(difference.field);
+  if (from === to) return text('{0}: the last change was not finished', field);
+  return isPort(difference)
+    ? text('{0}: {1} → {2}, which needs a new topology', field, from, to)
+    : text('{0}: {1} → {2}', field, from || text('not set'), to || text('not set'));
+}
+
+/** Only a new topology can be as wanted. Nothing was changed. */
+export class CannotChangeInPlace extends Failure {
+  constructor(
+    /** Has the name and ports of the existing topology. */
+    readonly wanted: Spec,
+    readonly differences: readonly Difference[],
+  ) {
+    const list = joinTexts(differences.map(describeDifference), '; ') ?? '';
+    super(text('{0} cannot be changed in place ({1})', wanted.name, list), {
+      next: text('Nothing was changed. Create a new topology with a copy of the data instead.'),
+    });
+  }
+}
+
+interface RemoveStep {
+  readonly kind: 'remove';
+  readonly nodes: readonly NodeSnapshot[];
+}
+
+export type SizeStep =
+  | { readonly kind: 'addReplica'; readonly master: NodeSnapshot }
+  | { readonly kind: 'addShard'; readonly replicas: number }
+  | { readonly kind: 'addSentinels'; readonly count: number; readonly quorum: number }
+  | {
+      readonly kind: 'moveSlots';
+      readonly slots: number;
+      readonly masters: number;
+      readonly drained: readonly NodeSnapshot[];
+    }
+  | RemoveStep;
+
+export type ApplyStep =
+  | { readonly kind: 'discardAdditions'; readonly nodes: readonly JoiningNode[] }
+  | { readonly kind: 'finishMigration' }
+  | RemoveStep
+  | { readonly kind: 'restart'; readonly change: NodeChange }
+  | { readonly kind: 'configure' | 'configureSentinels'; readonly values: Values }
+  | { readonly kind: 'announce'; readonly clients: ClientLocation }
+  /** Planned again when its turn comes, because earlier steps may change roles and slots. */
+  | { readonly kind: 'resize'; readonly steps: readonly SizeStep[] };
+
+/** Everything that applying a request will do, as plain data. */
+export interface ApplyPlan {
+  readonly topology: TopologySnapshot;
+  readonly goal: Goal;
+  readonly settings: readonly WantedSetting[];
+  readonly differences: readonly Difference[];
+  readonly steps: readonly ApplyStep[];
+  /** What the user has to accept. */
+  readonly losses: readonly Text[];
+  /** How to avoid them, unless a higher memory limit would. */
+  readonly avoidLosses?: Text | undefined;
+}
+
+export const allSteps = ({ steps }: ApplyPlan): (ApplyStep | SizeStep)[] =>
+  steps.flatMap<ApplyStep | SizeStep>((step) => (step.kind === 'resize' ? step.steps : step));
+
+export const changesAnything = ({ differences, steps, topology }: ApplyPlan): boolean =>
+  differences.length > 0 || steps.length > 0 || topology.unfinishedChange !== undefined;
+
+/** What was changed, after it was read back from the servers. */
+export interface Applied {
+  /** False if everything was as wanted already. */
+  readonly changed: boolean;
+  readonly differences: readonly Difference[];
+  /** One sentence. */
+  readonly summary: Text;
+  readonly remarks: readonly Text[];
+  /** What connected programs went through. */
+  readonly programs: readonly ProgramImpact[];
+  /** The name of the backup that was taken before a version change. */
+  readonly backup?: string | undefined;
+}

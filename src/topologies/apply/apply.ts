@@ -1,0 +1,231 @@
+import type { Application } from '../../core/application';
+import { beginWork } from '../../core/locks/work-lease';
+import { assertPossible } from '../../core/model/conditions';
+import { Failure } from '../../core/model/failure';
+import type { ProgramImpact } from '../../core/model/observed/program-impact';
+import type { OperationContext } from '../../core/model/operation-context';
+import { NEVER } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { Spec } from '../../core/model/spec';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { deepEqual } from '../../core/model/util/deep-equal';
+import { settlePorts } from '../create/published-ports';
+import { loadedTopology } from '../loaded-topology';
+import type { Proposal } from '../proposal';
+import { runOperation } from '../run-operation';
+import { keepTopology } from '../temporary/keep-topology';
+import { applying } from './apply-effects';
+import {
+  type Applied,
+  type ApplyPlan,
+  allSteps,
+  changesAnything,
+  type Difference,
+  describeDifference,
+} from './apply-plan';
+import { interruption, planLines, planRemarks } from './describe-plan';
+import { portDifferences } from './differences';
+import { movedTag } from './moved-tag';
+import { effectiveDifferences, overrideRemarks } from './overridden';
+import { prepareApply } from './prepare-apply';
+import { compareWithServers } from './read-differences';
+import { checkRestart } from './rolling-restart/check-restart';
+import type { RestartCheck } from './rolling-restart/restart-plan';
+import { runApply } from './run-apply';
+import type { ApplyRequest } from './wanted-spec';
+
+/** A plan whose settings and version were tried on temporary servers. */
+interface CheckedChange {
+  readonly request: ApplyRequest;
+  readonly plan: ApplyPlan;
+  /** Undefined if no node restarts. */
+  readonly checked: RestartCheck | undefined;
+  /** What the request asks for, and the topology will not have afterwards. */
+  readonly unapplied: readonly Text[];
+}
+
+/** Plans a change of a running topology. May pull an image. @throws CannotChangeInPlace, Failure, Cancelled */
+async function planChange(
+  app: Application,
+  topology: TopologySnapshot,
+  request: ApplyRequest,
+  operation: OperationContext,
+): Promise<CheckedChange> {
+  const plan = await prepareApply(app.monitor, topology.id, request, operation);
+  const restart = plan.steps.find((step) => step.kind === 'restart');
+  // A topology file says `redis:8` every time it is applied. That is no request for the newest image with this tag.
+  const asksForImage = request.omitted === 'keep' && request.fields.image !== undefined;
+  const stays = asksForImage ? await movedTag(app.monitor, plan.topology, plan.goal.wanted.image) : [];
+  const unapplied = [
+    ...unappliedRemarks(request, plan),
+    ...stays.map((note) =>
+      text('{0} To switch to the new image, specify it with a more exact tag or with its digest.', note),
+    ),
+  ];
+  if (!restart) return { request, plan, checked: undefined, unapplied };
+  // Locked, because the check writes and deletes snapshots on the nodes, as backups and restarts do.
+  const checked = await runOperation(
+    app,
+    topology,
+    { doing: text('Checking {0}', topology.name), leavesNothing: true },
+    operation,
+    (own) => checkRestart(app.monitor, topology.id, restart.change, own),
+  );
+  return { request, plan, checked, unapplied };
+}
+
+const unappliedRemarks = (request: ApplyRequest, plan: ApplyPlan): Text[] => [
+  ...overrideRemarks(plan),
+  ...portDifferences(plan.topology, request).map(({ field, from, to }) =>
+    text(
+      '{0} is not applied, because the ports of a topology cannot be changed. Set it back to {1}, or use {2} for a new topology with a copy of the data (--copy-to).',
+      field,
+      from,
+      to,
+    ),
+  ),
+];
+
+/** Changes a topology as planned, all under one lock. @throws LossRefused, Failure, Cancelled */
+async function applyChange(
+  app: Application,
+  { request, plan: agreed, checked, unapplied }: CheckedChange,
+  operation: OperationContext,
+): Promise<Applied> {
+  const { monitor, migrations } = app;
+  const { topology } = agreed;
+  const differences = effectiveDifferences(agreed);
+  const isUnmet = text('{0} was not changed as requested', topology.name);
+  await keepTopology(app, topology, operation);
+  if (!changesAnything(agreed))
+    return {
+      changed: false,
+      differences,
+      summary: unapplied.length > 0 ? isUnmet : text('{0} is already as requested', topology.name),
+      remarks: unapplied,
+      programs: [],
+    };
+  const doing = text('Changing {0}', topology.name);
+  const list = joinTexts(differences.map(describeDifference), '; ');
+  const isOverridden = !list && agreed.differences.length > 0;
+  const isResumed = !list || differences.some(({ from, to }) => from === to);
+  const done = isResumed
+    ? text('Finished the interrupted change of {0}', topology.name)
+    : text('Changed {0} ({1})', topology.name, list);
+  const summary = isOverridden ? isUnmet : done;
+  const entry = {
+    nodes: topology.nodes.map(({ id }) => id),
+    gathers: ['making', 'start', 'end', 'removal'] as const,
+    ended: ({ remarks }: Applied) => {
+      const all = joinTexts(remarks, ' ');
+      return { severity: 'good' as const, what: all ? text('{0}. {1}', summary, all) : summary };
+    },
+  };
+  const effects = applying(topology, allSteps(agreed));
+  return runOperation(app, topology, { doing, effects, entry }, operation, async (own) => {
+    const plan = await prepareApply(monitor, topology.id, request, own, agreed);
+    if (!isAgreed(plan, agreed))
+      throw new Failure(text('{0} has changed since the plan was made', topology.name), {
+        next: text('Nothing was changed.'),
+        remedies: ['retry'],
+      });
+    let programs: readonly ProgramImpact[] = [];
+    const onPrograms = (found: readonly ProgramImpact[]): void => {
+      programs = found;
+      own.onPrograms?.(found);
+    };
+    const work = await beginWork(await monitor.connect(), topology.id, monitor.log);
+    // A seed is a path on this machine, and is loaded only once.
+    const again = { ...request, fields: { ...request.fields, seed: undefined } };
+    const resumable = { creator: work.creator, request: again };
+    const options = { monitor, migrations, checked, resumable, budgetMs: app.blockBudgetMs() };
+    const slotsMove = differences.some(({ field }) => field === 'masters');
+    const result = await app.features
+      .observePrograms(
+        app,
+        plan.topology,
+        doing,
+        { ...own, onPrograms },
+        () => runApply(options, plan, own),
+        { slotsMove },
+      )
+      .finally(() => work.release());
+    await settlePorts(app, topology.id, own);
+    const changed = !isOverridden || plan.steps.length > 0;
+    return { ...result, changed, differences, summary, programs, remarks: [...unapplied, ...result.remarks] };
+  });
+}
+
+/** Whether a plan has the same goal as the one that the user saw, and restarts and removes no more. */
+function isAgreed(plan: ApplyPlan, agreed: ApplyPlan): boolean {
+  const fields = agreed.differences.map(({ field }) => field);
+  const restarts = ({ steps }: ApplyPlan): boolean => steps.some(({ kind }) => kind === 'restart');
+  const removed = (one: ApplyPlan): number =>
+    allSteps(one).flatMap((step) => (step.kind === 'remove' ? step.nodes : [])).length;
+  // After an interruption, the servers may still be settling, which shows up in other fields.
+  const isResumed = agreed.topology.unfinishedChange !== undefined;
+  return (
+    deepEqual(plan.goal.wanted, agreed.goal.wanted) &&
+    (isResumed || plan.differences.every(({ field }) => fields.includes(field))) &&
+    (restarts(agreed) || !restarts(plan)) &&
+    removed(plan) <= removed(agreed)
+  );
+}
+
+export interface ApplyProposal extends Proposal<Applied> {
+  readonly differences: readonly Difference[];
+  readonly brief: readonly Text[];
+  readonly wanted: Spec;
+  /** False if there is nothing to confirm. */
+  readonly changes: boolean;
+  /** What `run` refuses without `acceptLoss`. These are also the first remarks. */
+  readonly losses: readonly Text[];
+  readonly avoidLosses: Text | undefined;
+}
+
+/** Plans to make a running topology match a request. @throws CannotChangeInPlace, Failure, Cancelled */
+export async function proposeApply(
+  app: Application,
+  topology: TopologySnapshot,
+  request: ApplyRequest,
+  operation: OperationContext,
+): Promise<ApplyProposal> {
+  assertPossible(topology, 'apply');
+  const loaded = await loadedTopology(app, topology, 'apply', operation);
+  const change = await planChange(app, loaded, request, operation);
+  const { plan, checked, unapplied } = change;
+  const changes = changesAnything(plan);
+  const effective = effectiveDifferences(plan);
+  const asItIs =
+    unapplied.length > 0
+      ? text('{0} cannot be changed as requested', topology.name)
+      : text('{0} is already as requested', topology.name);
+  const first = [...plan.losses, ...effective.map(describeDifference), ...unapplied];
+  const notes = checked?.notes ?? [];
+  const wayBack =
+    checked?.wayBack === false
+      ? [text('To downgrade, restore the backup from before the change into a new topology.')]
+      : [];
+  return {
+    title: changes ? text('Change {0}?', topology.name) : asItIs,
+    remarks: [...first, ...(checked?.tried ?? []), ...notes, ...wayBack, ...planRemarks(plan)],
+    brief: [...first, ...interruption(plan), ...notes, ...planRemarks(plan)],
+    lines: planLines(plan),
+    differences: [...effective, ...portDifferences(plan.topology, request)],
+    wanted: plan.goal.wanted,
+    changes,
+    losses: plan.losses,
+    avoidLosses: plan.avoidLosses,
+    run: (own) => applyChange(app, change, own),
+  };
+}
+
+/** How a topology differs from a request, also where that cannot be applied. Needs no lock. @throws Failure */
+export const readDifferences = async (
+  { monitor }: Application,
+  topology: TopologySnapshot,
+  request: ApplyRequest,
+): Promise<Difference[]> => [
+  ...(await compareWithServers(monitor, topology.id, request, { signal: NEVER, step: () => {} })),
+  ...portDifferences(topology, request),
+];

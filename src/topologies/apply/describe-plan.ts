@@ -1,0 +1,119 @@
+import { formatCount } from '../../core/model/format';
+import { namesOf } from '../../core/model/node-names';
+import { type Text, text } from '../../core/model/text';
+import { specProblems } from '../../core/model/validate-spec';
+import { type ApplyPlan, type ApplyStep, allSteps, type SizeStep } from './apply-plan';
+import { describeRestart, loneMasters, needsImage } from './rolling-restart/restart-plan';
+import type { Values } from './settings';
+
+/** Servers report sizes in bytes. */
+function readable(value: string): string {
+  const mb = Number(value) / 2 ** 20;
+  return mb > 0 && Number.isInteger(mb) ? `${mb}mb` : value || '""';
+}
+
+const listed = (values: Values): string =>
+  [...values].map(([name, value]) => `${name} ${readable(value)}`).join('; ');
+
+/** What a plan does, line by line. */
+export function planLines({ topology, steps, differences }: ApplyPlan): Text[] {
+  if (steps.length === 0 && differences.length > 0)
+    return [text('The servers need no change. Only the topology’s saved settings are updated.')];
+  const rolesChange = steps.some(({ kind }) => kind === 'restart');
+  const describe = (step: ApplyStep | SizeStep): Text | Text[] => {
+    switch (step.kind) {
+      case 'discardAdditions':
+        return text('Remove the nodes that were only partly added: {0}', namesOf(step.nodes));
+      case 'finishMigration':
+        return text('Finish the interrupted slot migration');
+      case 'restart':
+        return [
+          ...(topology.nodes.every((node) => needsImage(node, step.change))
+            ? [text('Back up the data')]
+            : []),
+          ...describeRestart(topology, step.change),
+        ];
+      case 'configure':
+        return text('Set on every data node, without a restart: {0}', listed(step.values));
+      case 'configureSentinels':
+        return text('Set on every sentinel, without a restart: {0}', listed(step.values));
+      case 'announce':
+        return step.clients === 'host'
+          ? text('Announce 127.0.0.1 and the published ports to clients')
+          : text('Announce the addresses of the containers to clients');
+      case 'resize':
+        return step.steps.flatMap(describe);
+      case 'addReplica':
+        return topology.shape === 'cluster'
+          ? text('Add a replica to the shard of {0}', step.master.name)
+          : text('Add a replica');
+      case 'addShard':
+        return text('Add a shard (replicas: {0})', step.replicas);
+      case 'addSentinels':
+        return text('Add sentinels ({0}), and set the quorum to {1}', step.count, step.quorum);
+      case 'moveSlots':
+        return step.drained.length > 0
+          ? text(
+              'Move {0} slots with their keys, so that no slots remain on {1}',
+              formatCount(step.slots),
+              namesOf(step.drained),
+            )
+          : text(
+              'Move {0} slots with their keys, to balance {1} masters',
+              formatCount(step.slots),
+              step.masters,
+            );
+      case 'remove':
+        return rolesChange
+          ? text('Remove the surplus nodes ({0}), with their containers and volumes', step.nodes.length)
+          : text('Remove these nodes, with their containers and volumes: {0}', namesOf(step.nodes));
+    }
+  };
+  return steps.flatMap(describe);
+}
+
+/** The restarts and removals among a plan's lines, in short. */
+export function interruption(plan: ApplyPlan): Text[] {
+  const kinds = new Set(allSteps(plan).map(({ kind }) => kind));
+  const restart =
+    loneMasters(plan.topology).length > 0
+      ? text('Nodes restart one at a time; a master without a replica is unavailable meanwhile.')
+      : text('Nodes restart one at a time, and clients have to reconnect.');
+  return [
+    ...(kinds.has('restart') ? [restart] : []),
+    ...(kinds.has('remove') || kinds.has('discardAdditions')
+      ? [text('Surplus nodes are deleted, with their volumes.')]
+      : []),
+  ];
+}
+
+/** What clients will notice, and what is risky about the result. */
+export function planRemarks(plan: ApplyPlan): Text[] {
+  const kinds = new Set(allSteps(plan).map(({ kind }) => kind));
+  if (kinds.size === 0) return [];
+  const { wanted } = plan.goal;
+  const changes = (field: string): boolean =>
+    plan.differences.some((difference) => difference.field === field);
+  const remarks: Text[] = [];
+  if (!kinds.has('restart'))
+    remarks.push(
+      kinds.has('remove') ? text('No node restarts.') : text('No node restarts, and clients stay connected.'),
+    );
+  if (kinds.has('moveSlots'))
+    remarks.push(
+      text(
+        'While slots move, clients are redirected, and commands with several keys may have to be retried.',
+      ),
+    );
+  if (kinds.has('remove')) remarks.push(text('Clients of the removed nodes are disconnected.'));
+  if (changes('shape'))
+    remarks.push(text('After this change, clients should ask the sentinels for the master’s address.'));
+  if (changes('persistence'))
+    remarks.push(
+      wanted.persistence === 'none'
+        ? text('Without persistence, a node that restarts comes back empty.')
+        : text('Each data node writes all of its data to disk once.'),
+    );
+  const warnings = specProblems(wanted, []).filter(({ field }) => changes(field));
+  return [...remarks, ...warnings.map(({ what }) => what)];
+}

@@ -1,0 +1,97 @@
+import { applyEdits, findNodeAtLocation, modify, type Node, parseTree, visit } from 'jsonc-parser';
+import type { Spec } from '../../core/model/spec';
+import { deepEqual } from '../../core/model/util/deep-equal';
+import type { TopologyFields } from '../topology-file/topology-fields';
+import { readTopologyFile, withPlainSpaces } from '../topology-file/topology-file';
+
+/**
+ * The text of a topology file after some of its fields have got their values from a spec. Comments and layout stay.
+ * @throws Failure if the file is invalid, or would become so
+ */
+export function updatedFile(content: string, path: string, spec: Spec, fields: readonly string[]): string {
+  const said: TopologyFields = { ...readTopologyFile(content, path) };
+  const values: TopologyFields = { clients: 'containers', ...spec };
+  const plain = withPlainSpaces(content);
+  const root = treeOf(plain);
+  // The file of a cluster may use the shorter name.
+  const nameOf = (field: string): string =>
+    field === 'replicasPerMaster' && root && findNodeAtLocation(root, ['replicas']) ? 'replicas' : field;
+  const outdated = fields.filter((field) => !deepEqual(said[field], values[field]));
+  const updated = outdated.reduce(
+    (edited, field) => withField(edited, nameOf(field), values[field] ?? null),
+    outdated.length > 0 ? plain : content,
+  );
+  readTopologyFile(updated, path);
+  return updated;
+}
+
+const treeOf = (content: string): Node | undefined => parseTree(content, [], { allowTrailingComma: true });
+
+/** @param value null removes the field, which gives it its default */
+function withField(content: string, field: string, value: unknown): string {
+  const root = treeOf(content);
+  const present = root && findNodeAtLocation(root, [field]);
+  if (!root) return content;
+  if (!present)
+    return value === null
+      ? content
+      : appended(content, root, `${JSON.stringify(field)}: ${JSON.stringify(value)}`);
+  if (value === null) return removed(content, present.parent ?? present);
+  if (present.type !== 'array' || !Array.isArray(value))
+    return applyEdits(content, modify(content, [field], value, {}));
+  // Line by line, because each may have its comment.
+  const items = present.children ?? [];
+  const kept = items.map((item) => item.value);
+  // The order matters, so lines that are out of place are removed and written again.
+  const isInPlace = deepEqual(kept, value.slice(0, kept.length));
+  const stale =
+    items.findLast((item) => !value.includes(item.value)) ?? (isInPlace ? undefined : items.at(-1));
+  if (stale) return withField(removed(content, stale), field, value);
+  return kept.length === value.length
+    ? content
+    : withField(appended(content, present, JSON.stringify(value[kept.length])), field, value);
+}
+
+/** The offset of the comma that follows a member of an object or array; undefined if there is none. */
+function commaAfter(content: string, member: Node): number | undefined {
+  const end = member.offset + member.length;
+  const limit = (member.parent?.offset ?? 0) + (member.parent?.length ?? 0);
+  const commas: number[] = [];
+  visit(
+    content,
+    { onSeparator: (character, offset) => void (character === ',' && commas.push(offset)) },
+    { allowTrailingComma: true },
+  );
+  return commas.find((offset) => offset >= end && offset < limit);
+}
+
+const cut = (content: string, offset: number, length: number): string =>
+  content.slice(0, offset) + content.slice(offset + length);
+
+/** Unlike the parser's own removal, this leaves the comments around the member. */
+function removed(content: string, member: Node): string {
+  const siblings = member.parent?.children ?? [];
+  const previous = siblings[siblings.indexOf(member) - 1];
+  const own = commaAfter(content, member);
+  const rest = cut(own === undefined ? content : cut(content, own, 1), member.offset, member.length);
+  const lineStart = rest.lastIndexOf('\n', member.offset - 1);
+  const [blank = ''] = /^\n[ \t]*\r?(?=\n)/.exec(rest.slice(Math.max(0, lineStart))) ?? [];
+  const tidy = cut(rest, Math.max(0, lineStart), blank.length);
+  const dangling = own === undefined && previous ? commaAfter(content, previous) : undefined;
+  return dangling === undefined ? tidy : cut(tidy, dangling, 1);
+}
+
+/** Adds a member at the end, after a comment that belongs to the last one. */
+function appended(content: string, parent: Node, member: string): string {
+  const last = parent.children?.at(-1);
+  const close = parent.offset + parent.length - 1;
+  if (!last) return content.slice(0, parent.offset + 1) + member + content.slice(parent.offset + 1);
+  const end = last.offset + last.length;
+  const hasComma = commaAfter(content, last) !== undefined;
+  const at = content.slice(0, close).trimEnd().length;
+  const indent = /^[ \t]*/.exec(content.slice(content.lastIndexOf('\n', last.offset) + 1))?.[0];
+  const gap = content.slice(at, close).includes('\n')
+    ? `${content.includes('\r\n') ? '\r\n' : '\n'}${indent}`
+    : ' ';
+  return `${content.slice(0, end)}${hasComma ? '' : ','}${content.slice(end, at)}${gap}${member}${hasComma ? ',' : ''}${content.slice(at)}`;
+}

@@ -1,0 +1,73 @@
+import { readFile } from '../../core/docker/files/files';
+import { valueIn } from '../../core/model/config/directives';
+import { DATA_CONF } from '../../core/model/config/node-paths';
+import { monitoredName } from '../../core/model/health/node-health';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import type { NodeControl } from '../../core/monitor/roles';
+import type { NodeConnection } from '../../core/redis/connection';
+import { ServerError } from '../../core/redis/reply';
+import { explained, isData, type NodeHandle, remainingNodes } from '../nodes/node-handle';
+import { readMemory } from '../nodes/read-memory';
+import { settleAll } from '../nodes/wait';
+import type { Running } from './plan-apply';
+import { withoutReleased } from './plan-size';
+import type { NodeSettings, Values, WantedSetting } from './settings';
+
+/** Asks for each setting by name, because a pattern leaves out hidden ones. @throws NoRoute, NoReply, ServerError */
+export async function readRunningConfig(
+  connection: NodeConnection,
+  names: readonly string[],
+): Promise<Values> {
+  if (names.length === 0) return new Map();
+  const replies = await connection.batch(names.map((name) => ['CONFIG', 'GET', name]));
+  for (const reply of replies) if (reply instanceof ServerError) throw reply;
+  return new Map(replies.flatMap((reply) => [...(fieldsOf(reply) ?? [])]));
+}
+
+/** @throws NoRoute, NoReply, ServerError */
+export const readMonitorOptions = async (connection: NodeConnection, masterName: string): Promise<Values> =>
+  fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName])) ?? new Map();
+
+/** Reads what the responding nodes have for these settings. @throws Failure */
+export async function readRunning(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  settings: readonly WantedSetting[],
+): Promise<Running> {
+  const engine = await monitor.connect();
+  const nodes = await remainingNodes(monitor, withoutReleased(topology));
+  const names = settings.map(({ name }) => name);
+  const unreported = settings.filter(({ value }) => value === undefined);
+  const ofData = async ({ name, connection, containerId }: NodeHandle): Promise<NodeSettings> => {
+    const values = new Map(await readRunningConfig(connection, names));
+    const file = unreported.length > 0 ? await readFile(engine, containerId, DATA_CONF) : undefined;
+    for (const setting of unreported) values.set(setting.name, valueIn(setting.name, String(file ?? '')));
+    return { name, values };
+  };
+  const ofSentinel = async ({ name, connection }: NodeHandle): Promise<NodeSettings> => ({
+    name,
+    values: await readMonitorOptions(connection, monitoredName(topology)),
+  });
+  const ask = <T>(some: readonly NodeHandle[], read: (node: NodeHandle) => Promise<T>): Promise<T[]> =>
+    settleAll(
+      some.map((node) =>
+        read(node).catch((error: unknown) => {
+          throw explained(text('The settings of {0} could not be read', node.name), error);
+        }),
+      ),
+    );
+  const masters = nodes.filter(({ role }) => role === 'master');
+  return {
+    topology,
+    data: await ask(nodes.filter(isData), ofData),
+    sentinels: await ask(
+      nodes.filter((node) => !isData(node)),
+      ofSentinel,
+    ),
+    memory: new Map(
+      await ask(masters, async ({ name, connection }) => [name, await readMemory(connection)] as const),
+    ),
+  };
+}

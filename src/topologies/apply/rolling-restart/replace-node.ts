@@ -1,0 +1,193 @@
+import { inspectContainer } from '../../../core/docker/containers/containers';
+import { exitReport } from '../../../core/docker/containers/logs';
+import {
+  type ContainerDifference,
+  type Replacement,
+  replaceContainer,
+} from '../../../core/docker/containers/replace-container';
+import type { Engine } from '../../../core/docker/engine';
+import { errorMessage, existing, Failure } from '../../../core/model/failure';
+import { LockLost, NEVER, type OperationContext } from '../../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import { containerOf } from '../../../core/model/topology';
+import type { NodeControl, Provisioner } from '../../../core/monitor/roles';
+import type { Remark } from '../../nodes/remark';
+import { NotYet, waitUntil } from '../../nodes/wait';
+import { takeDown } from '../../start-stop/take-down';
+import { restoreRole } from './restore-role';
+
+/**
+ * {@link recreateNode} with any changes. The old container is only removed once the data was found in the new one.
+ * @returns the id of the new container
+ * @throws DataNotLoaded, Failure, Cancelled
+ */
+export async function replaceNode(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  changes: Changes,
+  operation: OperationContext,
+  remarks: Text[],
+): Promise<string> {
+  const engine = await monitor.connect();
+  const said: Remark[] = [];
+  let made: Replacement | undefined;
+  const replacement = (): Replacement => existing(made);
+  const steps = {
+    async stop(beforeStop: () => Promise<void>): Promise<void> {
+      made = await answeringReplacement(
+        monitor,
+        engine,
+        topology,
+        node,
+        changes,
+        beforeStop,
+        operation.signal,
+      );
+    },
+    start: async (): Promise<void> => changes.restore?.(replacement().id),
+  };
+  try {
+    const policy = { comesBack: true, saves: !changes.needsNoSnapshot };
+    await takeDown(monitor, [{ node, topology }], policy, operation, steps, said);
+    await replacement().commit();
+    return replacement().id;
+  } finally {
+    remarks.push(...said.map(({ what }) => what));
+    await monitor.relistAfterwards();
+  }
+}
+
+async function answeringReplacement(
+  monitor: Provisioner,
+  engine: Engine,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  { difference, fill, beforeStop, undo, confirm }: Changes,
+  proveSaved: () => Promise<void>,
+  signal: AbortSignal,
+): Promise<Replacement> {
+  // The login is copied before the new container starts: if that fails, no write is lost.
+  const prepare = async (newId: string, filling: AbortSignal) => {
+    await monitor.discovery.copyLogin(node, newId);
+    await fill(newId, filling);
+  };
+  const oldIsBack = async (error: unknown): Promise<never> => {
+    if (!(error instanceof LockLost)) await returned(monitor, topology, node);
+    throw error;
+  };
+  const replacement = await replaceContainer(
+    engine,
+    containerOf(node).id,
+    difference,
+    async () => {
+      await beforeStop?.();
+      await proveSaved();
+    },
+    prepare,
+    signal,
+    undo,
+  ).catch(oldIsBack);
+  try {
+    // Not cancellable: once the new container runs, it may have accepted writes that the old one lacks.
+    await awaitServer(monitor, topology, node, replacement.id);
+    await confirm?.(replacement.id);
+    return replacement;
+  } catch (error) {
+    if (await mayHaveNewWrites(engine, node, replacement.id)) throw notReached(node, error);
+    await replacement.rollback(error);
+    return oldIsBack(notAnswering(node, error));
+  }
+}
+
+/** Whether clients may have written to a node's new container, although we could not reach it. */
+async function mayHaveNewWrites(engine: Engine, { answer }: NodeSnapshot, newId: string): Promise<boolean> {
+  if (answer.kind !== 'data' || answer.replication.role !== 'master') return false;
+  return inspectContainer(engine, newId).then(
+    ({ State }) => State.Running,
+    () => true,
+  );
+}
+
+/**
+ * Waits for the restored old container, which may have forgotten whose replica it was. Errors are only logged: the
+ * original failure is more important.
+ */
+async function returned(monitor: NodeControl, topology: TopologySnapshot, node: NodeSnapshot): Promise<void> {
+  if (node.container?.state !== 'running') return;
+  await awaitServer(monitor, topology, node, containerOf(node).id).catch((error: unknown) =>
+    monitor.log.warn(`${node.name} after its return: ${errorMessage(error)}`),
+  );
+}
+
+function notAnswering(node: NodeSnapshot, error: unknown): Failure {
+  return new Failure(text('The new container of {0} did not respond; the old one was restored', node.name), {
+    why: errorMessage(error),
+    remedies: ['showLog'],
+    cause: error,
+  });
+}
+
+const notReached = (node: NodeSnapshot, error: unknown): Failure =>
+  new Failure(text('The new container of {0} has not responded yet', node.name), {
+    why: errorMessage(error),
+    next: text(
+      'The new container may have accepted writes, so it was kept. The old container is stopped, but still exists.',
+    ),
+    remedies: ['showLog'],
+    cause: error,
+  });
+
+export interface Changes {
+  readonly difference: ContainerDifference;
+  readonly fill: (newId: string, signal: AbortSignal) => Promise<void>;
+  /** Only for a replica: its next server would not load one. */
+  readonly needsNoSnapshot?: boolean;
+  /** Runs once the data is saved. If it throws, the node keeps running. */
+  readonly beforeStop?: () => Promise<void>;
+  /** Reverts what `fill` did to the node's volume. */
+  readonly undo?: () => Promise<void>;
+  /** Runs once the new server responds. If it throws, that counts as no response. */
+  readonly confirm?: (newId: string) => Promise<void>;
+  /** Runs once the new container is there to stay, before its data is checked. */
+  readonly restore?: (newId: string) => Promise<void>;
+}
+
+/** The server has to load its data, and a discovered container has to be discovered again. In ms. */
+const UP_MS = 90_000;
+
+/**
+ * Waits for the server in a node's new container, and restores its role. Not cancellable: the node must not stay missing.
+ * @throws Failure
+ */
+async function awaitServer(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  containerId: string,
+): Promise<void> {
+  const outcome = await waitUntil(
+    text('{0}: waiting for its server to respond', node.name),
+    async () => {
+      try {
+        // Fails while the engine is away for a moment, which says nothing about the server.
+        await monitor.relist();
+        const now = monitor.store.get(topology.id)?.nodes.find((n) => n.container?.id === containerId);
+        if (!now) return new NotYet(`${node.name}: its new container is not listed`);
+        const exit = await exitReport(await monitor.connect(), containerId);
+        if (exit !== undefined) return new Failure(text('{0}: its server exited', node.name), { why: exit });
+        const connection = await monitor.connectionTo(now.id);
+        const role = node.answer.kind === 'sentinel' ? [['SENTINEL', 'MYID']] : [['ROLE']];
+        const [reply] = await connection.batch(role, 2000);
+        if (reply instanceof Error) return new NotYet(`${node.name}: ${reply.message}`);
+        await restoreRole(monitor, topology, node, connection, reply);
+        return true;
+      } catch (error) {
+        return new NotYet(`${node.name}: ${errorMessage(error)}`);
+      }
+    },
+    { signal: NEVER, timeoutMs: UP_MS, everyMs: 100 },
+  );
+  if (outcome instanceof Failure) throw outcome;
+}

@@ -1,0 +1,177 @@
+import { posix } from 'node:path';
+import type { ContainerDifference } from '../../../core/docker/containers/replace-container';
+import type { Engine } from '../../../core/docker/engine';
+import { putFiles } from '../../../core/docker/files/files';
+import { DATA_DIR } from '../../../core/model/config/node-paths';
+import { errorMessage, Failure } from '../../../core/model/failure';
+import { NEVER, type OperationContext } from '../../../core/model/operation-context';
+import { EMPTY_SNAPSHOT } from '../../../core/model/rdb/sync-snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import { containerOf, masterOf } from '../../../core/model/topology';
+import type { Provisioner, ServerAccess } from '../../../core/monitor/roles';
+import { dumpFileOf, idle, type SavingMaster, tidy } from '../../backup/snapshots/consistent-save';
+import { compactAppendOnlyFile, removeAppendOnlyFile } from '../../backup/snapshots/data-files';
+import { pauseCommands } from '../../failover/failover-plan';
+import { roleOf } from '../../nodes/node-handle';
+import { serverStartOf } from '../../servers/inspect-image';
+import {
+  changedConfig,
+  configFiles,
+  type NodeConfig,
+  readConfig,
+  reportedValues,
+  saveConfig,
+  serverCommand,
+  serverFile,
+} from '../../servers/node-config';
+import { imageIdOf, runningImage } from '../../servers/running-image';
+import { waitUntilLoaded } from '../../servers/wait-until-loaded';
+import { DataNotLoaded } from '../../start-stop/confirm-data';
+import { failsOverByItself, holdReplica } from '../../start-stop/holds';
+import { pauseForStop, STOPPED_MS } from '../../start-stop/master-data';
+import { keepPredecessor, type Predecessor, predecessorOf, returnOf } from './predecessor';
+import { AFTER, BEFORE } from './put-back';
+import { countRejected, lastRejected } from './rejected-commands';
+import { type Changes, replaceNode } from './replace-node';
+import { isDataNode, type NodeChange, needsImage } from './restart-plan';
+
+interface RestartOptions {
+  /** Ids of the nodes that lack the change. */
+  readonly pending: ReadonlySet<string>;
+  /** For a replica: it gives up its files, and copies its master. */
+  readonly startsEmpty?: boolean;
+  /** For a replica: what it becomes again. */
+  readonly predecessor?: Predecessor;
+}
+
+/**
+ * Gives a node a new container with the change. If its server does not start, the old container and configuration are
+ * restored. Once the node saves its data, this cannot be canceled.
+ * @returns what the user has to know about it
+ * @throws Failure, Cancelled, and connection errors
+ */
+export async function restartNode(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  change: NodeChange,
+  operation: OperationContext,
+  options: RestartOptions,
+): Promise<Text[]> {
+  const engine = await monitor.connect();
+  const oldId = containerOf(node).id;
+  const master = masterOf(node, topology);
+  const server = async (): Promise<SavingMaster> => ({
+    name: node.name,
+    connection: await monitor.connectionTo(node.id),
+  });
+  const dump = isDataNode(node) ? await dumpFileOf(await server()) : undefined;
+  // A server refuses to exit while it writes its first append-only file.
+  if (dump) await idle(await server(), operation.signal);
+  // Also if the image stays: the container's own options name a tag, which may have moved to another version.
+  const image = await runningImage(engine, oldId);
+  const returning = options.predecessor ?? (await returnOf(engine, topology, node, change));
+  const startsEmpty = master && (options.startsEmpty || returning !== undefined);
+  // A replica skips commands that it does not know: Redis 8 sends HINCRBYFLOAT as HSETEX. With its snapshot, it would
+  // continue from there and differ for good.
+  const mayHaveSkipped = master && needsImage(node, change) && !needsImage(master, change);
+  const resyncs = startsEmpty || mayHaveSkipped || (master && (await countRejected(monitor, node)) > 0);
+  const discarded = dump && resyncs ? [serverFile(dump.file, EMPTY_SNAPSHOT)] : [];
+  const isAhead = master && options.pending.has(master.id) && !returning;
+  const earlier = isAhead ? await predecessorOf(engine, topology, node) : undefined;
+  const loadsAppendOnlyFile = async (): Promise<boolean> =>
+    !change.config &&
+    (await reportedValues((await server()).connection, ['appendonly'])).appendonly === 'yes';
+  let before: NodeConfig | undefined;
+  const changes: Changes = {
+    difference: await differenceFor(engine, node, change.image ?? image),
+    needsNoSnapshot: master !== undefined && (resyncs || (await loadsAppendOnlyFile())),
+    beforeStop: async () => {
+      await saveConfig(monitor, node);
+      const pause = pauseForStop(node) === 'pause' ? pauseCommands('pause', STOPPED_MS) : [];
+      if (dump && !startsEmpty) await compactAppendOnlyFile(await server(), pause);
+      if (master) await assertRoles(monitor, node, master);
+      if (!startsEmpty) return;
+      await operation.proveLock?.();
+      await removeAppendOnlyFile(engine, oldId, await server());
+    },
+    fill: async (newId) => {
+      before = await readConfig(engine, node);
+      const after = await changedConfig(
+        engine,
+        topology.spec,
+        node,
+        returning ?? before,
+        change,
+        returning?.image ?? image,
+      );
+      await putFiles(engine, oldId, '/', [serverFile(BEFORE, before.conf), serverFile(AFTER, after.conf)]);
+      if (earlier) await keepPredecessor(engine, newId, earlier);
+      else if (isAhead && options.pending.has(node.id)) {
+        const imageId = (await imageIdOf(engine, image)) ?? image;
+        await keepPredecessor(engine, newId, { ...before, image, imageId, master: containerOf(master).id });
+      }
+      await operation.proveLock?.();
+      if (master && resyncs) await (await monitor.connectionTo(master.id)).run(['PING']);
+      await putFiles(engine, newId, DATA_DIR, [...configFiles(node, after), ...discarded]);
+    },
+    undo: async () => before && putFiles(engine, oldId, DATA_DIR, configFiles(node, before)),
+    async confirm(newId) {
+      // Until it was compared with its master, it must not replace one that crashes. restart-all.ts releases it.
+      if (master && failsOverByItself(topology)) await holdReplica(monitor, topology, node);
+      await waitUntilLoaded(monitor, node, newId);
+    },
+  };
+  const notLoaded = (why: string | undefined): DataNotLoaded =>
+    new DataNotLoaded(text('{0} has restarted, but did not load all of its data', node.name), {
+      why,
+      next: text(
+        'The node’s previous data is in the file {0} in the container {1}. Copy that file out now with docker cp, and import it.',
+        posix.join(dump?.folder ?? DATA_DIR, dump?.file ?? ''),
+        containerOf(node).name,
+      ),
+      remedies: ['showLog'],
+    });
+  const notes: Text[] = [];
+  // The container is replaced even if only a setting changes, so that rollback and recovery need only one code path.
+  const newId = await replaceNode(
+    monitor,
+    topology,
+    node,
+    changes,
+    { ...operation, signal: NEVER },
+    notes,
+  ).catch((error: unknown) => {
+    throw error instanceof DataNotLoaded ? notLoaded(error.why) : error;
+  });
+  // A replica is compared with its master instead, and may be receiving a snapshot under the same name.
+  if (!dump || master) return notes;
+  const why = await lastRejected(monitor, node, newId);
+  if (why !== undefined) throw notLoaded(why);
+  await tidy(engine, newId, await server(), dump, monitor.log);
+  return notes;
+}
+
+async function differenceFor(engine: Engine, node: NodeSnapshot, name: string): Promise<ContainerDifference> {
+  const { runsAs, entryPoint } = await serverStartOf(engine, name, NEVER);
+  const command = await serverCommand(engine, node, name, DATA_DIR);
+  return { image: { name, command, entryPoint: isDataNode(node) ? entryPoint : undefined, ...runsAs } };
+}
+
+/** A replica must not stop if it has been elected meanwhile, or is about to be needed. */
+async function assertRoles(
+  monitor: ServerAccess,
+  replica: NodeSnapshot,
+  master: NodeSnapshot,
+): Promise<void> {
+  const role = async ({ id }: NodeSnapshot): Promise<string> =>
+    roleOf({ connection: await monitor.connectionTo(id) }).catch(errorMessage);
+  const ofMaster = await role(master);
+  const ofReplica = await role(replica);
+  if (ofMaster !== 'master' || ofReplica !== 'slave')
+    throw new Failure(text('{0} was not restarted, because its master has changed or failed', replica.name), {
+      why: `${master.name}: ${ofMaster}; ${replica.name}: ${ofReplica}`,
+      remedies: ['retry'],
+    });
+}

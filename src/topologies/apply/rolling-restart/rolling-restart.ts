@@ -1,0 +1,151 @@
+import { removeUnstarted } from '../../../core/docker/containers/helper-container';
+import { LABEL } from '../../../core/docker/labels';
+import { listBackups, listBackupVolumes } from '../../../core/docker/volumes/volumes';
+import type { Backup } from '../../../core/model/backup';
+import { assertChecks } from '../../../core/model/checks';
+import { Failure } from '../../../core/model/failure';
+import { monitoredName } from '../../../core/model/health/node-health';
+import { LossRefused } from '../../../core/model/loss';
+import { LockLost, type OperationContext } from '../../../core/model/operation-context';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import { observedRole } from '../../../core/model/topology';
+import type { NodeControl, Provisioner } from '../../../core/monitor/roles';
+import { suggestedBackupName } from '../../backup/backup-layout';
+import { createBackup, deleteBackup } from '../../backup/create-backup';
+import { explained, nodeHandles } from '../../nodes/node-handle';
+import { nodesLacking } from '../../servers/node-config';
+import { trialPurpose } from '../../servers/trial-server';
+import { DataNotLoaded } from '../../start-stop/confirm-data';
+import { startNodes } from '../../start-stop/lifecycle';
+import { releaseHolds } from '../../start-stop/release-holds';
+import { checkTopology } from '../../verify/verify-topology';
+import { carryOver, planCarries } from './carry-settings';
+import { assertManaged, checkRestart } from './check-restart';
+import { finishHandOver } from './hand-over';
+import { settleContainers } from './put-back';
+import { ReplicaDiffers } from './rejected-commands';
+import { BackedOut, type Restarted, restartAll } from './restart-all';
+import { distinctTexts, type NodeChange, needsImage, type RestartCheck, stoppedNodes } from './restart-plan';
+import { SETTLED_MS } from './settled-topology';
+
+export interface RestartOutcome extends Restarted {
+  /** The data from before a change of the image. */
+  readonly backup: Backup | undefined;
+}
+
+/**
+ * Restarts the nodes that lack a change one at a time, without losing an acknowledged write. Each step follows from
+ * what the nodes report, so after a failure, a cancellation or a crash, running it again finishes the job.
+ * @param checked the result of {@link checkRestart} for this change, if the caller has it
+ * @throws Failure, Cancelled
+ */
+export async function rollingRestart(
+  monitor: Provisioner,
+  topologyId: string,
+  change: NodeChange,
+  operation: OperationContext,
+  checked?: RestartCheck,
+): Promise<RestartOutcome> {
+  await monitor.connect();
+  const found = await monitor.query(topologyId, { relist: true });
+  assertManaged(found);
+  const unfinished = text('The rolling restart of {0} was not finished', found.name);
+  try {
+    await recover(monitor, found, operation);
+    const { settings, notes } = checked?.settings
+      ? checked
+      : await checkRestart(monitor, topologyId, change, operation);
+    if (!settings)
+      throw new Failure(unfinished, {
+        why: 'a node has stopped, or may not be promoted',
+        remedies: ['retry', 'openDashboard'],
+      });
+    const topology = await monitor.query(topologyId, { relist: true });
+    const pending = await nodesLacking(monitor, topology, change, settings);
+    const backup = await backUp(monitor, topology, change, operation);
+    const carried: Text[] = [];
+    for (const carry of await planCarries(monitor, topology, pending, change, operation.signal))
+      carried.push(...(await carryOver(monitor, carry, operation)));
+    const outcome = await restartAll(monitor, topology, pending, change, operation).catch(
+      (error: unknown) => {
+        throw partlyDone(explained(unfinished, error));
+      },
+    );
+    await readBack(monitor, topologyId, change, settings, operation);
+    return { ...outcome, backup, notes: distinctTexts([...notes, ...carried, ...outcome.notes]) };
+  } catch (error) {
+    throw explained(unfinished, error);
+  }
+}
+
+/** The advice of a single step may say that nothing was changed, which is not true of the whole. */
+function partlyDone(error: unknown): unknown {
+  const keepsAdvice = [LockLost, LossRefused, BackedOut, ReplicaDiffers, DataNotLoaded];
+  if (!(error instanceof Failure) || keepsAdvice.some((kind) => error instanceof kind)) return error;
+  const next = text(
+    'Nodes that have already restarted keep the change. Fix the cause, then apply the change again to continue. As long as no master has the change, you can also go back by applying the previous image and settings.',
+  );
+  return new Failure(error.what, { why: error.why, next, remedies: error.remedies, cause: error });
+}
+
+/** Cleans up after an interrupted run. */
+async function recover(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+): Promise<void> {
+  const engine = await monitor.connect();
+  await removeUnstarted(engine, trialPurpose(topology.id));
+  await settleContainers(engine, topology, operation);
+  const stopped = stoppedNodes(await monitor.query(topology.id, { relist: true })).map(({ id }) => id);
+  if (stopped.length > 0) await startNodes(monitor, stopped, operation);
+  await finishHandOver(monitor, topology.id, operation);
+  await releaseHolds(monitor, topology.id, operation);
+}
+
+/** Once a master has the new image, the earlier backup is kept: the old image might be unable to read a new one. */
+async function backUp(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  change: NodeChange,
+  operation: OperationContext,
+): Promise<Backup | undefined> {
+  if (!topology.nodes.some((node) => needsImage(node, change))) return undefined;
+  const engine = await monitor.connect();
+  const name = `${topology.name.slice(0, 40)} before ${change.image?.slice(-45)}`;
+  const { saved } = await listBackups(engine, operation.signal);
+  const [earlier] = saved
+    .filter((backup) => backup.topology.id === topology.id && backup.name.startsWith(name))
+    .sort((a, b) => b.at - a.at);
+  if (earlier && topology.nodes.some((node) => observedRole(node) === 'master' && !needsImage(node, change)))
+    return earlier;
+  const free = suggestedBackupName(name, saved);
+  for (const { labels } of await listBackupVolumes(engine)) {
+    // No finished backup has this name, so an interrupted run has left the volume.
+    const id = labels[LABEL.savedName] === free ? labels[LABEL.saved] : undefined;
+    if (id !== undefined) await deleteBackup(engine, id);
+  }
+  return createBackup(monitor, topology.id, free, operation);
+}
+
+async function readBack(
+  monitor: NodeControl,
+  topologyId: string,
+  change: NodeChange,
+  settings: Readonly<Record<string, string>>,
+  operation: OperationContext,
+): Promise<void> {
+  const topology = await monitor.query(topologyId, { relist: true });
+  operation.step(text('Checking {0}', topology.name));
+  const lacking = await nodesLacking(monitor, topology, change, settings);
+  const names = topology.nodes.filter(({ id }) => lacking.has(id)).map(({ name }) => name);
+  if (names.length > 0)
+    throw new Failure(text('The change has not taken effect on {0}', names.join(', ')), {
+      remedies: ['retry', 'showLog'],
+    });
+  const whole = { shape: topology.shape, name: monitoredName(topology) };
+  assertChecks(
+    await checkTopology(whole, await nodeHandles(monitor, topology), SETTLED_MS, operation.signal, false),
+  );
+}

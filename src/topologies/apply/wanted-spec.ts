@@ -1,0 +1,100 @@
+import { Failure } from '../../core/model/failure';
+import type { ApplyRequest } from '../../core/model/observed/unfinished-change';
+import { majorityOf } from '../../core/model/sizes';
+import type { Spec } from '../../core/model/spec';
+import { text } from '../../core/model/text';
+import { impliedByOlderFile } from '../../core/stored/topology-file';
+import { normalizeFields, specFromFields, type TopologyFields } from '../topology-file/topology-fields';
+import type { ParsedFile } from '../topology-file/topology-file';
+import { SHAPE_SCHEMAS, SHAPES, topologySchema } from '../topology-file/topology-schema';
+
+export type { ApplyRequest };
+
+/** A request, resolved against a topology. */
+export interface Goal {
+  readonly current: Spec;
+  readonly wanted: Spec;
+  /** Whether the request is about a field. Others stay as they are, even if the nodes disagree about them. */
+  readonly concerns: (field: string) => boolean;
+}
+
+/**
+ * Fields that stay as they are even if a file omits them. The default image changes with our releases, and the others may
+ * have been decided at creation: by a password that was given, or by what the engine can reach.
+ */
+const DECIDED_AT_CREATION = ['image', 'auth', 'clients'];
+
+/** Ports that were taken have been replaced by others, the name only selects, and a seed is loaded only once. */
+export const NEVER_COMPARED = ['name', 'firstPort', 'firstSentinelPort', 'seeded'];
+
+/** The spec that a request asks for. @throws Failure that says which fields are wrong and why */
+export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Spec {
+  if (typeof fields !== 'object' || fields === null || Array.isArray(fields))
+    throw new Failure(text('The changes must be an object, such as {0}.', '{ "replicas": 3 }'));
+  const given = normalizeFields(fields);
+  const shape = SHAPES.find((one) => one === given.shape) ?? current.shape;
+  const pick = (isKept: (field: string) => boolean): Record<string, unknown> =>
+    Object.fromEntries(
+      Object.entries(current).filter(([field]) => field in SHAPE_SCHEMAS[shape].shape && isKept(field)),
+    );
+  const kept = pick(
+    (field) => DECIDED_AT_CREATION.includes(field) || (omitted === 'keep' && fields[field] !== null),
+  );
+  if (shape === 'cluster' && ('replicas' in given || 'replicasPerMaster' in given)) {
+    delete kept.replicas;
+    delete kept.replicasPerMaster;
+  }
+  if ((given.auth ?? kept.auth) !== 'users') delete kept.appRights;
+  if (omitted === 'keep' && shape === 'sentinel' && typeof given.sentinels === 'number')
+    kept.quorum = quorumFor(current, given.sentinels);
+  if (omitted === 'default' && shape === 'sentinel') Object.assign(kept, impliedByOlderFile(current, given));
+  const fixed = pick((field) => NEVER_COMPARED.includes(field));
+  const { seed: _loaded, ...changes } = given;
+  // A misspelled field has to be refused even if its value is null.
+  const unknown = Object.keys(fields).filter(
+    (field) => fields[field] === null && !(field in topologySchema.shape),
+  );
+  for (const field of unknown) changes[field] = '';
+  const wanted = specFromFields({ shape, ...kept, ...changes, ...fixed }, current.name);
+  return { ...wanted, ...(current.seeded && { seeded: true }) };
+}
+
+/** Like {@link wantedSpec}, for a new topology, which can have the ports that are asked for. */
+export function specOfClone(current: Spec, request: ApplyRequest): Spec {
+  const wanted = wantedSpec(current, request);
+  const ports = ['firstPort', 'firstSentinelPort'].filter(
+    (field) => field in wanted && typeof request.fields[field] === 'number',
+  );
+  return { ...wanted, ...Object.fromEntries(ports.map((field) => [field, request.fields[field]])) };
+}
+
+/** The fields of a file as options change them. Its quorum follows another number of sentinels. */
+export function changedFields({ spec, fields }: ParsedFile, changes: TopologyFields): TopologyFields {
+  const { sentinels } = changes;
+  const quorum = 'quorum' in fields &&
+    typeof sentinels === 'number' && { quorum: quorumFor(spec, sentinels) };
+  return { ...fields, ...quorum, ...changes };
+}
+
+/** A quorum that was a majority stays one. Any other stays the same, up to the number of sentinels. */
+function quorumFor(current: Spec, sentinels: number): number {
+  const isOwn = current.shape === 'sentinel' && current.quorum !== majorityOf(current.sentinels);
+  return Math.max(1, isOwn ? Math.min(current.quorum, sentinels) : majorityOf(sentinels));
+}
+
+const LAYOUT = [
+  'shape',
+  'replicas',
+  'sentinels',
+  'quorum',
+  'masters',
+  'replicasPerMaster',
+  ...NEVER_COMPARED,
+];
+
+/** A spec on the way to the wanted one: its own shape, sizes and ports, but the wanted settings. */
+export function withSettingsOf(wanted: Spec, spec: Spec): Spec {
+  const settings = Object.entries(wanted).filter(([field]) => field in SHAPE_SCHEMAS[spec.shape].shape);
+  const layout = Object.entries(spec).filter(([field]) => LAYOUT.includes(field));
+  return Object.fromEntries([...settings, ...layout]) as Spec;
+}

@@ -1,0 +1,70 @@
+import type { Backup, BackupShard } from '../../core/model/backup';
+import { type Text, text } from '../../core/model/text';
+import { freeName } from '../../core/model/validate-spec';
+
+const MAX_NAME_LENGTH = 100;
+
+/** Why a backup cannot have this name; undefined if it can. Names appear only in labels and lists. */
+export function backupNameProblem(name: string, taken: readonly string[]): Text | undefined {
+  if (name.trim() === '') return text('Enter a name for the backup.');
+  if (name.length > MAX_NAME_LENGTH) return text('At most {0} characters.', MAX_NAME_LENGTH);
+  if (/\p{C}/u.test(name)) return text('Use visible characters only.');
+  if (taken.includes(name.trim())) return text('There is already a backup named {0}.', name.trim());
+  return undefined;
+}
+
+/**
+ * The name of the backup that keeps a topology's data while a restore replaces it. The backup is removed afterwards,
+ * but stays if the window crashes. @param now ms since 1970
+ */
+export function nameBeforeRestore(topology: string, now: number, backups: readonly Backup[]): string {
+  const time = new Date(now).toISOString().slice(0, 19).replace('T', ' ');
+  return suggestedBackupName(`${topology.slice(0, 60)} before ${time}`, backups);
+}
+
+/** An unused backup name: the topology's own, with a number appended if taken. */
+export function suggestedBackupName(topology: string, backups: readonly Backup[]): string {
+  return freeName(
+    topology,
+    backups.map(({ name }) => name),
+  );
+}
+
+/** Snapshot files in a volume: those of a backup, or imported ones. */
+export interface Snapshots extends Pick<Backup, 'id' | 'name' | 'topology' | 'shards'> {
+  /** Set for imported files: whether the user named each of them, or they were found in a folder. */
+  readonly imported?: 'named' | 'found';
+}
+
+/** The snapshot file that a server loads by default. */
+export const DUMP_FILE = 'dump.rdb';
+
+/** The name of an imported append-only file. Its parts are joined, because every server version loads that form. */
+export const APPEND_ONLY_FILE = 'appendonly.aof';
+
+/** Hidden files do not count: macOS puts a `._dump.rdb` beside a file on some drives. */
+export const isRdbName = (name: string): boolean => /^[^.].*\.rdb$/i.test(name);
+
+/** A folder name that is valid on every platform. The suffix also avoids names that Windows reserves, such as `aux`. */
+export const exportFolderName = ({ name }: Pick<Backup, 'name'>): string =>
+  `${name.slice(0, 60).replace(/[^\p{L}\p{N}_]+/gu, '-')}-backup`;
+
+/** Where the backup's volume is mounted in helper containers. */
+export const SAVED_DIR = '/saved';
+
+export const shardFolder = (index: number) => `shard-${index}`;
+
+/** A shard's file in a helper container. */
+export const shardPath = ({ file }: Pick<BackupShard, 'file'>, index: number): string =>
+  `${SAVED_DIR}/${shardFolder(index)}/${file}`;
+
+/**
+ * The volume with the data files. A second volume holds the record that describes them. The record is created last: a
+ * backup without it is unfinished.
+ */
+export const backupVolume = ({ id, topology }: Pick<Backup, 'id' | 'topology'>) =>
+  `${topology.name.replace(/[^a-zA-Z0-9_.-]/g, '-')}-saved-${id.slice(0, 8)}`;
+
+export const totalKeys = ({ shards }: Snapshots) => shards.reduce((sum, shard) => sum + shard.keys, 0);
+
+export const totalBytes = ({ shards }: Backup) => shards.reduce((sum, shard) => sum + shard.bytes, 0);

@@ -1,0 +1,279 @@
+import { randomUUID } from 'node:crypto';
+import { removeNeverStarted } from '../../core/docker/containers/helper-container';
+import type { Engine } from '../../core/docker/engine';
+import { exec } from '../../core/docker/exec/exec';
+import { copyFile, fileSize, readBeginning } from '../../core/docker/files/files';
+import { LABEL } from '../../core/docker/labels';
+import {
+  createVolume,
+  listBackups,
+  listBackupVolumes,
+  removeVolume,
+} from '../../core/docker/volumes/volumes';
+import type { Backup, BackupShard } from '../../core/model/backup';
+import { errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { formatBytes } from '../../core/model/format';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { containerOf, observedRole } from '../../core/model/topology';
+import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { NodeConnection } from '../../core/redis/connection';
+import { filesLabels, recordLabels } from '../../core/stored/backup-record';
+import { intendedSpec } from '../export/current-spec';
+import { explained, ownConnection } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
+import type { TemporaryServer } from '../servers/temporary-server';
+import {
+  backupNameProblem,
+  backupVolume,
+  DUMP_FILE,
+  nameBeforeRestore,
+  SAVED_DIR,
+  shardFolder,
+  shardPath,
+} from './backup-layout';
+import { withVolume } from './backup-volume';
+import { type DataMasters, dataMasters, imageOf } from './data-masters';
+import { readBack } from './read-back';
+import { foreignSlotsOf } from './restore/foreign-keys';
+import {
+  type DumpFile,
+  dumpFileOf,
+  idle,
+  refuseNewer,
+  type SavingMaster,
+  saveAgain,
+  saveConsistently,
+  tidy,
+  written,
+} from './snapshots/consistent-save';
+
+/**
+ * Saves the data of a topology at a single moment into a volume on its engine. Writes only wait while the masters fork.
+ * The copies are read back. On failure or cancellation nothing is left behind.
+ * @param only the nodes to save, whatever their roles, instead of the masters that serve the data
+ * @throws Failure, Cancelled
+ */
+export async function createBackup(
+  monitor: NodeControl,
+  topologyId: string,
+  name: string,
+  operation: OperationContext,
+  only?: Sources,
+): Promise<Backup> {
+  const engine = await monitor.connect();
+  const taken = (await listBackups(engine, operation.signal)).saved.map((backup) => backup.name);
+  const problem = backupNameProblem(name, taken);
+  if (problem) throw new Failure(text('The backup was not created'), { next: problem });
+  const masters = only ?? (await dataMasters(monitor, topologyId));
+  const id = randomUUID();
+  try {
+    const shards = await copyDumpFiles(monitor, engine, masters, { id, name: name.trim() }, operation);
+    const created = describe(masters, { id, name: name.trim(), at: monitor.now(), shards });
+    // Created last: a backup without its record is unfinished.
+    await createVolume(
+      engine,
+      { name: `${backupVolume(created)}-record`, labels: recordLabels(created) },
+      operation.signal,
+    );
+    return created;
+  } catch (error) {
+    operation.step(text('Removing the incomplete backup'));
+    await discardBackup(monitor, engine, { id, name });
+    for (const master of only?.standIn ? [] : masters.masters)
+      if (await refusesWrites(monitor, master))
+        throw new Failure(text('{0} refuses writes until it can save its data', master.name), {
+          why: errorMessage(error),
+          next: text('A full disk is the usual cause. The node’s log has the exact error.'),
+          remedies: ['showLog'],
+          cause: error,
+        });
+    throw explained(text('The backup was not created'), error);
+  }
+}
+
+/**
+ * Backs up one node before its data is replaced.
+ * @param standIn for a stopped node: a temporary server that has loaded its files
+ * @throws Failure, Cancelled
+ */
+export async function backUpNode(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  operation: OperationContext,
+  standIn?: TemporaryServer,
+): Promise<Backup> {
+  const { saved } = await listBackups(await monitor.connect(), operation.signal);
+  const name = nameBeforeRestore(node.name, monitor.now(), saved);
+  const source = standIn ? { ...node, container: { ...containerOf(node), id: standIn.containerId } } : node;
+  return createBackup(monitor, topology.id, name, operation, { topology, masters: [source], standIn });
+}
+
+interface Sources extends DataMasters {
+  /** Answers for the only node. */
+  readonly standIn?: TemporaryServer | undefined;
+  /** Opens a connection that can read the data, while the usual login cannot. */
+  readonly connect?: (node: NodeSnapshot) => NodeConnection;
+}
+
+/**
+ * Repeats a node's last snapshot if it has failed: until one succeeds, a server that also saves on its own refuses
+ * writes.
+ * @returns whether it still does
+ */
+async function refusesWrites(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<boolean> {
+  try {
+    const master = { name, connection: await monitor.connectionTo(id) };
+    const { itsOwn } = await dumpFileOf(master);
+    if (itsOwn) await saveAgain(master);
+    return false;
+  } catch (error) {
+    monitor.log.warn(`${name} after a failed backup: ${errorMessage(error)}`);
+    return error instanceof Failure;
+  }
+}
+
+function describe(
+  { topology, masters }: DataMasters,
+  about: Pick<Backup, 'id' | 'name' | 'at' | 'shards'>,
+): Backup {
+  const answer = masters[0]?.answer;
+  const server = answer?.kind === 'data' ? `${answer.server.product} ${answer.server.version}` : '';
+  const { id, name, shape } = topology;
+  const spec = topology.spec && intendedSpec(topology);
+  return { ...about, topology: { id, name }, shape, spec, server };
+}
+
+/**
+ * Makes the masters snapshot their data at the same moment, and copies the files into a new volume.
+ * @throws Failure, Cancelled; the caller removes the volume
+ */
+async function copyDumpFiles(
+  monitor: ServerAccess,
+  engine: Engine,
+  { topology, masters, standIn, connect }: Sources,
+  { id, name }: Pick<Backup, 'id' | 'name'>,
+  operation: OperationContext,
+): Promise<BackupShard[]> {
+  const savers = masters.map(
+    (node): SavingMaster => ({
+      name: node.name,
+      connection: standIn?.connection ?? connect?.(node) ?? ownConnection(monitor, node),
+      isReplica: observedRole(node) === 'replica',
+    }),
+  );
+  let files: DumpFile[] = [];
+  // The user may need the files of discovered servers. Those that we created only have them from synchronizing replicas.
+  let kept = masters.map(() => topology.origin === 'discovered');
+  try {
+    files = await Promise.all(savers.map(dumpFileOf));
+    operation.step(text('Taking a consistent snapshot on {0} masters', masters.length));
+    if (topology.origin === 'discovered') {
+      // The user may be saving one right now.
+      await Promise.all(savers.map((saving) => idle(saving, operation.signal)));
+      kept = await Promise.all(
+        masters.map(async (master, i) => {
+          const path = `${files[i]?.folder}/${files[i]?.file}`;
+          return (await readBeginning(engine, containerOf(master).id, path, operation.signal)) !== undefined;
+        }),
+      );
+    }
+    // A single file has no key twice.
+    const foreign = await Promise.all(
+      masters.map((node) => (masters.length > 1 ? foreignSlotsOf(monitor, node) : [])),
+    );
+    const { begun, heldMs } = await saveConsistently(savers, monitor.log, operation.signal);
+    monitor.log.info(`${topology.name}: writes were paused for ${Math.round(heldMs)} ms`);
+    operation.step(text('Waiting for the snapshots to be written'));
+    const times = savers.map((saving) => written(saving, operation.signal));
+    const copy = async (helperId: string, master: NodeSnapshot, i: number): Promise<BackupShard> => {
+      const writtenAt = await existing(times[i]);
+      const file = existing(files[i]);
+      const from = containerOf(master).id;
+      const path = `${file.folder}/${file.file}`;
+      const bytes = await fileSize(engine, from, path, operation.signal);
+      operation.step(text('Copying the data of {0}: {1}', master.name, formatBytes(bytes)));
+      const to = { container: helperId, folder: `${SAVED_DIR}/${shardFolder(i)}` };
+      await copyFile(engine, { container: from, path }, to, operation.signal);
+      await refuseNewer(existing(savers[i]), writtenAt);
+      // A server's own name for the file may have characters that a backup's record does not allow.
+      if (file.file !== DUMP_FILE)
+        await exec(engine, helperId, ['mv', shardPath(file, i), shardPath({ file: DUMP_FILE }, i)]);
+      const limit = master.answer.kind === 'data' ? master.answer.server.maxMemory : undefined;
+      const foreignSlots = foreign[i] ?? [];
+      return {
+        node: master.name,
+        file: DUMP_FILE,
+        keys: begun[i]?.keys ?? 0,
+        bytes,
+        limit,
+        ...(foreignSlots.length > 0 && { foreignSlots }),
+      };
+    };
+    const store = async (): Promise<BackupShard[]> => {
+      const volume = backupVolume({ id, topology });
+      await createVolume(
+        engine,
+        { name: volume, labels: filesLabels(id, name, topology.name) },
+        operation.signal,
+      );
+      const image = await imageOf(engine, masters, 'newest');
+      return withVolume(
+        engine,
+        { image, volume, newShards: masters.length },
+        operation.signal,
+        async (helperId) => {
+          const shards = await settleAll(masters.map((master, i) => copy(helperId, master, i)));
+          await readBack(
+            engine,
+            { id, name, topology, shards },
+            { helperId, image, masters: savers },
+            operation,
+          );
+          return shards;
+        },
+      );
+    };
+    // The volume is prepared while the servers write. If both fail, the server's failure is the one to report.
+    const stored = store();
+    await settleAll<unknown>([...times, stored]);
+    throwIfCancelled(operation.signal);
+    return await stored;
+  } finally {
+    await Promise.all(
+      masters.map(async (master, i) => {
+        const saving = savers[i];
+        const file = files[i];
+        if (saving && file && !kept[i]) await tidy(engine, containerOf(master).id, saving, file, monitor.log);
+      }),
+    );
+    for (const { connection } of savers) connection.close();
+  }
+}
+
+/**
+ * Deletes a backup, finished or not. The record goes first, so that a half-deleted backup does not look complete.
+ * Volumes already gone are ignored.
+ * @throws Failure; running it again continues where it stopped
+ */
+export async function deleteBackup(engine: Engine, id: string): Promise<void> {
+  const volumes = (await listBackupVolumes(engine)).filter(({ labels }) => labels[LABEL.saved] === id);
+  for (const { name } of volumes) await removeNeverStarted(engine, name);
+  const isRecord = ({ labels }: (typeof volumes)[number]) => labels[LABEL.savedRecord] !== undefined;
+  for (const { name } of [...volumes.filter(isRecord), ...volumes.filter((v) => !isRecord(v))]) {
+    await removeVolume(engine, name);
+  }
+}
+
+/** Deletes a backup that is no longer needed. If that fails, it stays in the list, where the user can delete it. */
+export async function discardBackup(
+  { log }: Pick<TopologyReader, 'log'>,
+  engine: Engine,
+  { id, name }: Pick<Backup, 'id' | 'name'>,
+): Promise<void> {
+  await deleteBackup(engine, id).catch((error: unknown) =>
+    log.warn(`"${name}" was not deleted: ${errorMessage(error)}`),
+  );
+}

@@ -1,0 +1,108 @@
+import type { Engine } from '../../core/docker/engine';
+import { existing, Failure } from '../../core/model/failure';
+import { describeMissing } from '../../core/model/health/describe-missing';
+import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { keysOf, ownSlots, topologyStructure } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import type { TopologyReader } from '../../core/monitor/roles';
+import { runningImage } from '../servers/running-image';
+
+/** A topology and the masters that hold its data, as they have just reported. */
+export interface DataMasters {
+  readonly topology: TopologySnapshot;
+  readonly masters: readonly NodeSnapshot[];
+}
+
+const ATTEMPTS = 3;
+
+/**
+ * Finds the masters that serve all data of a topology, for work that sends each key to the owner of its slot.
+ * @throws Failure when a shard has no responding master, or slots are open
+ */
+export async function dataMasters(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
+  const { topology, masters } = await keyHolders(monitor, topologyId);
+  if (openSlots(topology).length > 0) {
+    throw new Failure(text('Slots of {0} are being migrated', topology.name), {
+      next: text('If the migration was interrupted, finish it with {0}.', userAction('repair')),
+      remedies: ['finishMigration'],
+      about: topology.id,
+    });
+  }
+  const owners = topology.shape === 'cluster' ? masters.filter((m) => ownSlots(m).length > 0) : masters;
+  return { topology, masters: owners };
+}
+
+/** A master without slots has keys only while it imports its first ones, or if that has failed. */
+function mayHoldKeys(master: NodeSnapshot): boolean {
+  const { open = [], peers = [] } = (master.answer.kind === 'data' && master.answer.cluster) || {};
+  return ownSlots(master).length > 0 || open.length > 0 || (keysOf(master) > 0 && peers.length > 1);
+}
+
+/**
+ * Finds the masters that together hold all keys of a topology, including those of slots that are partly migrated.
+ * @throws Failure when a shard has no responding master
+ */
+export async function keyHolders(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
+  const topology = await answering(monitor, topologyId);
+  const { shards } = topologyStructure(topology);
+  const headless = shards.find(({ master }) => master === undefined);
+  if (shards.length === 0 || headless) {
+    const [lost] = headless?.replicas ?? [];
+    throw new Failure(text('{0} has no responding master', lost?.name ?? topology.name), {
+      next: text('Backups need every master to respond. Start or repair the topology first.'),
+      remedies: ['openDashboard'],
+    });
+  }
+  if (topology.missing && topology.shape === 'cluster' && slotOwners(topology).unservedCount > 0) {
+    throw new Failure(describeMissing(topology.name, topology.missing), {
+      next: text('Backups need every master to respond. Start or repair the topology first.'),
+      remedies: ['openDashboard'],
+    });
+  }
+  const masters = shards.flatMap(({ master }) => master ?? []);
+  const holders = topology.shape === 'cluster' ? masters.filter(mayHoldKeys) : masters;
+  if (topology.shape !== 'cluster' && holders.length > 1) {
+    throw new Failure(
+      text('{0} has {1} masters, so it is unclear which data to use', topology.name, holders.length),
+      {
+        next: text('Repair it first.'),
+        remedies: ['openDashboard'],
+      },
+    );
+  }
+  return { topology, masters: holders };
+}
+
+/** Asks up to three times: on a busy machine a server may respond too late once. */
+async function answering(monitor: TopologyReader, topologyId: string): Promise<TopologySnapshot> {
+  await monitor.relist();
+  for (let attempt = 1; ; attempt++) {
+    const topology = existing(await monitor.askAll(topologyId));
+    const allAnswer = topologyStructure(topology).shards.every(({ master }) => master !== undefined);
+    if (allAnswer || attempt === ATTEMPTS) return topology;
+  }
+}
+
+const releaseOf = ({ answer }: NodeSnapshot): string =>
+  answer.kind === 'data' ? `${answer.server.version.split('.', 2).join('.')} ${answer.server.product}` : '';
+
+/** Whether masters run different releases, as after an interrupted upgrade. */
+export const areMixed = (masters: readonly NodeSnapshot[]): boolean =>
+  new Set(masters.map(releaseOf)).size > 1;
+
+/**
+ * The image that one of the masters runs. The newest reads what all of them write; all read what the oldest writes.
+ * @throws Failure
+ */
+export function imageOf(
+  engine: Engine,
+  masters: readonly NodeSnapshot[],
+  which: 'oldest' | 'newest',
+): Promise<string> {
+  const sorted = masters.toSorted((a, b) =>
+    releaseOf(a).localeCompare(releaseOf(b), 'en', { numeric: true }),
+  );
+  return runningImage(engine, sorted.at(which === 'oldest' ? 0 : -1)?.container?.id ?? '');
+}

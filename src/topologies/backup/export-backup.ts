@@ -1,0 +1,117 @@
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
+import type { Engine } from '../../core/docker/engine';
+import { downloadFile, fileChecksum } from '../../core/docker/files/file-streams';
+import { listLocalImages } from '../../core/docker/images/images';
+import type { Backup } from '../../core/model/backup';
+import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { formatBytes } from '../../core/model/format';
+import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
+import type { OperationContext } from '../../core/model/operation-context';
+import { type Text, text } from '../../core/model/text';
+import type { EngineAccess } from '../../core/monitor/roles';
+import { fetchImage } from '../servers/inspect-image';
+import { backupVolume, DUMP_FILE, isRdbName, shardPath, totalBytes } from './backup-layout';
+import { assertVolume, withVolume } from './backup-volume';
+import { progressCounter } from './restore/progress';
+
+/**
+ * Writes the snapshots of a backup into a folder on this machine, one RDB file for each shard. They get their names
+ * only when all have been written and read back.
+ * @returns their paths, and what was done in a sentence
+ * @throws Failure, Cancelled
+ */
+export async function exportBackup(
+  monitor: EngineAccess,
+  backup: Backup,
+  folder: string,
+  operation: OperationContext,
+): Promise<{ readonly files: readonly string[]; readonly what: Text }> {
+  const engine = await monitor.connect();
+  let staging: string | undefined;
+  try {
+    await assertVolume(engine, backup);
+    await mkdir(folder, { recursive: true });
+    await refuseOtherFiles(folder);
+    staging = await mkdtemp(join(folder, '.exporting-'));
+    const written = await copyOut(engine, backup, staging, operation);
+    await refuseOtherFiles(folder);
+    const final = (path: string): string => resolve(folder, basename(path));
+    for (const path of written) await rename(path, final(path));
+    const what = text('Exported "{0}" to {1}: {2}', backup.name, folder, formatBytes(totalBytes(backup)));
+    return { files: written.map(final), what };
+  } catch (error) {
+    throwIfCancelled(operation.signal);
+    if (error instanceof Failure) throw error;
+    throw new Failure(text('"{0}" could not be exported to {1}', backup.name, folder), {
+      why: errorMessage(error),
+      remedies: ['retry'],
+      cause: error,
+    });
+  } finally {
+    if (staging) await rm(staging, { recursive: true, force: true });
+  }
+}
+
+/** Files with other names are in the way too, because importing the folder would take them for shards. */
+async function refuseOtherFiles(folder: string): Promise<void> {
+  const name = (await readdir(folder)).find(isRdbName);
+  if (name)
+    throw new Failure(text('{0} already contains {1}', folder, name), {
+      next: text('Choose a folder without RDB files.'),
+    });
+}
+
+async function copyOut(
+  engine: Engine,
+  backup: Backup,
+  folder: string,
+  operation: OperationContext,
+): Promise<string[]> {
+  const { signal } = operation;
+  const total = formatBytes(totalBytes(backup));
+  const copied = progressCounter(operation, (count) =>
+    text('Copying {0}: {1} of {2}', backup.name, formatBytes(count), total),
+  );
+  async function* counted(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const chunk of content) {
+      copied(chunk.length);
+      yield chunk;
+    }
+  }
+  const mount = { image: await helperImage(engine, backup, operation), volume: backupVolume(backup) };
+  return withVolume(engine, mount, signal, async (id) => {
+    const paths: string[] = [];
+    for (const [i, shard] of backup.shards.entries()) {
+      const name = backup.shards.length === 1 ? DUMP_FILE : `shard-${i + 1}.rdb`;
+      const source = shardPath(shard, i);
+      const path = join(folder, name);
+      await downloadFile(engine, id, source, signal, (content) => writeFile(path, counted(content)));
+      operation.step(text('Reading back {0}', name));
+      const hash = createHash('sha256');
+      const file = createReadStream(path, { signal });
+      for await (const chunk of file) hash.update(chunk);
+      if (
+        file.bytesRead !== shard.bytes ||
+        hash.digest('hex') !== (await fileChecksum(engine, id, source, signal))
+      )
+        throw new Error(`${name} differs from what was backed up`);
+      paths.push(path);
+    }
+    return paths;
+  });
+}
+
+/** Volumes can only be read through a container. The original topology and its image may be gone. */
+async function helperImage(engine: Engine, { spec }: Backup, operation: OperationContext): Promise<string> {
+  const images = await listLocalImages(engine, operation.signal);
+  const official = /^(docker\.io\/)?((library\/)?redis|valkey\/valkey):/;
+  const present =
+    images.find((image) => image === spec?.image) ?? images.find((image) => official.test(image));
+  if (present) return present;
+  const image = spec?.image ?? DEFAULT_IMAGE;
+  await fetchImage(engine, image, operation);
+  return image;
+}

@@ -1,0 +1,171 @@
+/** Keeps clients from reading and writing while a topology's data is replaced (topologies/backup/lockout/lockout.ts). */
+
+import { beginLockout, type RestoreRecord } from '../../../core/docker/records/restore-records';
+import { LOCKOUT_PREFIX } from '../../../core/model/config/acl-rules';
+import { parseUsers, rolesIn } from '../../../core/model/config/server-settings';
+import { errorMessage } from '../../../core/model/failure';
+import type { OperationContext } from '../../../core/model/operation-context';
+import { addressOf, parseClientList } from '../../../core/model/parse/client-list';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
+import { ServerError } from '../../../core/redis/reply';
+import { timeLimits } from '../../../core/time-limits';
+import { infoOf, listOf, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
+import { ownConnection } from '../../nodes/node-handle';
+import { settleAll } from '../../nodes/wait';
+import type { RestoreTarget } from '../restore/restore-target';
+import { admitClients, runBatches, usersOf } from './admit-clients';
+import { type Loader, newLoader } from './loader';
+import {
+  admissionCommands,
+  denyingRules,
+  type KnownCommand,
+  lockoutCommands,
+  unsavableRules,
+} from './lockout';
+
+/** The nodes that clients must be locked out of, or why that is impossible. */
+export interface LockoutPlan {
+  readonly nodes: readonly NodeSnapshot[];
+  readonly losses: readonly Text[];
+}
+
+/** Changes nothing. @throws NoRoute, NoReply */
+export async function planLockout(monitor: ServerAccess, topology: TopologySnapshot): Promise<LockoutPlan> {
+  // Its nodes have started with a lockout (create/seed-lockout.ts).
+  if (topology.state === 'creating') return { nodes: [], losses: [] };
+  const nodes = topology.nodes.filter(
+    ({ answer }) => answer.kind === 'data' || (answer.kind === 'unreachable' && answer.reason === 'loading'),
+  );
+  const [loss] = (await settleAll(nodes.map((node) => obstacleOn(monitor, node)))).flat();
+  return loss ? { nodes: [], losses: [loss] } : { nodes, losses: [] };
+}
+
+async function obstacleOn(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<Text[]> {
+  const replies = await (await monitor.connectionTo(id)).batch(
+    [
+      ['ACL', 'LIST'],
+      ['ACL', 'WHOAMI'],
+      ['ACL', 'DELUSER', LOCKOUT_PREFIX],
+      // An invalid rule shows whether the command is permitted, and creates no user.
+      ['ACL', 'SETUSER', LOCKOUT_PREFIX, '?'],
+    ],
+    timeLimits.stalledReply,
+  );
+  const refusal = replies.find((reply) => reply instanceof ServerError && !/modifier/.test(reply.message));
+  const users = parseUsers(Array.isArray(replies[0]) ? replies[0].map(String) : []);
+  const hasRoles = [...users.values()].some((rules) => rolesIn(rules).length > 0);
+  if (!refusal && !hasRoles) return [];
+  return [
+    text(
+      'Clients cannot be locked out of {0} with ACL rules ({1}). Writes during the restore can be lost, and reads can see incomplete data.',
+      name,
+      refusal ? errorMessage(refusal).replace(/, with args.*/, '') : text('its users have roles'),
+    ),
+  ];
+}
+
+/**
+ * Runs `act` while only the connections of `to` can read or write. If this process dies, a record lets the next
+ * operation end that.
+ * @param pausesCompression whether `act` may turn rdbcompression off, which then has to be set back as well
+ * @returns its result, and a sentence for each node that may still refuse clients
+ * @throws what `act` throws; Failure, NoRoute, NoReply
+ */
+export async function withLockout<T>(
+  monitor: NodeControl,
+  to: RestoreTarget,
+  {
+    nodes,
+    pausesCompression,
+    ...what
+  }: Pick<RestoreRecord, 'source' | 'creator'> & Pick<LockoutPlan, 'nodes'> & { pausesCompression: boolean },
+  operation: OperationContext,
+  act: () => Promise<T>,
+): Promise<{ result: T; problems: readonly Text[] }> {
+  if (nodes.length === 0) return { result: await act(), problems: [] };
+  const { topology } = to;
+  const loader = newLoader();
+  const servers = nodes.map((node) => ({ ...node, connection: ownConnection(monitor, node) }));
+  try {
+    const locked = await settleAll(
+      servers.map(async (server) => ({
+        id: server.id,
+        compression: pausesCompression ? await settingOf(server, 'rdbcompression') : undefined,
+      })),
+    );
+    await operation.proveLock?.();
+    const record = await beginLockout(await monitor.connect(), topology, {
+      ...what,
+      at: monitor.now(),
+      lockout: { loader: loader.user, nodes: locked },
+    });
+    const admit = async (): Promise<Text[]> =>
+      (await admitClients(monitor, monitor.store.get(topology.id) ?? topology, record)).problems;
+    const run = async (): Promise<T> => {
+      await settleAll(servers.map((server) => lockOut(server, topology, loader)));
+      await to.logIn(loader);
+      return act();
+    };
+    const result = await run().catch(async (error: unknown) => {
+      const problems = await admit().catch((second: unknown) => {
+        monitor.log.warn(`the lockout of ${topology.name} is still recorded: ${errorMessage(second)}`);
+        return [];
+      });
+      for (const problem of problems) (operation.onRemark ?? operation.step)(problem);
+      throw error;
+    });
+    return { result, problems: await admit() };
+  } finally {
+    for (const { connection } of servers) connection.close();
+  }
+}
+
+async function lockOut(
+  server: Server,
+  { shape }: TopologySnapshot,
+  { user, passwordHash }: Loader,
+): Promise<void> {
+  // The restricted rules of an earlier lockout, whose record was deleted, must not be saved as the users' own.
+  await runBatches(server, admissionCommands(await usersOf(server), LOCKOUT_PREFIX));
+  const [[like], users, commands, hasSentinels] = await Promise.all([
+    runIn(server, 0, [['ACL', 'WHOAMI']]),
+    usersOf(server),
+    commandsOf(server),
+    shape === 'sentinel' || mayBeMonitored(server),
+  ]);
+  const loader = { name: user, passwordHash, like: String(like) };
+  const denied = [...denyingRules(commands), ...unsavableRules(commands ?? [], hasSentinels)];
+  await runBatches(server, lockoutCommands(users, loader, denied));
+  await disconnectBlocked(server);
+}
+
+/** Sentinels that we do not know of subscribe to this channel too. */
+async function mayBeMonitored(server: Server): Promise<boolean> {
+  const [reply] = await tryIn(server, 0, [['PUBSUB', 'NUMSUB', '__sentinel__:hello']]);
+  return reply instanceof ServerError || Number(listOf(reply)[1]) > 0;
+}
+
+async function commandsOf(server: Server): Promise<KnownCommand[] | undefined> {
+  const [reply] = await tryIn(server, 0, [['COMMAND']]);
+  if (reply instanceof ServerError) return undefined;
+  return listOf(reply)
+    .map(listOf)
+    .map(([name, , flags, , , , categories, , , subcommands]) => ({
+      name: String(name).toLowerCase(),
+      flags: listOf(flags).map(String),
+      categories: listOf(categories).map(String),
+      subcommands: listOf(subcommands).map((one) => String(listOf(one)[0]).toLowerCase()),
+    }));
+}
+
+/** Before Redis 7.2, a waiting BLPOP is served without another look at the ACL, and would take what is being loaded. */
+async function disconnectBlocked(server: Server): Promise<void> {
+  if ((await infoOf(server, 'clients')).get('blocked_clients') === '0') return;
+  const [list] = await runIn(server, 0, [['CLIENT', 'LIST', 'TYPE', 'normal']]);
+  const blocked = parseClientList(String(list)).filter(
+    ({ blocked, command }) => blocked && !command.startsWith('wait'),
+  );
+  await runBatches(server, [blocked.map((client) => ['CLIENT', 'KILL', 'ADDR', addressOf(client)])]);
+}

@@ -1,0 +1,60 @@
+/**
+ * Since Redis 8.12, `BLESS SET key NO-EVICT` protects a key from eviction. Snapshots and replication keep that, but a DUMP
+ * does not (tests/unit/bless.tcl), so whoever copies keys with RESTORE or MIGRATE has to set it again.
+ */
+
+import { errorMessage } from '../../../core/model/failure';
+import { parseInfo } from '../../../core/model/parse/info';
+import { type Text, text } from '../../../core/model/text';
+import type { NodeConnection } from '../../../core/redis/connection';
+import { type BytesReply, ServerError } from '../../../core/redis/reply';
+import { BULK_MS, type Command, listOf } from '../../compare-data/keyspace';
+
+/** Sends commands to the database and the slots in question. @returns the replies; of the target's, only errors count */
+export type Send = (commands: readonly Command[]) => Promise<(BytesReply | ServerError)[]>;
+
+const FLAG = 'NO-EVICT';
+
+/** The key has expired, or was deleted, evicted or moved. */
+const GONE = /no such key|^ASK /;
+
+/** False for servers that lack the feature, so that they are sent none of its commands. */
+export async function hasProtectedKeys(connection: NodeConnection): Promise<boolean> {
+  return Number(parseInfo(String(await connection.run(['INFO'], BULK_MS))).get('blessed_keys')) > 0;
+}
+
+/**
+ * Runs `copy`, and gives the copies the protection that their originals had. A key that cannot be protected is still
+ * better copied than not.
+ * @param unprotected called with the error if protection may be lost
+ */
+export async function copyWithProtection<T>(
+  keys: readonly Buffer[],
+  { source, target }: { readonly source: Send; readonly target: Send },
+  copy: () => Promise<T>,
+  unprotected: (why: string) => void,
+): Promise<T> {
+  const report = (replies: readonly (BytesReply | ServerError)[]): void => {
+    const error = replies.find((reply) => reply instanceof ServerError && !GONE.test(reply.message));
+    if (error instanceof ServerError) unprotected(error.message);
+  };
+  const flags = await source(keys.map((key) => ['BLESS', 'GET', key]));
+  report(flags);
+  const blessed = keys.filter((_, i) => listOf(flags[i]).map(String).includes(FLAG));
+  try {
+    return await copy();
+  } finally {
+    // Also after a failure, because some of the keys may have arrived.
+    if (blessed.length > 0)
+      await target(blessed.map((key) => ['BLESS', 'SET', key, FLAG])).then(report, (error: unknown) =>
+        unprotected(errorMessage(error)),
+      );
+  }
+}
+
+export const lostProtection = (server: string, why: string): Text =>
+  text(
+    'Keys that were copied to {0} may no longer be protected from eviction by “BLESS SET key NO-EVICT”: {1}',
+    server,
+    why,
+  );

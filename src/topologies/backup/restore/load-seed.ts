@@ -1,0 +1,133 @@
+/** A new topology has nothing to lose, so its master can load a file that no temporary server has tried. */
+
+import { inspectContainer } from '../../../core/docker/containers/containers';
+import { stageFile } from '../../../core/docker/files/staged-file';
+import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
+import { LockLost, type OperationContext } from '../../../core/model/operation-context';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
+import { text } from '../../../core/model/text';
+import { containerOf, masterOf } from '../../../core/model/topology';
+import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
+import { runIn, settingOf } from '../../compare-data/keyspace';
+import { StartOver } from '../../create/create-topology';
+import { explained } from '../../nodes/node-handle';
+import { DUMP_FILE } from '../backup-layout';
+import { checkBeginnings } from '../check-beginning';
+import { measure } from '../data-file';
+import { dataMasters } from '../data-masters';
+import type { DataSource, FoundData } from '../data-sources';
+import { assertCanDecompress, copyIn } from '../import-data';
+import { dumpFileOf, written } from '../snapshots/consistent-save';
+import { loadSnapshot } from './load-snapshot';
+import { unfitNodes, unfitServers } from './prepare-loading';
+import type { Restored } from './restore-backup';
+import { type Master, openTarget } from './restore-target';
+
+interface Shard {
+  readonly master: Master;
+  readonly replicas: readonly NodeSnapshot[];
+}
+
+/**
+ * @returns undefined if the data has to be imported instead; nothing was changed then
+ * @throws StartOver if the servers failed at it, which may have ended them. An import names the cause, or gets around it,
+ *   as with expired keys in a database that the master lacks; Failure, Cancelled
+ */
+export async function loadSeed(
+  monitor: NodeControl,
+  { sources, remarks }: FoundData,
+  topologyId: string,
+  operation: OperationContext,
+): Promise<Restored | undefined> {
+  const to = openTarget(monitor, await dataMasters(monitor, topologyId));
+  const { topology } = to;
+  const decline = (why: string): undefined => {
+    monitor.log.info(`${topology.name}: importing the seed instead of loading it directly: ${why}`);
+  };
+  try {
+    const [source] = sources;
+    const [file, ...others] = sources.flatMap(({ parts }) => parts);
+    if (!source || !file || others.length > 0) return decline('it has several files');
+    if (topology.shape === 'cluster') return decline('keys have to be distributed');
+    const [master] = to.masters;
+    assertCanDecompress([master.node], sources);
+    const replicas = topology.nodes.filter((node) => masterOf(node, topology)?.id === master.node.id);
+    const shard = { master, replicas };
+    const what = text('{0} was not restored', source.name);
+    const causeOf = (error: unknown): string => {
+      throwIfCancelled(operation.signal);
+      if (error instanceof LockLost || !(explained(what, error) instanceof Failure)) throw error;
+      return errorMessage(error);
+    };
+    const obstacle =
+      unfitNodes(topology.nodes) ??
+      (await unfitServers(monitor, shard).catch(causeOf)) ??
+      (await unfitSettings(monitor, master).catch(causeOf));
+    if (obstacle) return decline(obstacle);
+    await checkBeginnings(await monitor.connect(), [master.node], sources, operation.signal);
+    if (file.isCompressed) operation.step(text('Unpacking {0}', source.name));
+    const { bytes, isSnapshot, hasChecksum } = await measure(file, operation.signal);
+    if (!isSnapshot || !hasChecksum) return decline('it is not a snapshot with a checksum');
+
+    const counts = await load(monitor, shard, source, bytes, operation).catch((error: unknown) => {
+      throw new StartOver(what, { why: causeOf(error), cause: error });
+    });
+    await monitor.askAll(topologyId);
+    return { ...counts, ...(remarks.length > 0 && { remarks }) };
+  } finally {
+    to.close();
+  }
+}
+
+/** Only a temporary server can tell beforehand whether the data fits. All containers of a new topology have one limit. */
+async function unfitSettings(monitor: EngineAccess, master: Master): Promise<string | undefined> {
+  const { HostConfig } = await inspectContainer(await monitor.connect(), containerOf(master.node).id);
+  if (HostConfig.Memory || (await settingOf(master, 'maxmemory')) !== '0') return 'memory is limited';
+  return (await settingOf(master, 'rdbchecksum')) === 'yes' ? undefined : 'the master ignores checksums';
+}
+
+async function load(
+  monitor: NodeControl,
+  shard: Shard,
+  source: DataSource,
+  bytes: number,
+  operation: OperationContext,
+): Promise<Restored> {
+  const { master } = shard;
+  const { signal } = operation;
+  const engine = await monitor.connect();
+  const container = containerOf(master.node).id;
+  const dumpFile = await dumpFileOf(master);
+  const file = await stageFile(
+    engine,
+    {
+      name: DUMP_FILE,
+      copyTo: (folder) =>
+        copyIn(engine, container, source, { path: `${folder}/${DUMP_FILE}`, bytes }, operation),
+    },
+    { container, path: `${dumpFile.folder}/${dumpFile.file}`, stays: dumpFile.itsOwn },
+    signal,
+  );
+  try {
+    const staged = { ...shard, file, dumpFile, compresses: false };
+    const { counts, replicas, synchronized } = await loadSnapshot(monitor, staged, operation, true);
+    if (!counts) throw new Failure(text('The backup could not be read'), { why: 'the master saved over it' });
+    if (synchronized < replicas)
+      throw new Failure(
+        text(
+          'Only {0} of the {1} replicas of {2} have confirmed that they received the data.',
+          synchronized,
+          replicas,
+          master.name,
+        ),
+      );
+    // The file has another server's replication id, which a restart would adopt. A synchronization has replaced it.
+    if (dumpFile.itsOwn && (replicas === 0 || (await settingOf(master, 'repl-diskless-sync')) !== 'no')) {
+      await runIn(master, 0, [['BGSAVE']]);
+      await written(master, signal);
+    }
+    return counts;
+  } finally {
+    file.release();
+  }
+}

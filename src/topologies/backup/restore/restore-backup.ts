@@ -1,0 +1,316 @@
+import { randomInt } from 'node:crypto';
+import {
+  abandonRestore,
+  beginRestore,
+  finishRestores,
+  type RestoreRecord,
+  readRestoreRecords,
+} from '../../../core/docker/records/restore-records';
+import { listBackups, removeVolume } from '../../../core/docker/volumes/volumes';
+import { beginWork } from '../../../core/locks/work-lease';
+import type { Backup } from '../../../core/model/backup';
+import { errorMessage, Failure } from '../../../core/model/failure';
+import { refuseLoss } from '../../../core/model/loss';
+import { LockLost, NEVER, type OperationContext } from '../../../core/model/operation-context';
+import { SENDER_KEY } from '../../../core/model/sample-traffic';
+import { randomPassword } from '../../../core/model/secrets';
+import { type Text, text } from '../../../core/model/text';
+import { withAllowedSizes } from '../../../core/model/validate-spec';
+import type { NodeControl, Provisioner } from '../../../core/monitor/roles';
+import { indexesOf, librariesOf } from '../../compare-data/beside-keys';
+import { infoOf, keyCounts, type Server, sum } from '../../compare-data/keyspace';
+import { choosePorts } from '../../create/choose-ports';
+import { createTopology } from '../../create/create-topology';
+import { explained } from '../../nodes/node-handle';
+import { removeByLabel } from '../../removal/remove-topology';
+import { stopTrafficForRestore } from '../../traffic/restore-exclusion';
+import { nameBeforeRestore, type Snapshots, totalKeys } from '../backup-layout';
+import { createBackup, discardBackup } from '../create-backup';
+import { areMixed, dataMasters, imageOf } from '../data-masters';
+import { type LockoutPlan, planLockout, withLockout } from '../lockout/lock-out-clients';
+import { removeHiddenDuplicates } from './foreign-keys';
+import { withLoaded } from './loaded-server';
+import { loadedModules } from './modules';
+import { type Overlap, removeOverlap } from './overlap';
+import { LOAD_FROM_BYTES } from './prepare-loading';
+import { planRestore, type RestorePlan } from './prepare-restore';
+import { type Replaced, replaceData } from './replace-data';
+import { roomProblems } from './restore-room';
+import { openTarget, type RestoreTarget } from './restore-target';
+import { type StagedShard, type Staging, withStagedSnapshots } from './stage-snapshots';
+
+export interface Restored {
+  readonly keys: number;
+  /** Keys that have expired since the backup, and were not restored. */
+  readonly expired: number;
+  /** What was lost, differs or could not be checked, in whole sentences; undefined if nothing. */
+  readonly remarks?: readonly Text[];
+}
+
+/**
+ * Replaces the data of a topology by a backup, while clients are locked out. The current data is backed up first, and
+ * restored on failure or cancellation; if this window crashes, it stays in the list of backups. Keys go to the owner of
+ * their slot, so the topology may have another shape than the one that was saved.
+ * @param loadFromBytes from this much data on, the masters load it as snapshots if they safely can
+ * @throws LossRefused if not everything fits or can be carried over
+ * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
+ */
+export function restoreBackup(
+  monitor: NodeControl,
+  backup: Snapshots,
+  topologyId: string,
+  operation: OperationContext,
+  loadFromBytes = LOAD_FROM_BYTES,
+): Promise<Restored> {
+  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, notes, { nodes }) => {
+    await stopTrafficForRestore(plan.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
+    const { creator, release } = await beginWork(await monitor.connect(), topologyId, monitor.log);
+    const what = { source: backup.name, creator };
+    const { result: replaced, problems } = await withStagedSnapshots(
+      monitor,
+      plan,
+      loadFromBytes,
+      operation,
+      (staging) =>
+        withLockout(
+          monitor,
+          plan.to,
+          { ...what, nodes, pausesCompression: staging.isPlanned },
+          operation,
+          () => replaceSafely(monitor, what, plan, staging, operation),
+        ),
+    ).finally(release);
+    const remarks = [...notes, ...replaced.remarks, ...problems];
+    // Imported files come without a number of keys.
+    const before = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
+    return {
+      keys: replaced.keys,
+      expired: before + replaced.expired,
+      ...(remarks.length > 0 && { remarks }),
+    };
+  });
+}
+
+/** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossRefused, Failure, Cancelled */
+export function checkRestore(
+  monitor: NodeControl,
+  backup: Snapshots,
+  topologyId: string,
+  operation: OperationContext,
+): Promise<void> {
+  return withCheckedPlan(monitor, backup, topologyId, operation, async () => {});
+}
+
+async function withCheckedPlan<T>(
+  monitor: NodeControl,
+  backup: Snapshots,
+  topologyId: string,
+  operation: OperationContext,
+  act: (plan: RestorePlan, notes: readonly Text[], lockout: LockoutPlan) => Promise<T>,
+): Promise<T> {
+  const to = openTarget(monitor, await dataMasters(monitor, topologyId));
+  try {
+    operation.step(text('Loading {0}', backup.name));
+    return await withPlan(monitor, backup, to, operation.signal, async (plan, overlaps) => {
+      // If the user names a.rdb and b.rdb, they may be meant to be merged.
+      // If we found them in a folder, one is more likely an older copy, which would bring back deleted keys.
+      const isDoubtful = ({ differs, isComplete }: Overlap) =>
+        differs || (backup.imported === 'found' && !isComplete);
+      const doubts = overlaps.filter(isDoubtful).map(({ what }) => what);
+      const tooFull = await roomProblems(await monitor.connect(), plan, operation.signal);
+      const otherwise =
+        doubts.length > 0
+          ? text('Nothing was changed. Choose only the file that you want.')
+          : text('Nothing was changed.');
+      const lockout = await planLockout(monitor, to.topology);
+      const losses = [...doubts, ...plan.losses, ...lockout.losses];
+      refuseLoss(
+        operation,
+        [...losses, ...tooFull],
+        tooFull.length > 0 ? text('Raise the memory limit.') : otherwise,
+      );
+      return act(
+        { ...plan, losses },
+        overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what),
+        lockout,
+      );
+    });
+  } catch (error) {
+    throw explained(text('{0} was not restored', backup.name), error);
+  } finally {
+    to.close();
+    await monitor.relistAfterwards();
+    await monitor.askAll(topologyId);
+  }
+}
+
+/** Keeps a backup loaded while `act` runs. Without a backup, the plan leaves the target empty. */
+async function withPlan<T>(
+  monitor: NodeControl,
+  backup: Snapshots | undefined,
+  to: RestoreTarget,
+  signal: AbortSignal,
+  act: (plan: RestorePlan, overlaps: readonly Overlap[]) => Promise<T>,
+): Promise<T> {
+  const [first] = to.masters;
+  const modules = await loadedModules(first);
+  if (!backup) return act(await planRestore(monitor, [], to, modules, [], signal), []);
+  const engine = await monitor.connect();
+  const image = await imageOf(
+    engine,
+    to.masters.map(({ node }) => node),
+    'oldest',
+  );
+  return withLoaded(engine, { image, modules }, backup, signal, async (loaded) => {
+    const { from, overlaps } = backup.imported
+      ? await removeOverlap(loaded, signal)
+      : await removeHiddenDuplicates(loaded, backup.shards, signal);
+    return act(await planRestore(monitor, from, to, modules, backup.shards, signal), overlaps);
+  });
+}
+
+/**
+ * Creates a topology like the one that was backed up, with the given name, free ports and new passwords, and restores
+ * the backup into it. On failure or cancellation it is removed again.
+ * @param restore restores into the new topology, by its id
+ * @throws Failure, Cancelled
+ */
+export async function restoreAnew(
+  monitor: Provisioner,
+  backup: Backup,
+  name: string,
+  operation: OperationContext,
+  restore = (id: string) => restoreBackup(monitor, backup, id, operation),
+): Promise<{ id: string; restored: Restored }> {
+  if (!backup.spec) {
+    throw new Failure(
+      text('{0} was not created by this extension, so it cannot be recreated', backup.topology.name),
+      {
+        next: text('Create a topology first, then restore the backup into it.'),
+      },
+    );
+  }
+  const engine = await monitor.connect();
+  const spec = await choosePorts(engine, { ...withAllowedSizes(backup.spec), name });
+  const secrets = spec.auth === 'password' ? { password: randomPassword((n) => randomInt(n)) } : {};
+  const { id } = await createTopology(monitor, spec, secrets, operation);
+  try {
+    return { id, restored: await restore(id) };
+  } catch (error) {
+    if (error instanceof LockLost) throw error;
+    operation.step(text('Cleaning up'));
+    await removeByLabel(engine, id);
+    await monitor.relist();
+    throw error;
+  }
+}
+
+/**
+ * Replaces the data of a topology. The current data is backed up first, and restored on failure. That safety backup is
+ * deleted only when either all of the new data or all of the previous data was found in the topology.
+ * @throws what {@link replaceData} throws, once the data is restored; Failure naming the backup if that was not possible
+ */
+async function replaceSafely(
+  monitor: NodeControl,
+  what: Pick<RestoreRecord, 'source' | 'creator'>,
+  plan: RestorePlan,
+  staging: Staging,
+  operation: OperationContext,
+): Promise<Replaced> {
+  const { topology, masters, connect } = plan.to;
+  const engine = await monitor.connect();
+  const { saved } = await listBackups(engine, operation.signal);
+  const name = nameBeforeRestore(topology.name, monitor.now(), saved);
+  const isNeeded =
+    plan.moduleData.kind !== 'flush' || (await Promise.all(masters.map(hasData))).includes(true);
+  const before = isNeeded
+    ? await createBackup(monitor, topology.id, name, operation, {
+        ...(await dataMasters(monitor, topology.id)),
+        connect,
+      })
+    : undefined;
+  const getReady = async (): Promise<readonly StagedShard[]> => {
+    // What the newer masters have saved may be unreadable for the others, and then could not be put back.
+    if (before && areMixed(masters.map(({ node }) => node)))
+      await withPlan(monitor, before, plan.to, operation.signal, async () => {});
+    return staging.shards;
+  };
+  const staged = await getReady().catch(async (error: unknown) => {
+    if (before) await discardBackup(monitor, engine, before);
+    throw error;
+  });
+  // Clients may have written since an interrupted restore, and our advice to restore again must not cost those writes.
+  const followsInterruption = (await readRestoreRecords(engine)).some(
+    (one) => one.topology === topology.id && !one.lockout,
+  );
+  const record = await beginRestore(engine, topology, { ...what, backup: before?.name, at: monitor.now() });
+  const replaced = await replaceData(monitor, plan, operation, staged).catch(async (error: unknown) => {
+    // Their memory may be needed to load the previous data.
+    await Promise.allSettled(plan.from.map((server) => server.end()));
+    const { isComplete } = await undo(monitor, plan.to, before, operation, error).catch(
+      async (both: unknown) => {
+        await abandonRestore(engine, topology, record).catch((third: unknown) =>
+          monitor.log.warn(
+            `the restore into ${topology.name} was not marked as abandoned: ${errorMessage(third)}`,
+          ),
+        );
+        throw both;
+      },
+    );
+    await removeVolume(engine, record.volume);
+    if (before && isComplete) await discardBackup(monitor, engine, before);
+    throw error;
+  });
+  await finishRestores(engine, topology.id);
+  if (!before) return replaced;
+  if (!replaced.isComplete || followsInterruption)
+    return { ...replaced, remarks: [...replaced.remarks, text('The previous data is kept as "{0}".', name)] };
+  await discardBackup(monitor, engine, before);
+  return replaced;
+}
+
+const hasData = async (master: Server): Promise<boolean> =>
+  keyCounts(await infoOf(master, 'keyspace')).size > 0 ||
+  (await librariesOf(master)).size > 0 ||
+  (await indexesOf(master)).length > 0;
+
+/** Restores the previous data. @throws Failure with both causes and the name of the backup when that fails too */
+async function undo(
+  monitor: NodeControl,
+  to: RestoreTarget,
+  before: Backup | undefined,
+  operation: OperationContext,
+  first: unknown,
+): Promise<Replaced> {
+  operation.step(text('Restoring the previous data'));
+  const undoing: OperationContext = { ...operation, signal: NEVER, step: () => {}, acceptLoss: false };
+  try {
+    return await withPlan(monitor, before, to, NEVER, async (plan) => {
+      const replaced = await replaceData(monitor, plan, undoing);
+      // As much as possible is put back before the rest is reported.
+      const [loss] = plan.losses;
+      if (loss) throw new Failure(loss);
+      return replaced;
+    });
+  } catch (error) {
+    throw new Failure(
+      text(
+        '{0} contains only part of the backup, and its previous data could not be restored',
+        to.topology.name,
+      ),
+      {
+        why: `${errorMessage(first)}; ${errorMessage(error)}`,
+        ...(before
+          ? {
+              next: text(
+                'The previous data is kept as "{0}". Restore it once the cause is resolved.',
+                before.name,
+              ),
+            }
+          : {}),
+        remedies: ['showLog'],
+        cause: error,
+      },
+    );
+  }
+}

@@ -1,0 +1,69 @@
+import { Failure } from '../../../core/model/failure';
+import { RESTORE_CLIENT } from '../../../core/model/sample-traffic';
+import type { Login } from '../../../core/model/secrets';
+import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
+import { slotOwners } from '../../../core/model/slots/slot-owners';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { text } from '../../../core/model/text';
+import type { ServerAccess } from '../../../core/monitor/roles';
+import { NodeConnection } from '../../../core/redis/connection';
+import { runIn, type Server } from '../../compare-data/keyspace';
+import { settleAll } from '../../nodes/wait';
+import type { DataMasters } from '../data-masters';
+
+export interface Master extends Server {
+  readonly node: NodeSnapshot;
+}
+
+/** The masters that a backup is restored to. */
+export interface RestoreTarget {
+  readonly topology: TopologySnapshot;
+  readonly masters: readonly [Master, ...Master[]];
+  ownerOf(key: Buffer): Master;
+  /** Makes its connections those of another user, also after they reconnect. @throws Failure, NoRoute, NoReply */
+  logIn(login: Login & { readonly user: string }): Promise<void>;
+  /** A further connection as the same user, which the caller closes. @throws Failure if the node is gone */
+  connect(node: NodeSnapshot): NodeConnection;
+  close(): void;
+}
+
+/**
+ * Connects to the masters of a topology.
+ * @throws Failure when a cluster slot has no owner, because its keys could not be restored
+ */
+export function openTarget(monitor: ServerAccess, { topology, masters: nodes }: DataMasters): RestoreTarget {
+  let user: Login | undefined;
+  const connect = ({ id, name }: NodeSnapshot): NodeConnection => {
+    const target = monitor.targetTo(id);
+    if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+    const login = async (): Promise<Login | undefined> => user ?? target.login?.();
+    return new NodeConnection({ ...target, clientName: RESTORE_CLIENT, login });
+  };
+  const [first, ...others] = nodes.map(
+    (node): Master => ({ node, name: node.name, connection: connect(node) }),
+  );
+  if (!first) throw new Failure(text('{0} has no responding master', topology.name));
+  const masters = [first, ...others] as const;
+  const close = (): void => {
+    for (const { connection } of masters) connection.close();
+  };
+  const logIn: RestoreTarget['logIn'] = async (login) => {
+    user = login;
+    await settleAll(masters.map((master) => runIn(master, 0, [['AUTH', login.user, login.password]])));
+  };
+  const target = { topology, masters, logIn, connect, close };
+  if (topology.shape !== 'cluster') return { ...target, ownerOf: () => first };
+  const { owner, unservedCount } = slotOwners(topology);
+  if (unservedCount > 0) {
+    throw new Failure(
+      text('{0} slots of {1} are unassigned, so their keys cannot be restored', unservedCount, topology.name),
+      {
+        next: text('Repair it first.'),
+        remedies: ['openDashboard'],
+      },
+    );
+  }
+  const byId = new Map(masters.map((master) => [master.node.id, master]));
+  const bySlot = owner.map((id) => byId.get(id ?? ''));
+  return { ...target, ownerOf: (key) => bySlot[keySlotOfBytes(key)] ?? first };
+}

@@ -1,0 +1,143 @@
+import { copyFile } from '../../../core/docker/files/files';
+import { type StagedFile, stageFile } from '../../../core/docker/files/staged-file';
+import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
+import { LockLost, type OperationContext } from '../../../core/model/operation-context';
+import { parseInfo } from '../../../core/model/parse/info';
+import { text } from '../../../core/model/text';
+import { containerOf } from '../../../core/model/topology';
+import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
+import { keyCounts, runIn, settingOf, sum } from '../../compare-data/keyspace';
+import { explained } from '../../nodes/node-handle';
+import { readMemory } from '../../nodes/read-memory';
+import { settleAll } from '../../nodes/wait';
+import { DUMP_FILE } from '../backup-layout';
+import { type DumpFile, dumpFileOf, written } from '../snapshots/consistent-save';
+import { SAVED_SNAPSHOT } from './loaded-server';
+import { planLoading, type ShardLoad } from './prepare-loading';
+import type { RestorePlan } from './prepare-restore';
+
+/** A shard whose snapshot waits in its master's folder. */
+export interface StagedShard extends ShardLoad {
+  readonly file: StagedFile;
+  readonly dumpFile: DumpFile;
+  /** Whether its nodes go on compressing snapshots during the restore. */
+  readonly compresses: boolean;
+  /** The number of keys in the snapshot. */
+  readonly savedKeys: number;
+}
+
+/** Compression takes most of the time of a snapshot. It pays if the file is this many times smaller than the data. */
+const GOOD_COMPRESSION = 5;
+
+/** A backup takes more than twice as long as sending the same amount of data. */
+const BACKUP_FACTOR = 2;
+
+export interface Staging {
+  /** False if it is known that keys have to be copied instead. */
+  readonly isPlanned: boolean;
+  /** Empty if keys have to be copied. Rejects with Failure or Cancelled. */
+  readonly shards: Promise<readonly StagedShard[]>;
+}
+
+/**
+ * Keeps snapshots ready on the masters while `act` runs. They may still be on their way if `act` will need longer to back
+ * up the current data, so that clients are locked out no longer for it. Changes no data.
+ * @throws what `act` throws; Failure, Cancelled
+ */
+export async function withStagedSnapshots<T>(
+  monitor: NodeControl,
+  plan: RestorePlan,
+  leastBytes: number,
+  operation: OperationContext,
+  act: (staging: Staging) => Promise<T>,
+): Promise<T> {
+  const over = new AbortController();
+  const signal = AbortSignal.any([operation.signal, over.signal]);
+  const shards: StagedShard[] = [];
+  const release = (): void => {
+    over.abort();
+    for (const { file } of shards.splice(0)) file.release();
+  };
+  const copying = `${plan.to.topology.name}: copying keys instead of loading snapshots`;
+  const giveUp = async (error: unknown): Promise<[]> => {
+    throwIfCancelled(signal);
+    release();
+    const isExpected = explained(text('Nothing was changed.'), error) instanceof Failure;
+    if (!isExpected || error instanceof LockLost) throw error;
+    monitor.log.warn(`${copying}: ${errorMessage(error)}`);
+    // This also fails the restore, before anything is deleted, if a temporary server was the cause.
+    await settleAll(
+      plan.from.map((source) => runIn(source, 0, [['CONFIG', 'SET', 'rdbcompression', 'yes']])),
+    );
+    return [];
+  };
+  const prepare = async (): Promise<PreparedLoad[]> => {
+    const loads = await planLoading(monitor, plan, leastBytes, signal);
+    if (typeof loads === 'string') {
+      monitor.log.info(`${copying}: ${loads}`);
+      return [];
+    }
+    operation.step(text('Sending snapshots to the masters'));
+    await operation.proveLock?.();
+    return settleAll(loads.map(askMaster));
+  };
+  const loads = await prepare().catch(giveUp);
+  const sent = settleAll(loads.map(async (load) => shards.push(await stage(monitor, load, signal))));
+  const staged = sent.then(() => shards, giveUp);
+  const settled = Promise.allSettled([staged]);
+  try {
+    const mayOverlap = loads.every(({ heldBytes, source }) => heldBytes * BACKUP_FACTOR >= source.bytes);
+    return await act({ isPlanned: (mayOverlap ? loads : await staged).length > 0, shards: staged });
+  } finally {
+    over.abort();
+    await settled;
+    release();
+  }
+}
+
+interface PreparedLoad extends ShardLoad {
+  readonly dumpFile: DumpFile;
+  /** The value of rdbcompression for the snapshot. */
+  readonly compression: string;
+  /** The memory that the master's current data takes. */
+  readonly heldBytes: number;
+}
+
+/** Asks all that sending needs to know, because the master refuses commands for a moment when a lockout begins. */
+async function askMaster(load: ShardLoad): Promise<PreparedLoad> {
+  const { source, master } = load;
+  const pays = source.fileBytes * GOOD_COMPRESSION < source.bytes;
+  return {
+    ...load,
+    dumpFile: await dumpFileOf(master),
+    // Since Valkey 9.2, it may also be the name of a codec.
+    compression: (pays && (await settingOf(master, 'rdbcompression'))) || 'no',
+    heldBytes: (await readMemory(master.connection)).data,
+  };
+}
+
+/**
+ * A master gets what the temporary server saves, never the original. That may have no checksum, another history's
+ * replication id, or expired keys in a database that the master lacks, which would make it exit.
+ */
+async function stage(monitor: EngineAccess, load: PreparedLoad, signal: AbortSignal): Promise<StagedShard> {
+  const { source, master, dumpFile, compression } = load;
+  const compresses = compression !== 'no';
+  const [, , keyspace] = await runIn(source, 0, [
+    ['CONFIG', 'SET', 'rdbcompression', compression],
+    ['BGSAVE'],
+    ['INFO', 'keyspace'],
+  ]);
+  const savedKeys = sum(keyCounts(parseInfo(String(keyspace))).values());
+  await written(source, signal);
+  const engine = await monitor.connect();
+  const container = containerOf(master.node).id;
+  const saved = { container: source.containerId, path: SAVED_SNAPSHOT };
+  const file = await stageFile(
+    engine,
+    { name: DUMP_FILE, copyTo: (folder) => copyFile(engine, saved, { container, folder }, signal) },
+    { container, path: `${dumpFile.folder}/${dumpFile.file}`, stays: dumpFile.itsOwn },
+    signal,
+  );
+  return { ...load, file, compresses, savedKeys };
+}

@@ -1,0 +1,264 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Engine } from '../../../core/docker/engine';
+import { exec } from '../../../core/docker/exec/exec';
+import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
+import type { Log } from '../../../core/model/log';
+import { NEVER } from '../../../core/model/operation-context';
+import { parseInfo } from '../../../core/model/parse/info';
+import { text } from '../../../core/model/text';
+import type { NodeConnection } from '../../../core/redis/connection';
+import { ServerError } from '../../../core/redis/reply';
+import { keyCounts, sum } from '../../compare-data/keyspace';
+import { pauseWrites, type WritePause } from '../../nodes/pause-writes';
+import { NotYet, waitUntil } from '../../nodes/wait';
+
+/** A master that saves a snapshot. */
+export interface SavingMaster {
+  readonly name: string;
+  readonly connection: NodeConnection;
+  /** Set for a replica that is saved by itself. It has no writes to pause. */
+  readonly isReplica?: boolean;
+}
+
+/** A snapshot that has started, and the number of keys in it. */
+interface Begun {
+  readonly keys: number;
+}
+
+/** A server runs one save or rewrite at a time, so a current one has to finish first. In ms. */
+const IDLE_MS = 300_000;
+
+const TRIES = 5;
+
+/** Forking a process with several gigabytes takes a good part of a second. In ms. */
+const BEGIN_MS = 1500;
+
+/**
+ * Makes all masters snapshot their data at the same moment: writes are paused on all of them, each forks its saving
+ * process, and writes resume. Clients only wait for the forks, not for the files.
+ * @returns the started snapshots, in the order of the masters
+ * @throws Failure, Cancelled; writes have been resumed by then
+ */
+export async function saveConsistently(
+  masters: readonly SavingMaster[],
+  log: Log,
+  signal: AbortSignal,
+): Promise<{ begun: Begun[]; heldMs: number }> {
+  for (let attempt = 1; ; attempt++) {
+    await Promise.all(masters.map((master) => idle(master, signal)));
+    throwIfCancelled(signal);
+    const since = performance.now();
+    const outcome = await whileWritesPause(masters, log, () => Promise.all(masters.map(begin)));
+    const heldMs = performance.now() - since;
+    const begun = outcome.filter((one): one is Begun => !(one instanceof ServerError));
+    if (begun.length === masters.length) return { begun, heldMs };
+    const refused = outcome.find((one) => one instanceof ServerError);
+    log.info(`saving at one moment: ${refused?.message}`);
+    if (attempt >= TRIES) {
+      throw new Failure(text('A server did not start its snapshot'), {
+        why: refused?.message ?? '',
+        next: text('No backup was created.'),
+        remedies: ['retry', 'showLog'],
+      });
+    }
+    await sleep(100 * attempt);
+  }
+}
+
+/** Pauses writes on all masters while `act` runs, and always resumes them. */
+async function whileWritesPause<T>(
+  masters: readonly SavingMaster[],
+  log: Log,
+  act: () => Promise<T>,
+): Promise<T> {
+  const asked = await Promise.allSettled(
+    masters.filter(({ isReplica }) => !isReplica).map((master) => pauseWrites(master, 'pause', log)),
+  );
+  const holds = asked.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  try {
+    for (const one of asked) if (one.status === 'rejected') throw one.reason;
+    const result = await act();
+    refuseLate(holds);
+    return result;
+  } finally {
+    await Promise.all(holds.map((pause) => pause.release()));
+  }
+}
+
+/** Rejects the result if a pause may have expired: one master could have accepted writes that the others lack. */
+function refuseLate(holds: readonly WritePause[]): void {
+  if (performance.now() < Math.min(...holds.map(({ until: end }) => end))) return;
+  throw new Failure(
+    text('The servers took too long to start their snapshots, so the backup would be inconsistent'),
+    {
+      next: text('No backup was created. Try again when the machine is less busy.'),
+      remedies: ['retry'],
+    },
+  );
+}
+
+async function begin({ connection }: SavingMaster): Promise<Begun | ServerError> {
+  const [answer, info, size] = await connection.batch(
+    [['BGSAVE'], ['INFO', 'keyspace'], ['DBSIZE']],
+    BEGIN_MS,
+  );
+  if (answer instanceof ServerError) return answer;
+  if (info instanceof ServerError) throw info;
+  const counts = keyCounts(parseInfo(String(info)));
+  // Redis 8.4 may delete the keys of migrated slots gradually. Meanwhile INFO counts them, but DBSIZE and snapshots do not.
+  if (typeof size === 'number') counts.set(0, size);
+  return { keys: sum(counts.values()) };
+}
+
+/** Waits until a server is neither saving nor rewriting. */
+export async function idle({ name, connection }: SavingMaster, signal: AbortSignal): Promise<void> {
+  await waitUntil(
+    text('{0}: waiting for a running save to finish', name),
+    async () => {
+      const info = await persistence({ name, connection });
+      const busy = BUSY.find((field) => Number(info.get(field) ?? 0) > 0);
+      return busy === undefined ? true : new NotYet(`${name}: ${busy}`);
+    },
+    { signal, timeoutMs: IDLE_MS, everyMs: 100 },
+  );
+}
+
+const BUSY = [
+  'rdb_bgsave_in_progress',
+  'aof_rewrite_in_progress',
+  'aof_rewrite_scheduled',
+  'module_fork_in_progress',
+];
+
+export const isSaving = (info: ReadonlyMap<string, string>): boolean =>
+  BUSY.some((field) => Number(info.get(field)) > 0);
+
+/** Writing several gigabytes to a slow disk takes a while. In ms. */
+const WRITTEN_MS = 900_000;
+
+/** How long to wait for a file that is no longer needed, in ms. */
+const UNWANTED_MS = 30_000;
+
+/** The snapshot file of a server. */
+export interface DumpFile {
+  readonly folder: string;
+  readonly file: string;
+  /** Whether the server has save points, so that it also writes the file on its own. */
+  readonly itsOwn: boolean;
+}
+
+/** Where a server saves its snapshot. @throws Failure when it does not report it */
+export async function dumpFileOf({ name, connection }: SavingMaster): Promise<DumpFile> {
+  const asked = ['dir', 'dbfilename', 'save'];
+  const replies = await connection.batch(asked.map((option) => ['CONFIG', 'GET', option]));
+  const [folder, file, save] = replies.map((reply) => {
+    if (Array.isArray(reply) && typeof reply[1] === 'string') return reply[1];
+    throw new Failure(text('{0} did not report where it stores its data', name), {
+      ...(reply instanceof ServerError ? { why: reply.message } : {}),
+    });
+  });
+  return { folder: folder ?? '', file: file ?? '', itsOwn: save !== '' };
+}
+
+/**
+ * Waits until a started snapshot is written.
+ * @returns when it was, by the server's clock in seconds.
+ * @throws Failure, Cancelled
+ */
+export async function written(master: SavingMaster, signal: AbortSignal): Promise<number> {
+  return waitUntil(
+    text('{0}: waiting for the snapshot to be written', master.name),
+    async () => {
+      const info = await persistence(master);
+      if (info.get('rdb_bgsave_in_progress') === '1') return new NotYet(`${master.name} is still writing`);
+      if (info.get('rdb_last_bgsave_status') !== 'ok') {
+        throw new Failure(text('{0} could not write its snapshot', master.name), {
+          why: `rdb_last_bgsave_status:${info.get('rdb_last_bgsave_status')}`,
+          next: text('A full disk is the usual cause. The node’s log has the exact error.'),
+          remedies: ['showLog'],
+        });
+      }
+      return Number(info.get('rdb_last_save_time'));
+    },
+    { signal, timeoutMs: WRITTEN_MS, everyMs: 50 },
+  );
+}
+
+/** @throws Failure when the server has saved again since, so that the file is from another moment */
+export async function refuseNewer(master: SavingMaster, writtenAt: number): Promise<void> {
+  const info = await persistence(master);
+  if (Number(info.get('rdb_last_save_time')) === writtenAt && info.get('rdb_bgsave_in_progress') === '0')
+    return;
+  throw new Failure(
+    text('{0} saved a newer snapshot in the meantime, so the backup would be inconsistent', master.name),
+    {
+      next: text('No backup was created. Try again.'),
+      remedies: ['retry'],
+    },
+  );
+}
+
+/**
+ * Deletes the snapshot file if the server would not have written it on its own. It takes up space, and a server without
+ * persistence would load the old data on its next start. Never throws: failures are logged.
+ */
+export async function tidy(
+  engine: Engine,
+  containerId: string,
+  master: SavingMaster,
+  { folder, file, itsOwn }: DumpFile,
+  log: Log,
+): Promise<void> {
+  if (itsOwn) return;
+  try {
+    await waitUntil(
+      text('{0}: waiting for the snapshot to be written', master.name),
+      async () => {
+        const busy = (await persistence(master)).get('rdb_bgsave_in_progress') === '1';
+        return busy ? new NotYet(`${master.name} is still writing`) : true;
+      },
+      { signal: NEVER, timeoutMs: UNWANTED_MS, everyMs: 50 },
+    );
+    const { exitCode, stderr } = await exec(engine, containerId, ['rm', '-f', `${folder}/${file}`]);
+    if (exitCode !== 0) throw new Error(stderr.trim());
+  } catch (error) {
+    log.warn(`${master.name}: ${folder}/${file} was not removed: ${errorMessage(error)}`);
+  }
+}
+
+/** Starts a snapshot, unless the server refuses to. @throws NoRoute, NoReply */
+export async function trySaving({ connection }: SavingMaster): Promise<void> {
+  await connection.run(['BGSAVE']).catch((error: unknown) => {
+    if (!(error instanceof ServerError)) throw error;
+  });
+}
+
+/** Whether a server's last snapshot succeeded. @throws NoRoute, NoReply, ServerError */
+export const hasSaved = async (master: SavingMaster): Promise<boolean> =>
+  (await persistence(master)).get('rdb_last_bgsave_status') === 'ok';
+
+/** How long a server is asked again for a snapshot that fails. One that is being written may take longer. ms */
+const SAVED_MS = 10_000;
+
+/**
+ * Repeats a snapshot that has failed until it succeeds: until then, a server with save points refuses writes.
+ * @returns whether that was necessary
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+export async function saveAgain(master: SavingMaster): Promise<boolean> {
+  if (await hasSaved(master)) return false;
+  return waitUntil(
+    text('{0}: waiting for the snapshot to be written', master.name),
+    async () => {
+      await idle(master, NEVER);
+      if (await hasSaved(master)) return true;
+      await trySaving(master);
+      return new NotYet('rdb_last_bgsave_status:err');
+    },
+    { signal: NEVER, timeoutMs: SAVED_MS },
+  );
+}
+
+async function persistence({ connection }: SavingMaster): Promise<ReadonlyMap<string, string>> {
+  return parseInfo(String(await connection.run(['INFO', 'persistence'])));
+}

@@ -1,0 +1,131 @@
+/** The one way to compare keys: each server digests them, and only those that differ are looked at again. */
+
+import { ServerError } from '../../core/redis/reply';
+import { type DigestRequest, digestsOf, type KeyDigest, NO_KEY, type ScriptCommand } from './key-digests';
+import { infoOf, listOf, type Server, tryIn } from './keyspace';
+import { dumpDigestsOf, plainDigestsOf } from './plain-digests';
+
+/**
+ * How a copy has a key of the original. `extra`: only the copy has it. `changing`: it has changed on the original meanwhile.
+ * `unchecked`: type and expiry are the same, and the values may be.
+ */
+export type Verdict = 'same' | 'missing' | 'extra' | 'different' | 'changing' | 'unchecked';
+
+export interface CompareOptions {
+  readonly signal: AbortSignal;
+  /** Before Redis 7.0, a script would wait for the end of such a pause. */
+  readonly mayWritesBePaused?: boolean;
+  /** By how much two expiry times may differ if a server tells only what is left, as before Redis 7.0. In ms. */
+  readonly inexactMs?: number;
+  /** Waits until the copy has received what the original has done so far. */
+  readonly caughtUp?: () => Promise<void>;
+}
+
+/** @throws Failure, Cancelled, and connection errors */
+export type Comparer = (db: number, keys: readonly Buffer[]) => Promise<Verdict[]>;
+
+/** Before Redis 7, a replica counts a time to live from when it gets the command. In ms. */
+const INEXACT_MS = 2000;
+
+interface Side {
+  readonly server: Server;
+  readonly isExact: boolean;
+  /** Undefined if it runs no script. */
+  readonly command: ScriptCommand | undefined;
+}
+
+async function sideOf(server: Server, mayWritesBePaused: boolean): Promise<Side> {
+  const isExact = Number.parseInt((await infoOf(server, 'server')).get('redis_version') ?? '', 10) >= 7;
+  const commands: ScriptCommand[] = isExact ? ['EVAL_RO'] : [];
+  if (!mayWritesBePaused) commands.push('EVAL');
+  for (const command of commands) {
+    const [reply] = await tryIn(server, 0, [[command, 'return 1', '0']]);
+    if (!(reply instanceof ServerError)) return { server, isExact, command };
+  }
+  return { server, isExact, command: undefined };
+}
+
+/** @throws Failure, and connection errors */
+export async function comparerOf(original: Server, copy: Server, options: CompareOptions): Promise<Comparer> {
+  const { signal, mayWritesBePaused = false, inexactMs = INEXACT_MS, caughtUp } = options;
+  const [own, its] = await Promise.all([
+    sideOf(original, mayWritesBePaused),
+    sideOf(copy, mayWritesBePaused),
+  ]);
+  const toleranceMs = own.isExact && its.isExact ? 0 : inexactMs;
+  const read = async ({ server, isExact, command }: Side, request: DigestRequest): Promise<KeyDigest[]> => {
+    const digests = await (command && own.command && its.command
+      ? digestsOf(server, command, request)
+      : plainDigestsOf(server, isExact, request));
+    return digests.map((one) => (one.expires > 0 && one.expires <= request.horizon ? NO_KEY : one));
+  };
+  const verdictOf = (a = NO_KEY, b = NO_KEY): Verdict => {
+    if (a.kind === 'refused') return 'unchecked';
+    const isAbsent = b.kind === 'none' || b.kind === 'refused';
+    if (a.kind === 'none') return isAbsent ? 'same' : 'extra';
+    if (isAbsent) return 'missing';
+    const isSameExpiry =
+      a.expires === b.expires ||
+      (a.expires > 0 && b.expires > 0 && Math.abs(a.expires - b.expires) <= toleranceMs);
+    if (a.kind !== b.kind || !isSameExpiry) return 'different';
+    return a.value === b.value ? 'same' : a.isOpaque || b.isOpaque ? 'unchecked' : 'different';
+  };
+
+  /** Keys and fields expire and change between two replies, so a difference counts only if the original stays as it was. */
+  const judge: Comparer = async (db, keys) => {
+    const request = { db, keys, horizon: 0, signal };
+    const [first, copies] = await Promise.all([read(own, request), read(its, request)]);
+    const verdicts = keys.map((_, i) => verdictOf(first[i], copies[i]));
+    return rejudged(keys, verdicts, async (suspects, indexes) => {
+      await caughtUp?.();
+      const again = {
+        db,
+        keys: suspects,
+        horizon: Math.max(...(await Promise.all([original, copy].map(timeOf)))),
+        signal,
+      };
+      const copiesNow = await read(its, again);
+      const last = await read(own, again);
+      return indexes.map((index, i) => {
+        const verdict = verdictOf(last[i], copiesNow[i]);
+        const isSettled =
+          verdict === 'same' || verdict === 'unchecked' || verdictOf(first[index], last[i]) === 'same';
+        return isSettled ? verdict : 'changing';
+      });
+    });
+  };
+  if (own.command && its.command) return judge;
+  return async (db, keys) => {
+    const request = { db, keys, horizon: 0, signal };
+    const [dumps, copies] = await Promise.all(
+      [own, its].map(({ server, isExact }) => dumpDigestsOf(server, isExact, request)),
+    );
+    return rejudged(
+      keys,
+      keys.map((_, i) => verdictOf(dumps?.[i], copies?.[i])),
+      (suspects) => judge(db, suspects),
+    );
+  };
+}
+
+/** The verdicts, with a second opinion on those keys that were not the same. */
+async function rejudged(
+  keys: readonly Buffer[],
+  verdicts: Verdict[],
+  judge: (suspects: Buffer[], indexes: number[]) => Promise<Verdict[]>,
+): Promise<Verdict[]> {
+  const indexes = [...verdicts.keys()].filter((i) => verdicts[i] !== 'same');
+  if (indexes.length === 0) return verdicts;
+  const second = await judge(
+    keys.filter((_, i) => verdicts[i] !== 'same'),
+    indexes,
+  );
+  for (const [i, index] of indexes.entries()) verdicts[index] = second[i] ?? 'unchecked';
+  return verdicts;
+}
+
+/** In ms since 1970. The clocks of two machines may disagree about what has expired. 0 if the server does not tell. */
+async function timeOf(server: Server): Promise<number> {
+  const [seconds = 0, microseconds = 0] = listOf((await tryIn(server, 0, [['TIME']]))[0]).map(Number);
+  return seconds * 1000 + Math.floor(microseconds / 1000);
+}

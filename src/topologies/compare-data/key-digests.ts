@@ -1,0 +1,180 @@
+/** A server reads its keys in a script, a page at a time, and returns only a digest of each. */
+
+import { throwIfCancelled } from '../../core/model/failure';
+import { LAST_ARRAY_INDEX, LATEST_EXPIRY, listOf, runIn, type Server } from './keyspace';
+
+/** Unlike a DUMP, a digest depends neither on the server's version nor on its encodings. */
+export interface KeyDigest {
+  /** The reply to TYPE, or `hyperloglog`, or `refused` for a key in a slot that the node does not serve. */
+  readonly kind: string;
+  /** It covers the expiry of fields and members, and a stream's groups, without the times that each server keeps itself. */
+  readonly value: string;
+  /** Whether an equal value can have another digest, as those of modules and sparse HyperLogLogs can. */
+  readonly isOpaque: boolean;
+  /** In ms since 1970; 0: never. */
+  readonly expires: number;
+}
+
+export const NO_KEY: KeyDigest = { kind: 'none', value: '', isOpaque: false, expires: 0 };
+
+/** What is read at once, so that clients do not wait long. In bytes, of which each element counts some more. */
+export const PAGE_BYTES = 2 ** 19;
+
+/** It has a cached count, which each server updates by itself. In bytes. */
+export const HYPERLOGLOG_HEADER = 16;
+
+/**
+ * ARGV: the time up to which elements count as expired, where the last call stopped in the first key, and the keys. Returns
+ * a line for each key that it has finished, and where it has stopped in the next one.
+ *
+ * The digest of a value is the sum of those of its pages. Hashes and sets have no fixed order, so there it is the sum over
+ * their elements. All other pages begin at the same elements on every server, because their size follows from the data.
+ */
+const DIGESTS = `
+local call, sha, sub, number, format = redis.call, redis.sha1hex, string.sub, tonumber, string.format
+local exact, horizon, read, high, low, canExpire = redis.REDIS_VERSION_NUM ~= nil, number(ARGV[1]), 0, 0, 0, {}
+local function add(bytes, weight)
+  local hex = sha(bytes)
+  read, high, low = read + #bytes + weight, high + number(sub(hex, 1, 8), 16), low + number(sub(hex, 9, 16), 16)
+end
+local function ordered(at, items) add(at .. cmsgpack.pack(items), 16 * #items) end
+local function field(reply, name)
+  for i = 1, #reply, 2 do if reply[i] == name then return reply[i + 1] end end
+end
+local function unordered(scan, width, expiry, word)
+  return function(key, at, count)
+    if canExpire[expiry] == nil then
+      local keyspace = call('INFO', 'keyspace')
+      -- Unlike trying the command, this does not count as an error in the server's statistics.
+      local isKnown, isAllowed = pcall(redis.acl_check_cmd, expiry, key, word, 1, '')
+      canExpire[expiry] = isKnown and isAllowed and (keyspace:find('subexpiry=[1-9]') or keyspace:find('volatile_items=[1-9]')) or false
+    end
+    local after, items = unpack(call(scan, key, at, 'COUNT', count))
+    for i = 1, #items, width do
+      local item = width == 1 and items[i] or #items[i] .. ':' .. items[i] .. items[i + 1]
+      local expires = canExpire[expiry] and call(expiry, key, word, 1, items[i])[1] or -1
+      if expires == -1 then add(item, 64) elseif expires > horizon then add(format('%.0f>', expires) .. item, 64) end
+    end
+    return after ~= '0' and after
+  end
+end
+local pages = {
+  hash = unordered('HSCAN', 2, 'HPEXPIRETIME', 'FIELDS'),
+  set = unordered('SSCAN', 1, 'SPEXPIRETIME', 'MEMBERS'),
+  string = function(key, at)
+    local bytes = call('GETRANGE', key, at, at + ${PAGE_BYTES - 1})
+    add(at .. bytes, 0)
+    return #bytes == ${PAGE_BYTES} and format('%.0f', at + #bytes)
+  end,
+  list = function(key, at, count)
+    local items = call('LRANGE', key, at, at + count - 1)
+    ordered(at, items)
+    return #items == count and format('%.0f', at + count)
+  end,
+  zset = function(key, at, count)
+    local items = call('ZRANGE', key, at, at + count - 1, 'WITHSCORES')
+    -- Versions differ in how many digits they print, and in whether they keep the sign of a zero.
+    for i = 2, #items, 2 do items[i] = number(items[i]) + 0 end
+    ordered(at, items)
+    return #items == 2 * count and format('%.0f', at + count)
+  end,
+  -- The entries, and then each group with its pending entries. A page begins with the last entry of the one before.
+  stream = function(key, at, count)
+    local part, id = at:match('(%d+),?(.*)')
+    local from, items = id == '' and '-' or id, nil
+    if part == '0' then
+      items = call('XRANGE', key, from, '+', 'COUNT', count)
+    else
+      local group = call('XINFO', 'GROUPS', key)[number(part)]
+      if not group then return ordered(at, {field(call('XINFO', 'STREAM', key), 'last-generated-id')}) end
+      ordered(at, {field(group, 'name'), field(group, 'last-delivered-id')})
+      items = call('XPENDING', key, field(group, 'name'), from, '+', count)
+      for i, entry in ipairs(items) do items[i] = {entry[1], entry[2]} end
+    end
+    ordered(at, items)
+    return #items == count and part .. ',' .. items[count][1] or tostring(part + 1)
+  end,
+  array = function(key, at, count)
+    local items = call('ARSCAN', key, at, '${LAST_ARRAY_INDEX}', 'LIMIT', count)
+    local last = #items == count and items[count][1]
+    -- Higher indexes are not exact in Lua, so a page cannot begin there.
+    if last and not (type(last) == 'number' and last >= 0 and last < 2 ^ 53) then
+      items, last = call('ARSCAN', key, at, '${LAST_ARRAY_INDEX}'), false
+    end
+    ordered(at, {items, call('ARNEXT', key)})
+    return last and format('%.0f', last + 1)
+  end,
+}
+local function expiryOf(key)
+  local value = call(exact and 'PEXPIRETIME' or 'PTTL', key)
+  if value < 0 then return '0' end
+  local now = exact and {0, 0} or call('TIME')
+  return format('%.0f', math.min(now[1] * 1000 + math.floor(now[2] / 1000) + value, ${LATEST_EXPIRY}))
+end
+local lines = {}
+for i = 3, #ARGV do
+  local key = ARGV[i]
+  local kind = redis.pcall('TYPE', key).ok or 'refused'
+  local start = kind == 'string' and ARGV[2] == '' and call('GETRANGE', key, 0, ${PAGE_BYTES - 1})
+  local value
+  if start and sub(start, 1, 4) == 'HYLL' and #start < ${PAGE_BYTES} then
+    kind, value = 'hyperloglog', (start:byte(5) == 0 and '' or '?') .. sha(sub(start, ${HYPERLOGLOG_HEADER + 1}))
+  elseif start and #start < ${PAGE_BYTES} then
+    value, read = sha(start), read + #start
+  elseif pages[kind] then
+    local at, count = '0', 128
+    high, low = 0, 0
+    local state = ARGV[2] ~= '' and cmsgpack.unpack(ARGV[2])
+    if state and state[1] == kind then at, count, high, low = unpack(state, 2) end
+    repeat
+      local before = read
+      at = pages[kind](key, at, count)
+      high, low = high % 2 ^ 32, low % 2 ^ 32
+      count = math.max(2, math.min(5000, math.floor(count * ${PAGE_BYTES} / (read - before + 1))))
+      if at and read > ${PAGE_BYTES} then return {table.concat(lines, '\\n'), cmsgpack.pack({kind, at, count, high, low})} end
+    until not at
+    value = format('%.0f:%.0f', high, low)
+    if value == '0:0' then kind = 'none' end
+  elseif kind ~= 'none' and kind ~= 'refused' then
+    local dump = redis.pcall('DUMP', key)
+    value, read = type(dump) == 'string' and '?' .. sha(dump) or '?' .. call('TIME')[2], read + #dump
+  end
+  lines[i - 2] = (kind == 'none' or kind == 'refused') and kind .. '  0' or kind .. ' ' .. value .. ' ' .. expiryOf(key)
+  if read > ${PAGE_BYTES} or ARGV[2] ~= '' then break end
+end
+return {table.concat(lines, '\\n'), ''}`;
+
+/** From 7.0 on, EVAL_RO also runs while writes are paused. */
+export type ScriptCommand = 'EVAL' | 'EVAL_RO';
+
+export interface DigestRequest {
+  readonly db: number;
+  readonly keys: readonly Buffer[];
+  /** Fields and members that expire up to this time are left out. In ms since 1970. */
+  readonly horizon: number;
+  readonly signal: AbortSignal;
+}
+
+/** @throws Failure if the server rejects the script; Cancelled, NoRoute, NoReply */
+export async function digestsOf(
+  server: Server,
+  command: ScriptCommand,
+  { db, keys, horizon, signal }: DigestRequest,
+): Promise<KeyDigest[]> {
+  const digests: KeyDigest[] = [];
+  let stoppedAt: Buffer = Buffer.alloc(0);
+  while (digests.length < keys.length) {
+    throwIfCancelled(signal);
+    const rest = keys.slice(digests.length, stoppedAt.length > 0 ? digests.length + 1 : undefined);
+    const [reply] = await runIn(server, db, [[command, DIGESTS, '0', String(horizon), stoppedAt, ...rest]]);
+    const [lines, state] = listOf(reply).filter(Buffer.isBuffer);
+    if (!lines || !state || lines.length + state.length === 0)
+      throw new Error('the script returned no digest');
+    stoppedAt = state;
+    for (const line of lines.length > 0 ? lines.toString('latin1').split('\n') : []) {
+      const [kind = '', value = '', expires] = line.split(' ');
+      digests.push({ kind, value, isOpaque: value.startsWith('?'), expires: Number(expires) });
+    }
+  }
+  return digests;
+}

@@ -1,0 +1,173 @@
+import { Failure, throwIfCancelled } from '../../core/model/failure';
+import { parseInfo } from '../../core/model/parse/info';
+import { text } from '../../core/model/text';
+import type { NodeConnection } from '../../core/redis/connection';
+import { type BytesReply, ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import { KeyBatch } from './key-batch';
+
+export type Command = readonly (string | Buffer)[];
+
+/** A server, over a connection that is not shared, because SELECT is used on it. */
+export interface Server {
+  readonly name: string;
+  readonly connection: NodeConnection;
+}
+
+/** Enough to copy a value of several hundred megabytes, or to free several gigabytes. In ms. */
+export const BULK_MS = 120_000;
+
+/** The highest index that an array can have (Redis 8.8). */
+export const LAST_ARRAY_INDEX = 2n ** 64n - 2n;
+
+/** Later times, some 285,000 years from now, cannot be exact in Lua. In ms since 1970. */
+export const LATEST_EXPIRY = 9e15;
+
+const SCAN_COUNT = '1000';
+
+/**
+ * Selects the database with every batch: a connection stays in the last one selected, and reconnects to database 0.
+ * A command that the server rejects yields a ServerError in its place.
+ */
+export async function tryIn(
+  { connection }: Server,
+  db: number,
+  commands: readonly Command[],
+  timeoutMs = BULK_MS,
+): Promise<(BytesReply | ServerError)[]> {
+  const [selected, ...replies] = await connection.batchBytes(
+    [['SELECT', String(db)], ...commands],
+    timeoutMs,
+  );
+  if (selected instanceof ServerError) throw selected;
+  return replies;
+}
+
+/** Like {@link tryIn}. @throws Failure naming the server if it rejects a command */
+export async function runIn(
+  server: Server,
+  db: number,
+  commands: readonly Command[],
+  timeoutMs = BULK_MS,
+): Promise<BytesReply[]> {
+  return (await tryIn(server, db, commands, timeoutMs)).map((reply, i) => {
+    if (!(reply instanceof ServerError)) return reply;
+    throw new Failure(text('{0} rejected {1}', server.name, String(commands[i]?.[0])), {
+      why: reply.message,
+      remedies: ['showLog'],
+    });
+  });
+}
+
+/** Runs a command that not every server has. @returns null if this one lacks it. @throws ServerError */
+export async function runIfKnown(server: Server, command: Command): Promise<BytesReply> {
+  const [reply = null] = await tryIn(server, 0, [command]);
+  if (!(reply instanceof ServerError)) return reply;
+  if (/unknown command/i.test(reply.message)) return null;
+  throw reply;
+}
+
+export const listOf = (reply: BytesReply | ServerError | undefined): BytesReply[] =>
+  Array.isArray(reply) ? reply : [];
+
+/** A value in a reply that alternates between names and values. */
+export function fieldOf(reply: BytesReply | undefined, name: string): BytesReply | undefined {
+  const fields = listOf(reply);
+  return fields.find((_, i) => i % 2 === 1 && String(fields[i - 1]) === name);
+}
+
+export const infoOf = async (
+  { connection }: Server,
+  section = 'default',
+): Promise<ReadonlyMap<string, string>> =>
+  parseInfo(String(await connection.run(['INFO', section], BULK_MS)));
+
+/** Undefined if the server does not tell. */
+export async function settingOf({ connection }: Server, name: string): Promise<string | undefined> {
+  const [reply] = await connection.batch([['CONFIG', 'GET', name]], timeLimits.slowReply);
+  return Array.isArray(reply) && typeof reply[1] === 'string' ? reply[1] : undefined;
+}
+
+/** The number of keys by database, from lines such as `db0:keys=3,expires=1`. */
+export function keyCounts(info: ReadonlyMap<string, string>): Map<number, number> {
+  const counts = new Map<number, number>();
+  for (const [field, value] of info)
+    if (/^db\d+$/.test(field)) counts.set(Number(field.slice(2)), Number(/keys=(\d+)/.exec(value)?.[1] ?? 0));
+  return counts;
+}
+
+export const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);
+
+/** All keys of a server, a page at a time. @param filter options of SCAN. @throws Failure, Cancelled */
+export async function* scanKeys(
+  server: Server,
+  signal: AbortSignal,
+  filter: readonly string[] = [],
+): AsyncGenerator<{ readonly db: number; readonly keys: Buffer[] }> {
+  for (const db of keyCounts(await infoOf(server, 'keyspace')).keys()) {
+    let cursor = '0';
+    do {
+      throwIfCancelled(signal);
+      const [page] = await runIn(server, db, [['SCAN', cursor, 'COUNT', SCAN_COUNT, ...filter]]);
+      const [next, keys] = listOf(page);
+      cursor = String(next);
+      yield { db, keys: listOf(keys).filter(Buffer.isBuffer) };
+    } while (cursor !== '0');
+  }
+}
+
+/** All keys of a server, as one of the reading scripts returns them. @throws Failure, Cancelled */
+export async function* readBatches(
+  server: Server,
+  script: string,
+  option: string,
+  signal: AbortSignal,
+): AsyncGenerator<KeyBatch> {
+  for (const db of keyCounts(await infoOf(server, 'keyspace')).keys()) {
+    let cursor = '0';
+    let unread: Buffer = Buffer.alloc(0);
+    do {
+      throwIfCancelled(signal);
+      const [reply] = await runIn(server, db, [['EVAL', script, '0', cursor, SCAN_COUNT, unread, option]]);
+      const [next, records, left] = listOf(reply).filter(Buffer.isBuffer);
+      if (!records || !left) throw new Error('the script returned no keys');
+      cursor = String(next);
+      unread = left;
+      yield KeyBatch.of(db, records);
+    } while (cursor !== '0' || unread.length > 0);
+  }
+}
+
+/** Deletes all keys, but unlike FLUSHALL not what modules keep outside of keys. @throws Failure, Cancelled */
+export async function deleteKeys(
+  server: Server,
+  signal: AbortSignal,
+  beforeEach?: () => Promise<void>,
+): Promise<void> {
+  for await (const { db, keys } of scanKeys(server, signal)) {
+    await beforeEach?.();
+    await runIn(
+      server,
+      db,
+      keys.map((key) => ['UNLINK', key]),
+    );
+  }
+}
+
+/** Handles batches one at a time, and reads the next one meanwhile. Nothing continues after an error. */
+export async function readingAhead<T>(
+  batches: AsyncIterable<T>,
+  handle: (batch: T) => Promise<unknown>,
+): Promise<void> {
+  let handling: Promise<unknown> = Promise.resolve();
+  try {
+    for await (const batch of batches) {
+      await handling;
+      handling = handle(batch);
+      // Awaited in the next iteration; this prevents an unhandled rejection until then.
+      handling.catch(() => {});
+    }
+  } finally {
+    await handling;
+  }
+}

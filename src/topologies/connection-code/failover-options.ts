@@ -1,0 +1,47 @@
+import type { ConnectionInfo } from '../../core/model/connection-info';
+import type { ClientLibrary } from './libraries/client-library';
+
+/** The options with which a client follows a failover: the same lines that a drill advises. */
+export function failoverOptions(library: ClientLibrary, { shape, isEndpoint }: ConnectionInfo): string[] {
+  const { leave, timeout, endpoint } = library;
+  const lines = isEndpoint
+    ? [endpoint?.timeout, endpoint?.readOnly]
+    : shape === 'replication'
+      ? []
+      : [leave[shape], timeout];
+  return lines.filter((line) => typeof line === 'string');
+}
+
+/** What a reader has to know about these options, as sentences for a comment. */
+export function failoverComments(options: readonly string[]): string[] {
+  if (options.length === 0) return [];
+  const code = options.join();
+  return [
+    'Lets the client leave a master that has failed.',
+    ...(/timeout/i.test(code)
+      ? ['The timeout must be longer than blocking commands such as BLPOP wait.']
+      : []),
+  ];
+}
+
+/** These options under their comment, as lines of an argument list. @param marker what begins a comment */
+export function failoverLines(library: ClientLibrary, info: ConnectionInfo, marker = '//'): string[] {
+  const options = failoverOptions(library, info);
+  return [
+    ...failoverComments(options).map((sentence) => `${marker} ${sentence}`),
+    ...options.map((option) => `${option},`),
+  ];
+}
+
+/** Whether a replica can take over without a change to the code. */
+export const hasFailover = ({ shape, isEndpoint }: ConnectionInfo): boolean =>
+  isEndpoint || shape !== 'replication';
+
+/** For a client that no option makes leave an old connection to an endpoint: the code that does, as a comment. */
+export function handlerComment({ isEndpoint }: ConnectionInfo, handler: string, marker = '//'): string[] {
+  if (!isEndpoint) return [];
+  return [
+    'After a failover, connections can stay with the old master. Where you catch the errors of commands, add:',
+    ...handler.split('\n'),
+  ].map((line) => `${marker} ${line}`);
+}

@@ -1,0 +1,289 @@
+import { text } from '../../../core/model/text';
+import type { ClientLibrary } from './client-library';
+import { CLUSTER_WATCHDOG, pingOptions, pingWatchdog } from './node-redis-watchdogs';
+
+/**
+ * With failoverDetector, ioredis ends for good if a failover is announced while it is asking a sentinel for the master,
+ * as it does again and again after a crash. It reports no such error if the program itself has closed the client.
+ */
+export const IOREDIS_REOPEN = `if (error.message === 'Connection is closed.') {
+  setImmediate(() => redis.connect().catch(() => {}));
+}`;
+
+const IN_URL = text('If a library takes a URL, append this instead, with & for ? if the URL has parameters.');
+
+const AS_CLIENT = text('If a library takes a client, pass this instead, plus any options that it requires.');
+
+export const IOREDIS = {
+  title: 'ioredis',
+  reportsAs: /^ioredis/i,
+  tested: {
+    version: '6.2',
+    cures: [
+      'silentEndpoint',
+      'blocking',
+      'subscription',
+      'readOnly',
+      'silentSentinel',
+      'silentCluster',
+      'fixedSentinel',
+      'fixedCluster',
+      'script',
+    ],
+  },
+  name: 'connectionName',
+  blocking: { timeout: (wait) => `socketTimeout: ${(wait + 1) * 1000}` },
+  endpoint: {
+    timeout: 'socketTimeout: 2000',
+    readOnly: "reconnectOnError: (error) => error.message.startsWith('READONLY') && 2",
+  },
+  subscription: {
+    needsTimeout: true,
+    how: text('Add this after creating the client that subscribes.'),
+    line: 'setInterval(() => subscriber.ping().catch(console.error), 1000).unref();',
+  },
+  leave: { sentinel: 'failoverDetector: true', cluster: 'slotsRefreshInterval: 2000' },
+  leavesWithAllWork: true,
+  lacksTcpTimeout: true,
+  caveats: [
+    {
+      word: 'failoverDetector',
+      text: text('Close the client with disconnect(): quit() leaves its connections to the sentinels open.'),
+    },
+  ],
+  supplements: [
+    {
+      word: 'failoverDetector',
+      how: text('A failover can then close the client, so add this to its error listener.'),
+      line: () => IOREDIS_REOPEN,
+    },
+  ],
+  indirect: [
+    // Parameters stay strings, which is good enough for a timer, but not for a function.
+    { carries: /^socketTimeout/, how: IN_URL, line: (option) => `?${option.replace(': ', '=')}` },
+    {
+      carries: /^(?:socketTimeout|reconnectOnError)/,
+      how: AS_CLIENT,
+      line: (option) => `new Redis(url, { ${option} })`,
+    },
+  ],
+  follow: {
+    sentinel: 'new Redis({ sentinels, name: masterName, failoverDetector: true })',
+    cluster: 'new Cluster(nodes, { slotsRefreshInterval: 2000 })',
+  },
+  places: [
+    { word: 'defineCommand', text: text('Define the script like this, and call client.myScript(key, …).') },
+  ],
+  script: "client.defineCommand('myScript', { numberOfKeys: 1, lua })",
+} satisfies ClientLibrary;
+
+const pingSettings = (waitSeconds: number): string => {
+  const { client, socket } = pingOptions(waitSeconds);
+  return `${client}, socket: { ${socket} }`;
+};
+
+export const NODE_REDIS: ClientLibrary = {
+  title: 'node-redis',
+  reportsAs: /^node-redis/i,
+  tested: {
+    version: '6.4',
+    cures: [
+      'silentEndpoint',
+      'blocking',
+      'subscription',
+      'readOnly',
+      'silentCluster',
+      'fixedSentinel',
+      'fixedCluster',
+      'script',
+      'exit',
+    ],
+    survives: ['silentSentinel'],
+  },
+  blocking: { timeout: pingSettings },
+  subscription: { needsTimeout: true, how: text('The client that subscribes needs only these options.') },
+  name: 'name',
+  endpoint: {
+    timeout: pingSettings(0),
+    onReadOnly:
+      "if (error.message.startsWith('READONLY') && client.isReady) { client.destroy(); await client.connect(); }",
+  },
+  leave: { cluster: CLUSTER_WATCHDOG },
+  places: [
+    {
+      word: '_slots',
+      text: text('No option prevents that. Add this between creating and connecting its client.'),
+    },
+  ],
+  leavesWithAllWork: true,
+  lacksTcpTimeout: true,
+  caveats: [{ word: '_slots', text: text('It uses _slots, which node-redis does not document.') }],
+  supplements: [
+    {
+      word: 'createCluster',
+      how: text('No option makes it leave a frozen master. Add this between creating and connecting it.'),
+      line: () => CLUSTER_WATCHDOG,
+    },
+    {
+      word: 'pingInterval',
+      how: text('Unless it subscribes, also add this between creating and connecting the client.'),
+      line: pingWatchdog,
+    },
+  ],
+  follow: {
+    sentinel: 'createSentinel({ name: masterName, sentinelRootNodes: sentinels })',
+    cluster: 'createCluster({ rootNodes: nodes.map((socket) => ({ socket })) })',
+  },
+  script: 'client.eval(lua, { keys, arguments: args })',
+  reconnect: "client.on('error', (error) => console.error(error))",
+};
+
+/** health_check_interval sends pings too, but does not wait for their replies. */
+const PYTHON_SUBSCRIPTION = `while True:
+    try:
+        with client.pubsub() as pubsub:
+            pubsub.subscribe(*channels)
+            pinged = False
+            while (message := pubsub.get_message(timeout=2)) or not pinged:
+                pinged = message is None
+                if pinged:
+                    pubsub.ping()
+                elif message["type"] == "message":
+                    handle(message)
+    except redis.RedisError as error:
+        print(error)
+        time.sleep(0.2)`;
+
+const PYTHON_OPTION = /^(?:socket_timeout|retry_on_error)=/;
+
+export const REDIS_PY: ClientLibrary = {
+  title: 'redis-py',
+  reportsAs: /^redis-py/i,
+  tested: {
+    version: '7.4',
+    cures: [
+      'silentEndpoint',
+      'blocking',
+      'subscription',
+      'readOnly',
+      'silentSentinel',
+      'silentCluster',
+      'fixedSentinel',
+      'fixedCluster',
+      'script',
+    ],
+  },
+  subscription: {
+    isForChannels: true,
+    how: text(
+      'Receive messages like this, in a thread of its own, instead of with listen() or run_in_thread().',
+    ),
+    needsTimeout: true,
+    sharesClient: true,
+    line: PYTHON_SUBSCRIPTION,
+  },
+  places: [
+    { word: 'register_script', text: text('Define the script like this, and call my_script(keys, args).') },
+  ],
+  name: 'client_name',
+  endpoint: { timeout: 'socket_timeout=2', readOnly: 'retry_on_error=[redis.ReadOnlyError]' },
+  timeout: 'socket_timeout=2',
+  blocking: { timeout: (wait) => `socket_timeout=${wait + 1}` },
+  leave: {},
+  indirect: [
+    // Version 7 accepts retry_on_error in a URL too, but splits its value into letters.
+    { carries: /^socket_timeout=/, how: IN_URL, line: (option) => `?${option}` },
+    {
+      carries: PYTHON_OPTION,
+      how: AS_CLIENT,
+      line: (option) => `client=redis.Redis.from_url(url, ${option})`,
+    },
+    {
+      carries: PYTHON_OPTION,
+      how: text('If it takes a pool, pass this and no URL. Its parameters may have other names.'),
+      line: (option) => `connection_pool=redis.ConnectionPool.from_url(url, ${option})`,
+    },
+  ],
+  follow: {
+    sentinel: 'Sentinel(sentinels, socket_timeout=2).master_for(master_name)',
+    cluster: 'RedisCluster(startup_nodes=nodes, socket_timeout=2)',
+  },
+  script: 'my_script = client.register_script(lua)',
+};
+
+/** It drops a silent connection after four times these timeouts. KeepAlive only sends pings. */
+const STACK_EXCHANGE_TIMEOUTS = 'SyncTimeout = 2000, AsyncTimeout = 2000';
+
+export const STACK_EXCHANGE: ClientLibrary = {
+  title: 'StackExchange.Redis',
+  reportsAs: /^SE\.Redis/i,
+  name: 'ClientName',
+  timeout: STACK_EXCHANGE_TIMEOUTS,
+  endpoint: { timeout: STACK_EXCHANGE_TIMEOUTS, readOnly: 'ConfigCheckSeconds = 5' },
+  leave: {
+    sentinel: 'KeepAlive = 5, ConfigCheckSeconds = 5',
+    cluster: 'KeepAlive = 5, ConfigCheckSeconds = 5',
+  },
+  follow: {
+    sentinel: 'ConnectionMultiplexer.Connect($"{sentinels},serviceName={masterName}")',
+    cluster: 'ConnectionMultiplexer.Connect(string.Join(",", nodes))',
+  },
+  script: 'db.ScriptEvaluate(lua, keys, args)',
+  reconnect: 'AbortOnConnectFail = false',
+};
+
+/**
+ * phpredis must not be left to reconnect by itself. If the AUTH of that attempt times out, it keeps the connection, and
+ * close() fails on the same AUTH. Version 5.3 also forgets the selected database.
+ */
+const phpredisRecreate = (waitSeconds: number): string => `try {
+  if (!isset($redis)) {
+    $redis = new Redis();
+    $redis->connect($host, $port, 2);
+    $redis->setOption(Redis::OPT_READ_TIMEOUT, ${waitSeconds + 2});
+    if ($password) $redis->auth($password);
+    $redis->select($database);
+  }
+  // Send your commands here.
+} catch (RedisException $error) {
+  error_log($error->getMessage());
+  unset($redis);
+}`;
+
+export const PHPREDIS: ClientLibrary = {
+  title: 'phpredis',
+  // Predis introduces itself.
+  reportsAs: /^$/,
+  signs: { name: /^php(?:-fpm)?[\d.]*(?: |$)/ },
+  tested: { version: '5.3', cures: ['silentEndpoint', 'blocking', 'readOnly'] },
+  endpoint: { timeout: phpredisRecreate(0), readOnly: phpredisRecreate(0), reconnect: phpredisRecreate(0) },
+  blocking: { timeout: phpredisRecreate },
+  places: [
+    {
+      word: 'unset',
+      text: text(
+        'Create a new client after each error: when phpredis reconnects by itself, it can hang on AUTH, or continue in database 0.',
+      ),
+    },
+  ],
+  leave: {},
+  follow: {},
+};
+
+/** Creating a client fails until the endpoint leads to a master. The old one stays, so that its next error tries again. */
+const GLIDE_RECREATE =
+  '{ const fresh = await GlideClient.createClient(config); client.close(); client = fresh; }';
+
+export const GLIDE: ClientLibrary = {
+  title: 'GLIDE',
+  reportsAs: /^GlideJS/i,
+  tested: { version: '2.5 for Node.js', cures: ['silentEndpoint', 'readOnly'] },
+  name: 'clientName',
+  keepsConnection: true,
+  endpoint: {
+    onTimeout: `if (error instanceof TimeoutError) ${GLIDE_RECREATE}`,
+    onReadOnly: `if (error.message.includes('ReadOnly')) ${GLIDE_RECREATE}`,
+  },
+  leave: {},
+  follow: {},
+};

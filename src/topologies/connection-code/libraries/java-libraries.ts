@@ -1,0 +1,154 @@
+import { text } from '../../../core/model/text';
+import type { ClientLibrary } from './client-library';
+
+const SOCKET_TIMEOUT = '.socketTimeoutMillis(2000)';
+
+export const JEDIS = {
+  title: 'Jedis',
+  reportsAs: /^jedis/i,
+  tested: {
+    version: '8.0',
+    cures: ['blocking', 'readOnly', 'fixedSentinel', 'fixedCluster', 'script'],
+    survives: ['silentEndpoint', 'silentSentinel', 'silentCluster'],
+  },
+  name: 'clientName',
+  timeout: SOCKET_TIMEOUT,
+  defaultTimeout: 'socketTimeoutMillis',
+  blocking: { timeout: (wait) => `.blockingSocketTimeoutMillis(${(wait + 2) * 1000})` },
+  endpoint: {
+    timeout: SOCKET_TIMEOUT,
+    // In a transaction, the program sees only EXECABORT.
+    onReadOnly: `if (error instanceof JedisDataException && error.getMessage().matches("(READONLY|EXECABORT) .*"))
+    redis.getPool().clear();`,
+  },
+  leave: {},
+  places: [{ word: 'TimeoutMillis', text: text('Add this to its DefaultJedisClientConfig.') }],
+  caveats: [
+    {
+      word: 'blockingSocketTimeoutMillis',
+      text: text('It also ends quiet subscriptions, so give those another client.'),
+    },
+    {
+      word: 'getPool',
+      text: text('With a JedisPool, call its clear() after the connection has been returned.'),
+    },
+  ],
+  follow: {
+    sentinel: 'RedisSentinelClient.builder().masterName(masterName).sentinels(sentinels).build()',
+    cluster: 'RedisClusterClient.builder().nodes(nodes).build()',
+  },
+  script: 'client.eval(lua, keys, args)',
+} satisfies ClientLibrary;
+
+/** A topology refresh waits for every node for the timeout of the URI, so TimeoutOptions would not be enough. */
+const uriTimeout = (seconds: number): string => `.withTimeout(Duration.ofSeconds(${seconds}))`;
+
+/** Connecting fails until the endpoint leads to a master. The old connection stays, so that its next error tries again. */
+export const lettuceReconnect = (...errors: string[]): string =>
+  `if (${errors.join(' || ')}) {
+    try {
+        var old = connection;
+        connection = client.connect();
+        old.closeAsync();
+    } catch (RedisConnectionException stillDown) {
+        System.err.println(stillDown);
+    }
+}`;
+
+export const LETTUCE_ERRORS = {
+  timeout: 'error instanceof RedisCommandTimeoutException',
+  readOnly: 'error instanceof RedisReadOnlyException || error.toString().contains("EXECABORT")',
+} as const;
+
+export const LETTUCE = {
+  title: 'Lettuce',
+  reportsAs: /^lettuce/i,
+  tested: {
+    version: '7.9',
+    cures: [
+      'silentEndpoint',
+      'blocking',
+      'readOnly',
+      'silentSentinel',
+      'silentCluster',
+      'fixedSentinel',
+      'fixedCluster',
+      'script',
+    ],
+  },
+  name: 'RedisURI.clientName',
+  timeout: uriTimeout(2),
+  keepsConnection: true,
+  blocking: { timeout: (wait) => uriTimeout(wait + 1) },
+  endpoint: {
+    timeout: uriTimeout(2),
+    onTimeout: lettuceReconnect(LETTUCE_ERRORS.timeout),
+    onReadOnly: lettuceReconnect(LETTUCE_ERRORS.readOnly),
+  },
+  leave: {
+    sentinel: 'MasterReplica.connect(client, StringCodec.UTF8, uri)',
+    cluster:
+      'ClusterTopologyRefreshOptions.builder().enablePeriodicRefresh(Duration.ofSeconds(5)).enableAllAdaptiveRefreshTriggers().build()',
+  },
+  places: [
+    { word: 'MasterReplica', text: text('Use this instead of client.connect().') },
+    {
+      word: 'enablePeriodicRefresh',
+      text: text('Pass this to topologyRefreshOptions() of its ClusterClientOptions.'),
+    },
+    { word: 'withTimeout', text: text('Add this to the builder of each RedisURI.') },
+  ],
+  caveats: [
+    { word: 'closeAsync', text: text('Then call sync() or async() on the new connection.') },
+    {
+      word: 'withTimeout',
+      text: text('It also limits the first connect(), so retry that: a busy JVM may need longer.'),
+    },
+  ],
+  follow: {
+    sentinel: 'RedisURI.Builder.sentinel(host, port, masterName)',
+    cluster: 'RedisClusterClient.create(uris)',
+  },
+  script: 'commands.eval(lua, outputType, keys, args)',
+} satisfies ClientLibrary;
+
+const PING_CONNECTIONS = '.setPingConnectionInterval(1000)';
+
+/** Redisson keeps a connection whatever errors it gets, and opens a new one for each that is closed. */
+const CLOSE_ON_READONLY = `config.setNettyHook(new DefaultNettyHook() {
+    public void afterChannelInitialization(Channel channel) {
+        var decoder = channel.pipeline().context(CommandDecoder.class).name();
+        channel.pipeline().addBefore(decoder, null, new ChannelInboundHandlerAdapter() {
+            public void channelRead(ChannelHandlerContext context, Object message) {
+                var bytes = (ByteBuf) message;
+                var length = Math.min(10, bytes.readableBytes());
+                var start = bytes.toString(bytes.readerIndex(), length, CharsetUtil.US_ASCII);
+                context.fireChannelRead(message);
+                if (start.equals("-READONLY ")) context.close();
+            }
+        });
+    }
+});`;
+
+export const REDISSON = {
+  title: 'Redisson',
+  // Of the Java clients, only Redisson does not introduce itself.
+  reportsAs: /^(?:$|redisson)/i,
+  signs: { name: /^(?:java|mvnw?|gradlew?)(?: |$)/, command: /redisson_/ },
+  tested: {
+    version: '4.8',
+    cures: ['silentEndpoint', 'readOnly', 'fixedSentinel', 'fixedCluster'],
+    survives: ['silentSentinel', 'silentCluster'],
+  },
+  name: 'setClientName',
+  endpoint: { timeout: PING_CONNECTIONS, readOnly: CLOSE_ON_READONLY },
+  leave: {},
+  places: [
+    { word: 'setPing', text: text('Add this to useSingleServer().') },
+    { word: 'NettyHook', text: text('Add this before Redisson.create(config).') },
+  ],
+  follow: {
+    sentinel: 'config.useSentinelServers().setMasterName(masterName).addSentinelAddress(sentinelUrls)',
+    cluster: 'config.useClusterServers().addNodeAddress(nodeUrls)',
+  },
+} satisfies ClientLibrary;

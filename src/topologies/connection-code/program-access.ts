@@ -1,0 +1,153 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { publishedAt } from '../../core/model/addresses/addresses';
+import {
+  CA_VARIABLE,
+  type ConnectionInfo,
+  connectionInfo,
+  environmentOf,
+  NAT_MAP_VARIABLE,
+  natMapOf,
+} from '../../core/model/connection-info';
+import { errorMessage, existing, Failure } from '../../core/model/failure';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { observedRole } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import type { EngineMonitor } from '../../core/monitor/engine-monitor';
+import { hasBridge } from '../../core/redis/dial';
+import { whyUnproven } from '../../core/redis/published-port';
+import { scaled } from '../../core/time-limits';
+import { FIRST_PORT_MS } from '../create/published-ports';
+
+/** Programs on this machine cannot connect to a topology, although it may work. */
+export class NoWayIn extends Failure {}
+
+/**
+ * Refuses what would send programs on this machine to their own loopback address, where another Redis may listen.
+ * @param machine the only one on which programs reach the ports, if it is not this one
+ * @throws NoWayIn
+ */
+function refuseElsewhere(machine: string | undefined): void {
+  if (machine === undefined) return;
+  throw new NoWayIn(
+    text('Programs on this machine cannot connect: ports are published only for programs on {0}', machine),
+    {
+      next: text(
+        'Create the topology again with {0} set to 0.0.0.0. Everyone who can reach that machine can then connect, so protect the topology with a password.',
+        userAction('publishOn'),
+      ),
+    },
+  );
+}
+
+/** Makes sure that programs on this machine would reach new topologies. @throws NoWayIn, Failure */
+export async function assertReachable(monitor: EngineMonitor): Promise<void> {
+  const { id, machines } = await monitor.connect();
+  const { publishOn } = monitor.containerSettings();
+  refuseElsewhere(
+    publishedAt(id, { publishedPort: 0, publishedOn: publishOn, machine: machines[0] })?.onlyOn,
+  );
+}
+
+/**
+ * Makes sure that programs on this machine reach a topology. An engine that seems to be here may be elsewhere: its
+ * socket can be forwarded, or mounted into the container that this runs in. Published ports then lead nowhere from here,
+ * or to another server.
+ * @throws NoWayIn, Failure
+ */
+export async function assertConnectable(
+  monitor: EngineMonitor,
+  { name, engine, nodes }: TopologySnapshot,
+  info: ConnectionInfo,
+): Promise<void> {
+  if (info.nodes.length === 0)
+    throw new NoWayIn(text('{0} has no node that clients can reach', name), {
+      next: text(
+        'None of its ports is published, so only clients in a container on its network can connect.',
+      ),
+    });
+  refuseElsewhere(info.onlyOn);
+  // Docker publishes ports on the machine that has its bridges.
+  if (nodes.some(({ container }) => hasBridge(container?.networkId))) return;
+  // All ports are published on the same machine, so one shows which that is. `waitForPorts` waits for the others.
+  const published = nodes.filter(({ container }) => container?.publishedPort !== undefined);
+  const node = existing(published.find(observedRole) ?? published[0]);
+  const place = existing(publishedAt(engine, node.container));
+  const target = existing(monitor.targetTo(node.id));
+  for (const end = performance.now() + scaled(FIRST_PORT_MS); ; await sleep(100)) {
+    const isLast = performance.now() >= end;
+    const why = await whyUnproven(target, place);
+    if (why === undefined) return;
+    if (isLast)
+      throw new NoWayIn(
+        text('It could not be verified that the address {0} reaches node {1}', place.address, node.name),
+        {
+          why,
+          next: text(
+            'If Topology Lab runs in a container, the ports are published outside that container. Let the container use the host’s network, or choose the built-in engine.',
+          ),
+          remedies: ['chooseContext'],
+        },
+      );
+  }
+}
+
+/** How programs on this machine connect to a topology. */
+export interface ProgramAccess {
+  readonly info: ConnectionInfo;
+  readonly password: string | undefined;
+  /** Environment variables for programs, the password included. */
+  readonly variables: Readonly<Record<string, string>>;
+}
+
+/**
+ * Finds out how programs on this machine connect to a topology.
+ * @param folder where to write the certificate of the topology's authority, if it uses TLS
+ * @throws NoWayIn, Failure
+ */
+export async function accessForPrograms(
+  monitor: EngineMonitor,
+  topologyId: string,
+  folder: string,
+): Promise<ProgramAccess> {
+  const topology = await monitor.query(topologyId);
+  const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
+  const info = connectionInfo(topology, 'host', password !== undefined);
+  // By its name, programs can have the topology failed over, or a node killed.
+  const variables = { REDIS_TOPOLOGY: topology.name, ...environmentOf(info, password) };
+  await assertConnectable(monitor, topology, info);
+  const map = natMapOf(info);
+  const trusted = await trustedFile(monitor, topology.id, folder);
+  const more = {
+    ...(Object.keys(map).length > 0 && { [NAT_MAP_VARIABLE]: JSON.stringify(map) }),
+    ...(trusted !== undefined && { [CA_VARIABLE]: trusted }),
+  };
+  return { info, password, variables: { ...variables, ...more } };
+}
+
+/**
+ * Writes the certificate of a topology's authority to a file, for programs that take a path. It contains no secrets.
+ * @returns undefined if the topology does not use TLS
+ * @throws Failure
+ */
+export async function trustedFile(
+  monitor: EngineMonitor,
+  topologyId: string,
+  folder: string,
+): Promise<string | undefined> {
+  const certificate = await monitor.credentials.authorityOf(topologyId);
+  if (certificate === undefined) return undefined;
+  const file = join(folder, `${topologyId}.crt`);
+  try {
+    await mkdir(folder, { recursive: true });
+    await writeFile(file, certificate, { mode: 0o600 });
+  } catch (error) {
+    throw new Failure(text('{0} could not be written', file), {
+      why: errorMessage(error),
+      remedies: ['retry'],
+    });
+  }
+  return file;
+}

@@ -1,0 +1,139 @@
+import {
+  type Address,
+  allMapped,
+  CA_VARIABLE,
+  CLIENT_NAME,
+  type ConnectionInfo,
+  hostPort,
+  indented,
+  joined,
+  PASSWORD_VARIABLE,
+} from '../../core/model/connection-info';
+import { doubleQuoted } from '../../core/model/quoting';
+import { separated } from './java';
+import { REDISSON } from './libraries/java-libraries';
+
+const PASSWORD = `System.getenv("${PASSWORD_VARIABLE}")`;
+
+/** Code for Redisson 4, which takes the login and the trusted certificates in `Config`. */
+export function redissonCode(info: ConnectionInfo): string {
+  return joined(
+    ...(info.tls ? TRUST_IMPORTS : []),
+    ...(info.isEndpoint ? HOOK_IMPORTS : []),
+    allMapped(info).length > 0 && 'import java.util.Map;',
+    'import org.redisson.Redisson;',
+    'import org.redisson.api.*;',
+    'import org.redisson.client.codec.StringCodec;',
+    'import org.redisson.config.*;',
+    '',
+    ...(info.tls ? TRUST : []),
+    ...mapper(info),
+    'Config config = new Config();',
+    info.user !== undefined && `config.setUsername(${doubleQuoted(info.user)});`,
+    info.password && `config.setPassword(${PASSWORD});`,
+    info.tls && 'config.setSslTrustManagerFactory(trust);',
+    ...(info.isEndpoint ? LEAVE_REPLICA : []),
+    ...servers(info),
+    `    .setClientName(${doubleQuoted(CLIENT_NAME)});`,
+    'RedissonClient redisson = Redisson.create(config);',
+    'try {',
+    '    // The default codec writes a binary format that other clients cannot read.',
+    '    RBucket<String> greeting = redisson.getBucket("greeting", StringCodec.INSTANCE);',
+    !info.readOnly && '    greeting.set("hello");',
+    '    System.out.println(greeting.get());',
+    '} finally {',
+    '    redisson.shutdown();',
+    '}',
+  );
+}
+
+const TRUST_IMPORTS = [
+  'import java.io.FileInputStream;',
+  'import java.security.KeyStore;',
+  'import java.security.cert.CertificateFactory;',
+  'import javax.net.ssl.TrustManagerFactory;',
+];
+
+/** Redisson reads key stores, but no PEM files. */
+const TRUST = [
+  'KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());',
+  'authorities.load(null, null);',
+  `try (var file = new FileInputStream(System.getenv("${CA_VARIABLE}"))) {`,
+  '    authorities.setCertificateEntry("redis", CertificateFactory.getInstance("X.509").generateCertificate(file));',
+  '}',
+  'TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());',
+  'trust.init(authorities);',
+];
+
+/** Includes the sentinels, because Redisson asks one for the others. */
+function mapper(info: ConnectionInfo): string[] {
+  const entries = allMapped(info).map(
+    ({ inside, outside }) =>
+      `Map.entry(${doubleQuoted(hostPort(inside))}, ${doubleQuoted(hostPort(outside))})`,
+  );
+  if (entries.length === 0) return [];
+  return [
+    'HostPortNatMapper reachedAt = new HostPortNatMapper();',
+    'reachedAt.setHostsPortMap(Map.ofEntries(',
+    ...indented(4, separated(entries)),
+    '));',
+  ];
+}
+
+/** Sentinel and cluster clients need no option: they keep asking who is master. */
+const LEAVE_OLD_MASTER = [
+  '// Lets the client leave a master that has failed. By default, it checks its pooled connections only every 30 s.',
+  REDISSON.endpoint.timeout,
+];
+
+const LEAVE_REPLICA = [
+  '// Closes a connection that has stayed with the old master, so that a new one is opened.',
+  ...REDISSON.endpoint.readOnly.split('\n'),
+];
+
+const HOOK_IMPORTS = [
+  'import io.netty.buffer.ByteBuf;',
+  'import io.netty.channel.*;',
+  'import io.netty.util.CharsetUtil;',
+  'import org.redisson.client.DefaultNettyHook;',
+  'import org.redisson.client.handler.CommandDecoder;',
+];
+
+/** Begins a chain of calls, which the client's name ends. */
+function servers(info: ConnectionInfo): string[] {
+  const url = (address: Address): string =>
+    doubleQuoted(`${info.tls ? 'rediss' : 'redis'}://${hostPort(address)}`);
+  const common = [
+    allMapped(info).length > 0 && '.setNatMapper(reachedAt)',
+    '// By default, Redisson reads from replicas, which may not have the latest write yet.',
+    '.setReadMode(ReadMode.MASTER)',
+  ];
+  switch (info.shape) {
+    case 'cluster':
+      return [
+        'config.useClusterServers()',
+        ...indented(4, [...info.nodes.map((node) => `.addNodeAddress(${url(node)})`), ...common]),
+      ];
+    case 'sentinel':
+      return [
+        'config.useSentinelServers()',
+        ...indented(4, [
+          `.setMasterName(${doubleQuoted(info.masterName)})`,
+          ...info.sentinels.map((sentinel) => `.addSentinelAddress(${url(sentinel)})`),
+          // Sentinels require a login only in topologies with users.
+          info.user !== undefined && `.setSentinelUsername(${doubleQuoted(info.user)})`,
+          info.user !== undefined && `.setSentinelPassword(${PASSWORD})`,
+          // Otherwise, it refuses to start with fewer than two.
+          info.sentinels.length < 2 && '.setCheckSentinelsList(false)',
+          ...common,
+        ]),
+      ];
+    case 'replication': {
+      const [master = { host: '127.0.0.1', port: 6379 }] = info.nodes;
+      return [
+        'config.useSingleServer()',
+        ...indented(4, [`.setAddress(${url(master)})`, ...(info.isEndpoint ? LEAVE_OLD_MASTER : [])]),
+      ];
+    }
+  }
+}

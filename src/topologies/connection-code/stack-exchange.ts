@@ -1,0 +1,86 @@
+import { isAddress } from '../../core/model/addresses/addresses';
+import {
+  type Address,
+  allMapped,
+  CA_VARIABLE,
+  CLIENT_NAME,
+  type ConnectionInfo,
+  hostPort,
+  indented,
+  joined,
+  PASSWORD_VARIABLE,
+} from '../../core/model/connection-info';
+import { doubleQuoted } from '../../core/model/quoting';
+import { failoverLines } from './failover-options';
+import { STACK_EXCHANGE } from './libraries/client-libraries';
+
+/**
+ * Code for StackExchange.Redis 2.6 and later; TLS needs 2.7. A Tunnel translates addresses
+ * (https://github.com/StackExchange/StackExchange.Redis/blob/main/src/StackExchange.Redis/Configuration/Tunnel.cs).
+ * With `ServiceName`, the endpoints are sentinels and the resulting connection goes to the master
+ * (ConnectionMultiplexer.Sentinel.cs). `TrustIssuer` takes the path of a certificate (ConfigurationOptions.cs).
+ * In a cluster, it connects to the addresses in CLUSTER NODES even if nodes announce a name (ClusterConfiguration.cs).
+ */
+export function stackExchangeCode(info: ConnectionInfo): string {
+  const map = new Map(
+    [...allMapped(info), ...info.containerMap].map((one) => [hostPort(one.inside), one.outside]),
+  );
+  const mapped = map.size > 0;
+  const seeds = info.shape === 'sentinel' ? info.sentinels : info.nodes;
+  return joined(
+    mapped && 'using System.Net;',
+    mapped && 'using StackExchange.Redis.Configuration;',
+    'using StackExchange.Redis;',
+    '',
+    'var options = new ConfigurationOptions',
+    '{',
+    '    EndPoints =',
+    '    {',
+    ...indented(
+      8,
+      seeds.map(({ host, port }) => `{ ${doubleQuoted(host)}, ${port} },`),
+    ),
+    '    },',
+    ...indented(4, [
+      info.shape === 'sentinel' && `ServiceName = ${doubleQuoted(info.masterName)},`,
+      info.user && `User = ${doubleQuoted(info.user)},`,
+      info.password && `Password = Environment.GetEnvironmentVariable("${PASSWORD_VARIABLE}"),`,
+      info.tls && 'Ssl = true,',
+      mapped && 'Tunnel = new Mapping(),',
+      `${STACK_EXCHANGE.name} = ${doubleQuoted(CLIENT_NAME)},`,
+      ...failoverLines(STACK_EXCHANGE, info),
+    ]),
+    '};',
+    info.tls && `options.TrustIssuer(Environment.GetEnvironmentVariable("${CA_VARIABLE}")!);`,
+    'await using var redis = await ConnectionMultiplexer.ConnectAsync(options);',
+    'var db = redis.GetDatabase();',
+    !info.readOnly && 'await db.StringSetAsync("greeting", "hello");',
+    'Console.WriteLine(await db.StringGetAsync("greeting"));',
+    ...(mapped ? tunnel(map) : []),
+  );
+}
+
+function tunnel(map: ReadonlyMap<string, Address>): string[] {
+  return [
+    '',
+    'class Mapping : Tunnel',
+    '{',
+    '    static readonly Dictionary<string, EndPoint> ReachedAt = new()',
+    '    {',
+    ...[...map].map(([inside, outside]) => `        [${doubleQuoted(inside)}] = ${endPoint(outside)},`),
+    '    };',
+    '',
+    '    public override ValueTask<EndPoint?> GetSocketConnectEndpointAsync(EndPoint endpoint, CancellationToken cancel) =>',
+    '        new(ReachedAt.TryGetValue(endpoint.ToString()!, out var mapped) ? mapped : endpoint);',
+    '',
+    // Abstract in Tunnel: the class does not compile without it.
+    '    public override string ToString() => "mapping";',
+    '}',
+  ];
+}
+
+/** A remote engine's host can be a name instead of an IP address. */
+const endPoint = ({ host, port }: Address) =>
+  isAddress(host)
+    ? `new IPEndPoint(IPAddress.Parse(${doubleQuoted(host)}), ${port})`
+    : `new DnsEndPoint(${doubleQuoted(host)}, ${port})`;

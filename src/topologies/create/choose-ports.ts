@@ -1,0 +1,104 @@
+import type { Engine } from '../../core/docker/engine';
+import { isHostPortFree, takenPorts } from '../../core/docker/networks/ports';
+import { type SharedPorts, SPARE_PORTS } from '../../core/model/config/shared-network';
+import { Failure } from '../../core/model/failure';
+import { dataNodeCount, type Shape, type Spec } from '../../core/model/spec';
+import { text } from '../../core/model/text';
+import type { PlannedNode } from './plan-topology';
+
+/** The highest port a server can use. A cluster node also listens on its port + 10000. */
+export const highestPort = (shape: Shape): number => (shape === 'cluster' ? 55_535 : 65_535);
+
+/**
+ * Moves a spec's first ports up to where all ports are free, on the engine and on this host.
+ * @throws Failure when there is no such range
+ */
+export async function choosePorts(engine: Engine, spec: Spec): Promise<Spec> {
+  const taken = await takenPorts(engine);
+  const highest = highestPort(spec.shape);
+  const firstPort = await freeRun(engine, taken, spec.firstPort, dataNodeCount(spec), highest);
+  if (spec.shape !== 'sentinel') return { ...spec, firstPort };
+  const used = new Set([...taken, ...Array.from({ length: dataNodeCount(spec) }, (_, i) => firstPort + i)]);
+  return {
+    ...spec,
+    firstPort,
+    firstSentinelPort: await freeRun(engine, used, spec.firstSentinelPort, spec.sentinels, 65_535),
+  };
+}
+
+/**
+ * Finds `count` consecutive ports, starting at `from`, that are free on the engine and on this host.
+ * @param highest the last port that may be used
+ * @returns the first of them
+ * @throws Failure when there is no such range
+ */
+export async function firstFreePort(
+  engine: Engine,
+  from: number,
+  count: number,
+  highest: number,
+): Promise<number> {
+  return freeRun(engine, await takenPorts(engine), from, count, highest);
+}
+
+/**
+ * Finds, for each port, the next one from itself upward that is free on the engine and on this host.
+ * @param highest the last port that may be used
+ * @throws Failure when there are too few
+ */
+export async function freePortsFor(
+  engine: Engine,
+  ports: readonly number[],
+  highest: number,
+): Promise<ReadonlyMap<number, number>> {
+  const taken = await takenPorts(engine);
+  const found = new Map<number, number>();
+  for (const port of [...ports].sort((a, b) => a - b)) {
+    const free = await freeRun(engine, taken, port, 1, highest);
+    taken.add(free);
+    found.set(port, free);
+  }
+  return found;
+}
+
+/** The ports of the planned nodes, and spare ones after them. @throws Failure when too few are free */
+export async function sharedPorts(
+  engine: Engine,
+  nodes: readonly Pick<PlannedNode, 'role' | 'port'>[],
+): Promise<SharedPorts> {
+  const taken = new Set([...(await takenPorts(engine)), ...nodes.map(({ port }) => port)]);
+  const withSpare = async (kind: keyof SharedPorts): Promise<number[]> => {
+    const ports = nodes
+      .filter(({ role }) => (role === 'sentinel') === (kind === 'sentinels'))
+      .map(({ port }) => port);
+    for (let i = 0; i < SPARE_PORTS[kind] && ports.length > 0; i++) {
+      const port = await freeRun(engine, taken, Math.max(...ports), 1, 65_535);
+      taken.add(port);
+      ports.push(port);
+    }
+    return ports;
+  };
+  return { data: await withSpare('data'), sentinels: await withSpare('sentinels') };
+}
+
+async function freeRun(
+  engine: Engine,
+  taken: ReadonlySet<number>,
+  from: number,
+  count: number,
+  highest: number,
+): Promise<number> {
+  let first = from;
+  for (let port = from; port <= highest; port++) {
+    const busy = taken.has(port) || (engine.local && !(await isHostPortFree(port)));
+    if (busy) first = port + 1;
+    else if (port - first + 1 >= count) return first;
+  }
+  throw new Failure(
+    text('There is no range of {0} consecutive free ports at or above port {1}.', count, from),
+    {
+      next: text('Choose another first port.'),
+      remedies: ['choosePorts'],
+    },
+  );
+}

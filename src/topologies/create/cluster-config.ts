@@ -1,0 +1,157 @@
+import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
+import { nodeCount, type Spec } from '../../core/model/spec';
+
+/** A member of a cluster that is about to be created. */
+export interface PlannedClusterNode {
+  readonly id: string;
+  readonly address: string;
+  readonly port: number;
+  readonly shard: number;
+  readonly shardId: string;
+  readonly role: 'master' | 'replica';
+  /** The slots of its shard. */
+  readonly slots: SlotRange;
+}
+
+/**
+ * Whether a node starts as the master of its shard. In a small cluster that is the shard's last replica, if it has one;
+ * the intended master starts as a replica and takes over.
+ *
+ * The reason: a server that starts as master refuses writes for two seconds (CLUSTER_WRITABLE_DELAY, cluster_legacy.c),
+ * but a replica that takes over does not. The detour halves the time it takes to create a small cluster.
+ */
+function startsAsMaster(node: PlannedClusterNode, all: readonly PlannedClusterNode[]): boolean {
+  const family = all.filter((n) => n.shard === node.shard);
+  const detour = mastersTakeOver(all.filter((n) => n.role === 'master').length);
+  return node === (detour ? family.at(-1) : family.find((n) => n.role === 'master'));
+}
+
+/** The nodes.conf a member of a new cluster starts with. Config epochs are distinct (1 … masters). */
+export function nodesConf(
+  all: readonly PlannedClusterNode[],
+  me: PlannedClusterNode,
+  server: ServerVersion,
+  tls: boolean,
+): string {
+  const lines = all.map((n): NodesConfLine => {
+    const starter = all.find((o) => o.shard === n.shard && startsAsMaster(o, all));
+    return {
+      ...n,
+      epoch: n.shard + 1,
+      ...(starter === n ? { slots: [n.slots] } : { slots: [], masterId: starter?.id ?? '-' }),
+    };
+  });
+  return nodesConfText(lines, me.id, server, tls);
+}
+
+export interface NodesConfLine {
+  readonly id: string;
+  readonly address: string;
+  readonly port: number;
+  readonly shardId: string;
+  /** Replicas only. */
+  readonly masterId?: string;
+  readonly epoch: number;
+  readonly slots: readonly SlotRange[];
+}
+
+/**
+ * A complete nodes.conf: all members, slots and links are known from the start, so nodes need neither CLUSTER MEET nor
+ * gossip to find each other. From 7.2 on, each line contains the shard id, which must match within a shard or the
+ * server rejects the file, and the TLS port separately from the plain one. Before 7.2 there is one port, the one the
+ * bus uses.
+ */
+export function nodesConfText(
+  lines: readonly NodesConfLine[],
+  myId: string,
+  server: ServerVersion,
+  tls: boolean,
+): string {
+  const both = atLeast(server, 7, 2);
+  const written = lines.map((line) => {
+    const aux = both ? `,,tls-port=${tls ? line.port : 0},shard-id=${line.shardId}` : '';
+    const port = both && tls ? 0 : line.port;
+    return [
+      line.id,
+      `${line.address}:${port}@${line.port + 10_000}${aux}`,
+      `${line.id === myId ? 'myself,' : ''}${line.masterId === undefined ? 'master' : 'slave'}`,
+      line.masterId ?? '-',
+      '0',
+      '0',
+      String(line.epoch),
+      'connected',
+      ...line.slots.map(([first, last]) => (first === last ? `${first}` : `${first}-${last}`)),
+    ].join(' ');
+  });
+  const epoch = Math.max(...lines.map((line) => line.epoch));
+  return `${written.join('\n')}\nvars currentEpoch ${epoch} lastVoteEpoch 0\n`;
+}
+
+type Cluster = Extract<Spec, { readonly shape: 'cluster' }>;
+
+/** With more masters than this, taking over one after another would take longer than it saves. */
+const MAX_TAKING_OVER = 8;
+
+/**
+ * Whether the intended masters start as replicas and take over their shards, which saves two seconds (see
+ * `startsAsMaster`). Only in small clusters: if a server learns that a node was a replica only after learning that it
+ * is now master, it makes the two each other's replica and follows the cycle forever (Redis 7.2 to 8.0; valkey#1015,
+ * valkey#609). That takes messages that overtake each other, which happens with many nodes on few cores.
+ */
+export const mastersTakeOver = (masters: number): boolean => masters <= MAX_TAKING_OVER;
+
+/**
+ * Node timeout while a cluster is being formed, in ms. Role changes reach the other nodes within half of it. Every node
+ * pings every other twice within it, so the timeout grows with the number of nodes, and in large clusters with its
+ * square, which limits pings to 1,500 a second overall. With 2.5 s, the pings of 100 nodes kept two cores so busy that
+ * some nodes never answered us. It is doubled for TLS: links must be up within half of it, which is short for
+ * handshakes between all nodes on a busy machine.
+ */
+function nodeTimeoutMs(spec: Cluster): number {
+  const nodes = nodeCount(spec);
+  return Math.max(300, nodes * 25, Math.round(1.3 * nodes ** 2)) * (spec.tls ? 2 : 1);
+}
+
+/**
+ * Configuration lines for the time while the cluster is being formed. With such a short timeout, replicas would start
+ * elections for masters that have not even started, so failover is off.
+ */
+export const formingLines = (spec: Cluster): string[] => [
+  `cluster-node-timeout ${nodeTimeoutMs(spec)}`,
+  'cluster-replica-no-failover yes',
+];
+
+/** Applies the settings the spec asks for once the cluster is formed. */
+export const formedCommands = (spec: Cluster): string[][] => [
+  ['CONFIG', 'SET', 'cluster-node-timeout', String(spec.nodeTimeoutMs)],
+  ['CONFIG', 'SET', 'cluster-replica-no-failover', noFailoverWanted(spec.extraConfig) ?? 'no'],
+  ['CONFIG', 'REWRITE'],
+];
+
+/** The value in the user's own configuration lines; the last one wins. */
+function noFailoverWanted(lines: readonly string[]): string | undefined {
+  return lines
+    .map((line) =>
+      /^\s*cluster-(?:replica|slave)-no-failover\s+"?(yes|no)"?\s*$/i.exec(line)?.[1]?.toLowerCase(),
+    )
+    .findLast((value) => value !== undefined);
+}
+
+/**
+ * Splits the slots among masters into contiguous, even ranges, exactly as `redis-cli --cluster create` does
+ * (redis-cli.c, clusterManagerCommandCreate): 3 masters get 0-5460, 5461-10922, 10923-16383.
+ */
+export function allotSlots(masters: number): SlotRange[] {
+  const each = SLOT_COUNT / masters;
+  const ranges: SlotRange[] = [];
+  let first = 0;
+  let cursor = 0;
+  for (let i = 0; i < masters; i++) {
+    const last = i === masters - 1 ? SLOT_COUNT - 1 : Math.round(cursor + each - 1);
+    ranges.push([first, Math.max(first, last)]);
+    first = last + 1;
+    cursor += each;
+  }
+  return ranges;
+}

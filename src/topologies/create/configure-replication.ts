@@ -1,0 +1,149 @@
+import { WAS_KILLED } from '../../core/docker/containers/logs';
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import { parseInfo } from '../../core/model/parse/info';
+import { text } from '../../core/model/text';
+import { NoRoute } from '../../core/redis/dial';
+import { isLoading, NoReply, NotRedis } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import { isData, type NodeHandle } from '../nodes/node-handle';
+import { NotYet, waitUntil } from '../nodes/wait';
+
+const LINK_MS = 30_000;
+
+/**
+ * Makes the replicas follow the master. A replica is only configured once both respond: if its master is not up yet, it
+ * waits a second before trying again.
+ */
+export async function configureReplication(
+  nodes: readonly NodeHandle[],
+  operation: OperationContext,
+): Promise<void> {
+  const data = nodes.filter(isData);
+  const master = data.find((m) => m.role === 'master');
+  if (!master) return;
+  const masterUp = waitForServer(master, operation.signal);
+  await Promise.all(
+    data
+      .filter((m) => m !== master)
+      .map(async (replica) => {
+        await Promise.all([masterUp, waitForServer(replica, operation.signal)]);
+        await replicateFrom(replica, master, operation.signal);
+      }),
+  );
+  await masterUp;
+}
+
+/**
+ * Makes a node a replica of a master and waits until it has the data.
+ * @param withinMs how long copying the data may take, in ms
+ */
+export async function replicateFrom(
+  replica: NodeHandle,
+  master: NodeHandle,
+  signal: AbortSignal,
+  withinMs = LINK_MS,
+): Promise<void> {
+  await replica.connection.run(['REPLICAOF', master.address, String(master.port)]);
+  await linkUp(replica, signal, withinMs, master);
+  // Keeps it a replica of that master after a restart.
+  await replica.connection.run(['CONFIG', 'REWRITE']);
+}
+
+/**
+ * Waits until a replica's link to its master is up.
+ * @param withinMs how long copying the master's data may take, in ms
+ * @param master if given, the wait also ends if the copying keeps starting over
+ * @throws Failure with the replica and the state of its link
+ */
+export async function linkUp(
+  replica: NodeHandle,
+  signal: AbortSignal,
+  withinMs = LINK_MS,
+  master?: NodeHandle,
+): Promise<void> {
+  const assertProgress = master && syncLoopCheck(replica, master);
+  await waitUntil(
+    text('{0}: waiting for the link to its master', replica.name),
+    async () => {
+      const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'])));
+      if (info.get('role') === 'slave' && info.get('master_link_status') === 'up') return true;
+      await assertProgress?.();
+      return new NotYet(
+        `${replica.name}: role ${info.get('role')}, link ${info.get('master_link_status') ?? 'none'}`,
+      );
+    },
+    { signal, timeoutMs: withinMs, everyMs: 15 },
+  );
+}
+
+/** Full synchronizations for each replica that no restart or lost connection explains. */
+const TOO_MANY_SYNCS = 4;
+
+/** @returns a check that looks at the master once a second, and throws Failure if it keeps starting full synchronizations */
+function syncLoopCheck(replica: NodeHandle, master: NodeHandle): () => Promise<void> {
+  let first: number | undefined;
+  let nextAt = Date.now() + 1000;
+  return async () => {
+    if (Date.now() < nextAt) return;
+    nextAt = Date.now() + 1000;
+    const info = parseInfo(String(await master.connection.run(['INFO'], LINK_MS)));
+    first ??= Number(info.get('sync_full'));
+    const again = Number(info.get('sync_full')) - first;
+    if (again >= TOO_MANY_SYNCS * Math.max(1, Number(info.get('connected_slaves'))))
+      throw new Failure(
+        text(
+          'The synchronization of {0} with {1} has started over {2} times',
+          replica.name,
+          master.name,
+          again,
+        ),
+        {
+          next: text(
+            'The usual cause is that writes overflow the master’s client-output-buffer-limit for replicas. Raise that limit or write less, then try again.',
+          ),
+        },
+      );
+  };
+}
+
+const UP_MS = 30_000;
+
+/** A server exited while being waited for; `why` has its last output. */
+export class ServerEnded extends Failure {}
+
+/**
+ * Waits until a node's server answers PING.
+ * @throws Failure with the node and its last error, immediately if the server has exited
+ */
+export async function waitForServer(node: NodeHandle, signal: AbortSignal, timeoutMs = UP_MS): Promise<void> {
+  await waitUntil(
+    text('{0}: waiting for its server to respond', node.name),
+    async () => {
+      try {
+        await node.connection.run(['PING'], timeLimits.quickReply);
+        return true;
+      } catch (error) {
+        // The engine accepts connections to a published port even while no server is behind it, and then breaks them.
+        const passing =
+          [NoRoute, NoReply, NotRedis].some((kind) => error instanceof kind) || isLoading(error);
+        if (!passing) throw error;
+        await throwIfEnded(node);
+        return new NotYet(`${node.name}: ${errorMessage(error)}`);
+      }
+    },
+    { signal, timeoutMs, everyMs: 15 },
+  );
+}
+
+/** Stops waiting for a server that has exited. @throws ServerEnded with its last output */
+async function throwIfEnded(node: NodeHandle): Promise<void> {
+  const why = await node.postMortem();
+  if (why !== undefined) {
+    throw new ServerEnded(text('{0}: its server exited', node.name), {
+      why,
+      next: why === WAS_KILLED ? undefined : text('Check the options and the extra configuration lines.'),
+      remedies: ['showLog'],
+    });
+  }
+}

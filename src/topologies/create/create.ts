@@ -1,0 +1,145 @@
+import type { Application } from '../../core/application';
+import { describePortOwner } from '../../core/docker/networks/port-holders';
+import { removeUnusedRecords } from '../../core/docker/records/image-records';
+import { errorMessage } from '../../core/model/failure';
+import { formatDuration } from '../../core/model/format';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { containerCount, type Spec, sharesNetwork } from '../../core/model/spec';
+import { type Text, text } from '../../core/model/text';
+import type { Seed } from '../backup/seed';
+import { PartlyRemoved, removeTopology } from '../removal/remove-topology';
+import { runOperation } from '../run-operation';
+import { choosePorts } from './choose-ports';
+import { createTopology, type LoadData } from './create-topology';
+import { secretsFor } from './new-secrets';
+import { settlePorts } from './published-ports';
+import { describeSize, sizeOf, specWarnings, summaryParts } from './spec-summary';
+
+/**
+ * The same spec with its first ports moved up until all its ports are free. @throws Failure if there is no such range
+ */
+export const withFreePorts = async ({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Spec> =>
+  choosePorts(await monitor.connect(), spec);
+
+/** Names the topology or container that has one of some consecutive ports; undefined if none has. @throws Failure */
+export const holderOfPorts = async (
+  { monitor }: Pick<Application, 'monitor'>,
+  first: number,
+  count: number,
+): Promise<Text | undefined> =>
+  describePortOwner(
+    await monitor.connect(),
+    Array.from({ length: count }, (_, i) => first + i),
+  );
+
+/**
+ * Creates a topology and waits until it is verified as ready. No lock is taken: nobody else knows the topology yet.
+ * @param password the one that applications log in with; generated if omitted
+ * @param machines the machines of a Swarm that get nodes; by default, all that respond
+ * @param origin the mark of its topology file, and what loads its first data
+ * @returns the topology's id
+ * @throws Failure, Cancelled; nothing is left behind in either case
+ */
+export async function setUpTopology(
+  app: Application,
+  spec: Spec,
+  password: string | undefined,
+  operation: OperationContext,
+  machines?: readonly string[],
+  origin: { readonly file?: string | undefined; readonly loadData?: LoadData | undefined } = {},
+): Promise<string> {
+  const { monitor, timeline } = app;
+  const began = monitor.now();
+  const { id } = await createTopology(monitor, spec, secretsFor(spec, password), operation, {
+    machines,
+    ...origin,
+  });
+  await settlePorts(app, id, operation);
+  timeline.note(id, {
+    severity: 'good',
+    what: text('{0} was created in {1}', spec.name, formatDuration(monitor.now() - began)),
+    nodes: (monitor.store.get(id)?.nodes ?? []).map((node) => node.id),
+  });
+  return id;
+}
+
+/**
+ * Describes what a spec written by someone else would create, for the user to read before agreeing.
+ * @param publishOn the address on which ports are published
+ */
+export function creationSummary(
+  spec: Spec,
+  publishOn: string,
+  seed?: Seed,
+): { remarks: readonly Text[]; lines: readonly Text[] } {
+  return {
+    remarks: [
+      containerCount(spec) === 1
+        ? text('Creates 1 container: {0}.', describeSize(sizeOf(spec)))
+        : text('Creates {0} containers: {1}.', containerCount(spec), describeSize(sizeOf(spec))),
+      ...(seed ? [text('It starts with the data in {0}.', seed.paths.join(', '))] : []),
+      ...specWarnings(spec, publishOn),
+    ],
+    // Lines for the configuration files are shown verbatim.
+    lines: [...summaryParts(spec), ...spec.extraConfig.map((line) => text('{0}', line))],
+  };
+}
+
+/** What removing a topology deletes, line by line. */
+export function removalSummary({ nodes, spec, missing }: TopologySnapshot): Text[] {
+  const hasHolder = sharesNetwork(spec) && nodes.length > 0 && !missing?.holder;
+  const volumes = new Set([
+    ...nodes.flatMap(({ container }) => container?.volumeName ?? []),
+    ...(missing?.nodes ?? []).map(({ remains }) => remains.volumeName),
+  ]);
+  const networks = [...new Set(nodes.flatMap(({ container }) => container?.networkName ?? []))];
+  return [
+    text('Containers: {0}', nodes.length + (hasHolder ? 1 : 0)),
+    text('Volumes and their data: {0}', volumes.size),
+    text('Network: {0}', networks.length === 0 ? text('none') : networks.join(', ')),
+    text(''),
+    text('This cannot be undone.'),
+  ];
+}
+
+/**
+ * Removes a topology created by this extension, along with its data.
+ * @param isRunOver whether it belonged to a run, whose successor is faster with what is known about the image
+ * @throws PartlyRemoved if a machine does not respond: the rest is removed when it does; Failure
+ */
+export async function tearDownTopology(
+  app: Application,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+  isRunOver = false,
+): Promise<void> {
+  // A remark such as “it is now kept after its run” is true only if the removal fails.
+  const remarks: Text[] = [];
+  try {
+    const shown = { doing: text('Removing {0}', topology.name), effects: { removesAll: true } };
+    const onRemark = (what: Text): void => void remarks.push(what);
+    await runOperation(app, topology, shown, { ...operation, onRemark }, (own) =>
+      removeTopology(app.monitor, topology.id, own),
+    );
+  } catch (error) {
+    for (const what of remarks) (operation.onRemark ?? app.notify)(what);
+    if (error instanceof PartlyRemoved) removeRestLater(app, topology);
+    throw error;
+  }
+  if (!isRunOver) await removeUnusedRecords(await app.monitor.connect());
+}
+
+function removeRestLater(app: Application, topology: TopologySnapshot): void {
+  const { log, monitor } = app;
+  const unsubscribe = monitor.store.subscribe(() => {
+    const rest = monitor.store.get(topology.id);
+    if (rest?.nodes.some(({ container }) => container?.machineIsAway)) return;
+    unsubscribe();
+    // Somebody else was faster, or another engine is used now.
+    if (!rest) return;
+    tearDownTopology(app, topology, { signal: NEVER, step() {} }).catch((error: unknown) =>
+      log.warn(`removing the rest of ${topology.name}: ${errorMessage(error)}`),
+    );
+  });
+}

@@ -1,0 +1,94 @@
+import { isLoopback, isPublic } from '../../core/model/addresses/addresses';
+import { type MachineFacts, machinesOf } from '../../core/model/machines';
+import type { IntendedRole, NodeSnapshot } from '../../core/model/snapshot';
+import type { Spec } from '../../core/model/spec';
+import { type Text, text } from '../../core/model/text';
+import { userAction } from '../../core/model/user-actions';
+
+/** A node, as far as its machine depends on it. */
+interface Placeable {
+  readonly role: IntendedRole;
+  /** Undefined for sentinels. */
+  readonly shard: number | undefined;
+  readonly machine?: string | undefined;
+}
+
+/** Whether all traffic of a new topology is encrypted. An encrypted network does not cover published ports. */
+export const isEncrypted = (
+  { tls }: Pick<Spec, 'tls'>,
+  {
+    encryptNetwork,
+    publishOn,
+  }: { readonly encryptNetwork?: boolean | undefined; readonly publishOn: string },
+): boolean => tls === true || (encryptNetwork === true && isLoopback(publishOn));
+
+/** What to know about machines before a topology is spread over them. @param encrypted see {@link isEncrypted} */
+export function machineWarnings(
+  machines: readonly MachineFacts[],
+  encrypted: boolean,
+): { readonly what: Text; readonly detail: Text }[] {
+  if (machines.length < 2) return [];
+  const warnings = [];
+  const exposed = machines.filter(({ address }) => isPublic(address)).map(({ name }) => name);
+  if (exposed.length > 0 && !encrypted)
+    warnings.push({
+      what: text('Data and passwords may cross the internet unencrypted'),
+      detail: text(
+        'Use {0}. Machines with a public address: {1}',
+        userAction('enableTls'),
+        exposed.join(', '),
+      ),
+    });
+  if (new Set(machines.map(({ version }) => version.split('.')[0])).size > 1)
+    warnings.push({
+      what: text('The machines run different major versions of Docker'),
+      detail: text(
+        'Update Docker on these machines if nodes cannot reach each other: {0}',
+        machines.map(({ name, version }) => `${name} (${version})`).join(', '),
+      ),
+    });
+  return warnings;
+}
+
+type Placed<T> = T & { readonly machine?: string | undefined };
+
+/**
+ * Distributes nodes over the machines of a Swarm, so that the failure of one costs as little as possible: nodes of the
+ * same shard are on different machines, and so are sentinels, then masters, then all nodes, as far as there are enough
+ * machines. Without machines, nodes have no place.
+ * @param present nodes that have a machine already
+ */
+export function placeNodes<T extends Placeable>(
+  nodes: readonly T[],
+  machines: readonly string[],
+  present: readonly Placeable[] = [],
+): Placed<T>[] {
+  const placed: Placed<T>[] = [];
+  for (const node of nodes) {
+    const costs = machines.map((machine) => {
+      const there = [...present, ...placed].filter((one) => one.machine === machine);
+      const alike = there.filter(({ shard }) => shard === node.shard).length;
+      const masters = node.role === 'master' ? there.filter(({ role }) => role === 'master').length : 0;
+      return { machine, order: [alike, masters, there.length] };
+    });
+    const [best] = costs.sort((a, b) => compare(a.order, b.order));
+    placed.push(best ? { ...node, machine: best.machine } : node);
+  }
+  return placed;
+}
+
+function compare(a: readonly number[], b: readonly number[]): number {
+  const differs = a.findIndex((value, i) => value !== b[i]);
+  return (a[differs] ?? 0) - (b[differs] ?? 0);
+}
+
+/** The first node on each machine; without machines, the first node. */
+export const firstOnEachMachine = <T extends { readonly machine?: string | undefined }>(
+  nodes: readonly T[],
+): T[] => nodes.filter(({ machine }, i) => nodes.findIndex((one) => one.machine === machine) === i);
+
+/** The machines whose failure would leave fewer than `needed` of some nodes. */
+export function vitalMachines(nodes: readonly NodeSnapshot[], needed: number): string[] {
+  const elsewhere = (machine: string) => nodes.filter(({ container }) => container?.machine !== machine);
+  return machinesOf(nodes).filter((machine) => elsewhere(machine).length < needed);
+}

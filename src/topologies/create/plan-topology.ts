@@ -1,0 +1,183 @@
+import { USERS_FILE, usersFile } from '../../core/model/config/acl';
+import { DATA_DIR } from '../../core/model/config/node-paths';
+import type { ServerVersion } from '../../core/model/images/server-version';
+import type { Secrets } from '../../core/model/secrets';
+import type { SlotRange } from '../../core/model/slot-ranges';
+import type { IntendedRole } from '../../core/model/snapshot';
+import { nodeCount, type Spec } from '../../core/model/spec';
+import { allotSlots, nodesConf, type PlannedClusterNode } from './cluster-config';
+import { placeNodes } from './placement';
+import { redisConf, sentinelConf } from './server-config';
+import { tlsFiles } from './tls';
+
+interface PlannedFile {
+  readonly name: string;
+  readonly content: string;
+}
+
+export interface PlannedNode {
+  /** Unique within the topology: `orders-7000`, `sentinel-1`. */
+  readonly name: string;
+  readonly container: string;
+  readonly volume: string;
+  readonly role: IntendedRole;
+  readonly index: number;
+  readonly shard: number | undefined;
+  /** The same inside the container and on the host. */
+  readonly port: number;
+  readonly address: string;
+  /** The machine that it is created on, if the engine is a Swarm. */
+  readonly machine?: string | undefined;
+  /** The slots it serves once the topology is created; only for masters of a cluster. */
+  readonly slots: SlotRange | undefined;
+  /** Cluster node id (40 hex digits) that it starts with. */
+  readonly clusterId: string | undefined;
+  readonly files: readonly PlannedFile[];
+  readonly command: readonly string[];
+}
+
+/** Everything that will be created, as plain data. */
+export interface Plan {
+  readonly id: string;
+  readonly spec: Spec;
+  readonly network: string;
+  readonly nodes: readonly PlannedNode[];
+}
+
+/** A node as far as the spec alone determines it. */
+interface NodeSpec {
+  readonly name: string;
+  readonly container: string;
+  readonly role: IntendedRole;
+  readonly index: number;
+  readonly shard: number | undefined;
+  readonly port: number;
+}
+
+/** The nodes a spec asks for: shard by shard, then the sentinels. */
+export function nodeSpecs(spec: Spec): NodeSpec[] {
+  const found: NodeSpec[] = [];
+  const shards = spec.shape === 'cluster' ? spec.masters : 1;
+  const replicas = spec.shape === 'cluster' ? spec.replicasPerMaster : spec.replicas;
+  for (let shard = 0; shard < shards; shard++) {
+    for (let r = 0; r <= replicas; r++) {
+      const index = found.length;
+      const port = spec.firstPort + index;
+      const name = `${spec.name}-${port}`;
+      found.push({ name, container: name, role: r === 0 ? 'master' : 'replica', index, shard, port });
+    }
+  }
+  for (let i = 0; spec.shape === 'sentinel' && i < spec.sentinels; i++) {
+    const name = `sentinel-${i + 1}`;
+    const container = `${spec.name}-${name}`;
+    found.push({
+      name,
+      container,
+      role: 'sentinel',
+      index: found.length,
+      shard: undefined,
+      port: spec.firstSentinelPort + i,
+    });
+  }
+  return found;
+}
+
+interface PlanInput {
+  readonly id: string;
+  readonly spec: Spec;
+  readonly secrets: Secrets;
+  readonly server: ServerVersion;
+  /** One address per node on the topology's network, in the order of {@link nodeSpecs}. */
+  readonly addresses: readonly string[];
+  /** The machines of a Swarm; none for a single engine. */
+  readonly machines?: readonly string[];
+  /** Returns 40 new random hex digits on each call, for cluster node ids and shard ids. */
+  readonly randomId: () => string;
+  /** The nodes are to be connected by hand, so those of a cluster start without knowing each other. */
+  readonly unconnected?: boolean | undefined;
+}
+
+/**
+ * Plans a topology: its containers, their files and addresses. Pure: the same input gives the same plan.
+ * @throws RangeError if there are fewer addresses than nodes
+ */
+export function planTopology(input: PlanInput): Plan {
+  const { id, spec, addresses } = input;
+  if (addresses.length < nodeCount(spec))
+    throw new RangeError(`${addresses.length} addresses for ${nodeCount(spec)} nodes`);
+  const addressed = nodeSpecs(spec).map(
+    (node, i): AddressedNode => ({ ...node, address: addresses[i] ?? '' }),
+  );
+  const places = placeNodes(addressed, input.machines ?? []);
+  if (spec.shape === 'cluster' && input.unconnected) {
+    const nodes = places.map((place) => planNode(place, input, spec.nodeTimeoutMs));
+    return { id, spec, network: spec.name, nodes };
+  }
+  const clusterNodes = spec.shape === 'cluster' ? clusterMembers(places, spec.masters, input.randomId) : [];
+  const nodes = places.map((place, i): PlannedNode => {
+    const member = clusterNodes[i];
+    const node = planNode(place, input);
+    if (!member) return node;
+    const conf = {
+      name: 'nodes.conf',
+      content: nodesConf(clusterNodes, member, input.server, spec.tls === true),
+    };
+    const slots = place.role === 'master' ? member.slots : undefined;
+    return { ...node, slots, clusterId: member.id, files: [...node.files, conf] };
+  });
+  return { id, spec, network: spec.name, nodes };
+}
+
+/** A planned node with its address on the topology's network. */
+export interface AddressedNode extends NodeSpec {
+  readonly address: string;
+  /** The machine that it is created on, if the engine is a Swarm. */
+  readonly machine?: string | undefined;
+}
+
+/**
+ * One node with its server's configuration, not yet part of a topology.
+ * @param nodeTimeoutMs initial node timeout of a cluster node; by default the one for forming a cluster
+ */
+export function planNode(
+  node: AddressedNode,
+  { id, spec, secrets, server }: Pick<PlanInput, 'id' | 'spec' | 'secrets' | 'server'>,
+  nodeTimeoutMs?: number,
+): PlannedNode {
+  const sentinel = node.role === 'sentinel';
+  const file = sentinel ? 'sentinel.conf' : 'redis.conf';
+  const content = sentinel
+    ? sentinelConf(spec, node.port, secrets, server)
+    : redisConf(spec, node.port, secrets, server, nodeTimeoutMs);
+  return {
+    ...node,
+    // The id makes the name unique. An existing volume of the same name would be used with the data in it.
+    volume: `${node.container}-${id.slice(0, 8)}`,
+    slots: undefined,
+    clusterId: undefined,
+    files: [
+      { name: file, content },
+      ...(secrets.users ? [{ name: USERS_FILE, content: usersFile(secrets.users) }] : []),
+      ...(spec.tls ? tlsFiles(node, secrets.issuer) : []),
+    ],
+    command: [`${server.product}-${sentinel ? 'sentinel' : 'server'}`, `${DATA_DIR}/${file}`],
+  };
+}
+
+function clusterMembers(
+  places: readonly AddressedNode[],
+  masters: number,
+  randomId: () => string,
+): PlannedClusterNode[] {
+  const slots = allotSlots(masters);
+  const shardIds = slots.map(() => randomId());
+  return places.map((p) => ({
+    id: randomId(),
+    address: p.address,
+    port: p.port,
+    shard: p.shard ?? 0,
+    shardId: shardIds[p.shard ?? 0] ?? '',
+    role: p.role === 'master' ? 'master' : 'replica',
+    slots: slots[p.shard ?? 0] ?? [0, 0],
+  }));
+}

@@ -1,0 +1,98 @@
+import type { Application } from '../../core/application';
+import { Failure } from '../../core/model/failure';
+import { passwordProblem } from '../../core/model/secrets';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { Spec } from '../../core/model/spec';
+import { type Text, text } from '../../core/model/text';
+import { withReachableClients } from '../../core/monitor/reachability';
+import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
+import type { Proposal } from '../proposal';
+import { normalizeFields, type TopologyFields } from '../topology-file/topology-fields';
+import { creationSummary, removalSummary, setUpTopology, tearDownTopology, withFreePorts } from './create';
+import { isEncrypted, machineWarnings } from './placement';
+import { exposureWarnings } from './spec-summary';
+import { movedPortNotes, type PortNeeds } from './wanted-ports';
+
+/** Makes fields require the password that the user chose. @throws Failure if they rule out a password */
+export function withChosenPassword(fields: object, password: string | undefined): TopologyFields {
+  const normal = normalizeFields(fields);
+  if (password === undefined) return normal;
+  if (normal.auth === 'none') throw new Failure(text('A password was given, but “auth” is “none”'));
+  return { auth: 'password', ...normal };
+}
+
+/**
+ * Plans a new topology on the next free ports. Its result is the topology's id.
+ * @param password generated if it is needed and omitted
+ * @param placed if the user chose its ports, which then stay as they are, and its machines
+ * @throws Failure
+ */
+export async function proposeCreation(
+  app: Application,
+  wanted: Spec,
+  password?: string,
+  seed?: Seed,
+  placed?: { readonly machines: readonly string[] | undefined },
+): Promise<Proposal<string>> {
+  const problem = password === undefined ? undefined : passwordProblem(password);
+  if (problem) throw new Failure(text('{0} cannot be created', wanted.name), { next: problem });
+  const spec = await withReachableClients(app.monitor, await withImageForSeed(wanted, seed));
+  return {
+    title: text('Create {0}?', spec.name),
+    ...creationSummary(spec, app.monitor.containerSettings().publishOn, seed),
+    async run(operation) {
+      const loadData = await prepareSeed(app, seed);
+      const withPorts = placed ? spec : await withFreePorts(app, spec);
+      return setUpTopology(app, withPorts, password, operation, placed?.machines, { loadData });
+    },
+  };
+}
+
+export interface UpRequest {
+  readonly spec: Spec;
+  /** Fields that the topology must have been created with, if it exists. If omitted, it is taken as it is. */
+  readonly asked?: TopologyFields;
+  /** Identifies the topology file that describes it. */
+  readonly mark?: string | undefined;
+  readonly password?: string | undefined;
+  readonly seed?: Seed | undefined;
+}
+
+/** What could go wrong between the machines of a Swarm that a new topology is spread over. */
+export async function swarmWarnings({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Text[]> {
+  const { machines, machineFacts } = await monitor.connect();
+  const used = machineFacts.filter(({ name }) => machines.includes(name));
+  return machineWarnings(used, isEncrypted(spec, monitor.containerSettings())).map(({ what, detail }) =>
+    text('{0}. {1}', what, detail),
+  );
+}
+
+/** What those who created a topology without a confirmation have to know: who else can use it, and which ports it got. */
+export function creationWarnings({ spec, nodes }: TopologySnapshot, wanted: Spec, ports: PortNeeds): Text[] {
+  const publishedOn = nodes.find(({ container }) => container?.publishedOn)?.container?.publishedOn;
+  return [
+    ...(spec && publishedOn !== undefined ? exposureWarnings(spec, publishedOn) : []),
+    ...movedPortNotes(wanted, ports, spec ?? wanted),
+  ];
+}
+
+/** Plans the removal of a topology with its data. @throws Failure if it was created elsewhere */
+export function proposeRemoval(app: Application, topology: TopologySnapshot): Proposal<void> {
+  if (topology.origin === 'discovered')
+    throw new Failure(text('{0} was created elsewhere, so it cannot be removed here', topology.name), {
+      next: text('Remove its containers with the tool that created them.'),
+    });
+  const remarks = topology.exercise
+    ? [text('The commands recorded for the exercise report are removed too, so save the report first.')]
+    : [];
+  return {
+    title: text('Remove {0}?', topology.name),
+    remarks,
+    brief: [
+      text('Containers and volumes are deleted, with the data in them. This cannot be undone.'),
+      ...remarks,
+    ],
+    lines: removalSummary(topology),
+    run: (operation) => tearDownTopology(app, topology, operation),
+  };
+}

@@ -1,0 +1,135 @@
+import type { Application } from '../../core/application';
+import { listAllContainers } from '../../core/docker/containers/containers';
+import { isNetworkEncrypted } from '../../core/docker/networks/networks';
+import { startableNodes } from '../../core/model/capabilities';
+import { projectOf } from '../../core/model/compose-labels';
+import { warningFor } from '../../core/model/conditions';
+import { Failure } from '../../core/model/failure';
+import { describeMissing } from '../../core/model/health/describe-missing';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { Spec } from '../../core/model/spec';
+import { type Text, text } from '../../core/model/text';
+import { userAction } from '../../core/model/user-actions';
+import { ofName } from '../../core/monitor/known-topologies';
+import { prepareSeed } from '../backup/seed';
+import { interruptedDrillNotes } from '../find-topologies';
+import type { Proposal } from '../proposal';
+import type { TopologyFields } from '../topology-file/topology-fields';
+import { bringUp, finishTopology } from './bring-up';
+import { proposeCreation, swarmWarnings, type UpRequest } from './propose-creation';
+import { assertFreePorts, portNeeds } from './wanted-ports';
+
+/**
+ * Plans to create a topology, finish its creation or start its stopped nodes, and to wait until it is ready. Its result
+ * is the topology's id.
+ * @param onNote is told about risks of a new topology, and about interrupted drills that were undone
+ * @throws Failure if it exists, but not as requested
+ */
+export async function proposeUp(
+  app: Application,
+  request: UpRequest,
+  onNote: (note: Text) => void,
+): Promise<Proposal<string>> {
+  const { spec, asked, mark = '', password, seed } = request;
+  const isDescribed = mark !== '' || asked === undefined || Object.keys(asked).length > 0;
+  const ports = portNeeds(asked ?? {});
+  const bring = (operation: OperationContext) =>
+    bringUp(app, spec, operation, { file: mark, password, seed, isDescribed, ports });
+  await app.monitor.relist();
+  const present = ofName(app.monitor, spec.name);
+  if (!present) {
+    // A dry run reports a missing file, too.
+    await prepareSeed(app, seed);
+    await assertFreePorts(app, spec, ports);
+    for (const warning of await swarmWarnings(app, spec)) onNote(warning);
+    return {
+      ...(await proposeCreation(app, spec, password, seed)),
+      async run(operation) {
+        const { id } = await bring(operation);
+        if (await hasNamesake(app, spec.name))
+          onNote(
+            text(
+              'Containers that were created elsewhere also go by the name {0}. This is a new topology beside them. If you meant those, remove it and use {1}.',
+              spec.name,
+              userAction('startAll'),
+            ),
+          );
+        return id;
+      },
+    };
+  }
+  if (asked && !present.missing) await assertAsRequested(app, present, asked);
+  const isIncomplete = present.state === 'incomplete';
+  const stopped = startableNodes(present);
+  const removed = present.missing && describeMissing(present.name, present.missing);
+  return {
+    title: isIncomplete ? text('Finishing {0}', spec.name) : text('Bringing up {0}', spec.name),
+    remarks: interruptedDrillNotes(app, present.id),
+    lines: [
+      ...(removed ? [removed, text('Rebuilding {0}', present.name)] : []),
+      ...stopped.map(({ name }) => text('Starting {0}', name)),
+      text('Waiting until {0} is ready', spec.name),
+    ],
+    async run(operation) {
+      for (const note of await app.features.undoInterruptedDrills(app, present.id, operation)) onNote(note);
+      if (isIncomplete) await finishTopology(app, present, operation);
+      const { id, made } = await bring(operation);
+      const warning = warningFor(await app.monitor.query(id), 'bringUp');
+      if (warning) onNote(warning);
+      if (app.monitor.store.get(id)?.temporary === 'inUse')
+        onNote(
+          text('A run is using {0}. The topology’s data will be deleted when that run ends.', present.name),
+        );
+      if (!removed || made) return id;
+      onNote(text('{0}. {1} was rebuilt from its existing volumes.', removed, present.name));
+      // Only now is everything about it known.
+      if (asked) await assertAsRequested(app, app.monitor.store.get(id) ?? present, asked);
+      return id;
+    },
+  };
+}
+
+/** An existing topology is not changed. @throws Failure if it was created differently */
+async function assertAsRequested(
+  { monitor }: Application,
+  { name, spec: made }: TopologySnapshot,
+  asked: TopologyFields,
+): Promise<void> {
+  const next = text(
+    'Omit these options to use the existing topology as it is. You can also change it with “apply”, choose another name, or remove it first, which deletes its data.',
+  );
+  const others = made ? differingFields(made, asked) : [];
+  if (others.length > 0)
+    throw new Failure(text('{0} exists, but was not created with {1}', name, others.join(', ')), { next });
+  if (!monitor.containerSettings().encryptNetwork) return;
+  const engine = await monitor.connect();
+  if (engine.machines.length > 0 && !(await isNetworkEncrypted(engine, name)))
+    throw new Failure(text('{0} already exists, and its network is not encrypted', name), {
+      next: text('Remove it, which deletes its data, and create it again.'),
+    });
+}
+
+function differingFields(made: Spec, asked: TopologyFields): string[] {
+  // A spec omits these where they have their defaults.
+  const omitted = { tls: false, clients: 'containers', masterName: made.name };
+  const values: TopologyFields = { ...omitted, ...made };
+  return (
+    Object.entries(asked)
+      // Ports that were taken have been replaced by others, and a seed is only for a new topology.
+      .filter(
+        ([field, value]) =>
+          !field.endsWith('Port') &&
+          field !== 'seed' &&
+          JSON.stringify(values[field]) !== JSON.stringify(value),
+      )
+      .map(([field, value]) => `${field}=${value}`)
+  );
+}
+
+/** Whether a discovered topology has this name, or a Compose project whose servers are stopped. */
+async function hasNamesake({ monitor }: Application, name: string): Promise<boolean> {
+  if (monitor.store.topologies.some((one) => one.origin === 'discovered' && one.name === name)) return true;
+  const rows = await listAllContainers(await monitor.connect());
+  return rows.some((row) => projectOf(row) === name && /redis|valkey/.test(row.facts.image));
+}

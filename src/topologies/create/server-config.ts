@@ -1,0 +1,117 @@
+import { HOST_NAME } from '../../core/model/addresses/addresses';
+import {
+  dataUserLines,
+  sentinelPasswordLines,
+  sentinelUserLines,
+  type Users,
+} from '../../core/model/config/acl';
+import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { configString } from '../../core/model/quoting';
+import { type Login, passwordForSentinels, type Secrets } from '../../core/model/secrets';
+import { type Shape, type Spec, USUAL_RIGHTS } from '../../core/model/spec';
+import { withBusSetting } from './cluster-bus';
+import { formingLines } from './cluster-config';
+import { tlsLines } from './tls';
+
+/**
+ * The redis.conf of a data node. It has no `replicaof`: a replica that starts before its master waits a second before
+ * it tries again, so replication is set up by command once both respond (measured: 0.9 s to create a replication
+ * topology and 1.7 s for Sentinel, against 2.4 s and more with everything in the files).
+ * @param nodeTimeoutMs node timeout of a cluster node; by default the one for forming a cluster
+ */
+export function redisConf(
+  spec: Spec,
+  port: number,
+  secrets: Secrets,
+  server: ServerVersion,
+  nodeTimeoutMs?: number,
+): string {
+  const lines = [
+    ...listening(spec, port, spec.shape === 'cluster' ? 'cluster' : 'data'),
+    // Access is controlled by where ports are published and by users or a password. Nodes must be able to reach each
+    // other.
+    'protected-mode no',
+    'dir /data',
+    // Sync through a file on disk. After a diskless sync, a replica may acknowledge before the master notices that its
+    // child has exited; it then gets data only after its next acknowledgment, a second later (measured on Redis 7.0,
+    // Valkey 8.1 and 9.1).
+    'repl-diskless-sync no',
+    // The replica loads the received data at once, not at its next tick.
+    'repl-diskless-load on-empty-db',
+    ...persistenceLines(spec),
+  ];
+  if (atLeast(server, 7, 0)) lines.push('enable-debug-command local');
+  if (spec.maxmemoryMb !== undefined) lines.push(`maxmemory ${spec.maxmemoryMb}mb`);
+  lines.push(...dataAuthLines(spec, secrets, server));
+  if (spec.shape === 'cluster') {
+    lines.push(
+      'cluster-enabled yes',
+      'cluster-config-file nodes.conf',
+      ...(nodeTimeoutMs === undefined ? formingLines(spec) : [`cluster-node-timeout ${nodeTimeoutMs}`]),
+    );
+    if (spec.clients === 'host')
+      lines.push(`cluster-announce-hostname ${HOST_NAME}`, 'cluster-preferred-endpoint-type hostname');
+  }
+  return withBusSetting(`${[...lines, ...spec.extraConfig].join('\n')}\n`, server);
+}
+
+/** Configuration lines for the port and for TLS, between nodes too. */
+export const listening = (
+  { tls }: { readonly tls?: boolean },
+  port: number,
+  kind: Parameters<typeof tlsLines>[1],
+): string[] => (tls ? tlsLines(port, kind) : [`port ${port}`]);
+
+function persistenceLines(spec: Spec): string[] {
+  switch (spec.persistence) {
+    case 'none':
+      return ['save ""', 'appendonly no'];
+    case 'aof':
+      return ['save ""', 'appendonly yes', 'appendfsync everysec'];
+    case 'rdb':
+      // Redis 6.2 ignores several pairs on one line, and then never saves.
+      return ['save 900 1', 'save 300 10', 'save 60 1000', 'appendonly no'];
+  }
+}
+
+/** The sentinel.conf a sentinel starts with. Once replication links are up, it is told by command what to monitor. */
+export function sentinelConf(spec: Spec, port: number, secrets: Secrets, server: ServerVersion): string {
+  const auth = sentinelAuthLines(spec, secrets, server);
+  return [...listening(spec, port, 'sentinel'), 'protected-mode no', 'dir /data', ...auth, ''].join('\n');
+}
+
+/** The command that tells a sentinel how to log in to the servers of a master name. */
+export function setLogin(masterName: string, { user, password }: Login): string[] {
+  const name = user === undefined ? [] : ['auth-user', user];
+  return ['SENTINEL', 'SET', masterName, ...name, 'auth-pass', password];
+}
+
+/**
+ * Who can log in to a data node, and how it logs in to its master. The same on every node, since any of them can become
+ * master or replica.
+ */
+export function dataAuthLines(spec: Spec, secrets: Secrets, server: ServerVersion): string[] {
+  const users = usersOf(spec, secrets, server);
+  if (users) return dataUserLines(users);
+  return secrets.password === undefined ? [] : passwordLines(secrets.password, spec.shape);
+}
+
+/** The configuration lines of a data node that is protected by a password alone. */
+export function passwordLines(password: string, shape: Shape): string[] {
+  const lines = [`requirepass ${configString(password)}`, `masterauth ${configString(password)}`];
+  const second = passwordForSentinels(password);
+  // Sentinels can be added to a replication topology later, but never to a cluster.
+  if (shape === 'cluster' || second === password) return lines;
+  return [...lines, `user default on ${configString(`>${password}`)} >${second} ~* &* +@all`];
+}
+
+/** Who can log in to a sentinel, and how it logs in to other sentinels. */
+export function sentinelAuthLines(spec: Spec, secrets: Secrets, server: ServerVersion): string[] {
+  const users = usersOf(spec, secrets, server);
+  if (users) return sentinelUserLines(users);
+  return secrets.password === undefined ? [] : sentinelPasswordLines(secrets.password, server);
+}
+
+function usersOf(spec: Spec, { users }: Secrets, server: ServerVersion): Users | undefined {
+  return users && { shape: spec.shape, rights: spec.appRights ?? USUAL_RIGHTS, server, passwords: users };
+}

@@ -1,0 +1,260 @@
+import { isLoopback } from '../../core/model/addresses/addresses';
+import { sentinelsKnowUsers } from '../../core/model/config/acl';
+import { describeReplicas, describeRoles } from '../../core/model/describe-roles';
+import { formatDuration } from '../../core/model/format';
+import { versionInTag } from '../../core/model/images/version-in-tag';
+import { majorityOf } from '../../core/model/sizes';
+import type { AbsentMachine } from '../../core/model/snapshot';
+import {
+  type AppRights,
+  type ClusterSpec,
+  containerCount,
+  dataNodeCount,
+  masterNameOf,
+  type Persistence,
+  type Spec,
+  USUAL_RIGHTS,
+} from '../../core/model/spec';
+import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
+import { specProblems } from '../../core/model/validate-spec';
+import { placeNodes } from './placement';
+import { nodeSpecs } from './plan-topology';
+
+/** A spec without its name and size, short enough for one line of a quick pick. */
+export const summary = (spec: Spec): Text => joinTexts(summaryParts(spec), ' · ') ?? text('{0}', spec.image);
+
+/** The parts of {@link summary}. */
+export function summaryParts(spec: Spec): Text[] {
+  const parts = [
+    text('{0}', spec.image),
+    describePorts(spec),
+    describeAuth(spec),
+    describePersistence(spec.persistence),
+  ];
+  if (spec.tls) parts.push(text('TLS required'));
+  if (spec.shape !== 'replication' && spec.clients === 'host') parts.push(describeClients(spec));
+  if (masterNameOf(spec) !== spec.name) parts.push(text('master name {0}', masterNameOf(spec)));
+  if (spec.maxmemoryMb !== undefined) parts.push(describeMemory(spec));
+  if (spec.extraConfig.length > 0) parts.push(describeExtra(spec));
+  return parts;
+}
+
+/** Where the clients run. */
+export const describeClients = ({ clients }: Pick<ClusterSpec, 'clients'>): Text =>
+  clients === 'host' ? text('clients on this machine') : text('clients in containers');
+
+/** How clients log in. */
+export function describeAuth({ auth, appRights = USUAL_RIGHTS }: Spec): Text {
+  switch (auth) {
+    case 'none':
+      return text('no password');
+    case 'password':
+      return text('password');
+    case 'users':
+      return text('users; app: {0}', RIGHTS[appRights]);
+  }
+}
+
+const RIGHTS: Readonly<Record<AppRights, Text>> = {
+  full: text('everything'),
+  readWrite: text('read and write'),
+  readOnly: text('read only'),
+};
+
+/** "ports 6379–6381, sentinels 26379–26381" */
+function describePorts(spec: Spec): Text {
+  const data = portRange(spec.firstPort, dataNodeCount(spec));
+  if (dataNodeCount(spec) === 1 && spec.shape !== 'sentinel') return text('port {0}', data);
+  return spec.shape === 'sentinel'
+    ? text('ports {0}, sentinels {1}', data, portRange(spec.firstSentinelPort, spec.sentinels))
+    : text('ports {0}', data);
+}
+
+/** "7000–7005", or "6379" alone. */
+export function portRange(first: number, count: number): string {
+  return count === 1 ? String(first) : `${first}–${first + count - 1}`;
+}
+
+export function describePersistence(persistence: Persistence): Text {
+  switch (persistence) {
+    case 'none':
+      return text('no persistence');
+    case 'aof':
+      return text('append-only file');
+    case 'rdb':
+      return text('RDB snapshots');
+  }
+}
+
+export function describeMemory(spec: Spec): Text {
+  return spec.maxmemoryMb === undefined ? text('no limit') : text('{0} MB per node', spec.maxmemoryMb);
+}
+
+export function describeExtra(spec: Spec): Text {
+  const n = spec.extraConfig.length;
+  if (n === 0) return text('none');
+  return n === 1 ? text('1 extra line') : text('{0} extra lines', n);
+}
+
+/** Formats milliseconds, with a more readable unit if there is one: "5000 ms (5.0 s)". */
+export function describeTime(ms: number): string {
+  return ms < 1000 ? `${ms} ms` : `${ms} ms (${formatDuration(ms)})`;
+}
+
+/**
+ * Warnings to show before a topology is created.
+ * @param publishOn the host address that ports are published on
+ * @param machines those of a Swarm that it is to be created on
+ */
+export function specWarnings(spec: Spec, publishOn: string, machines?: readonly string[]): Text[] {
+  return [...specProblems(spec, [], machines).map(({ what }) => what), ...exposureWarnings(spec, publishOn)];
+}
+
+/** What other machines can do without a login. */
+export function exposureWarnings({ auth, shape, image }: Spec, publishOn: string): Text[] {
+  if (isLoopback(publishOn)) return [];
+  if (auth === 'none') return [text('Open to the network without a password.')];
+  const server = versionInTag(image);
+  if (shape !== 'sentinel' || !server || sentinelsKnowUsers(server)) return [];
+  return [
+    text('Anyone on the network can reconfigure these sentinels. To close them, use Redis 6.2 or later.'),
+  ];
+}
+
+/** The number of nodes per role, with the same fields as the spec of each shape. */
+export type TopologySize =
+  | { readonly shape: 'replication'; readonly replicas: number }
+  | {
+      readonly shape: 'sentinel';
+      readonly replicas: number;
+      readonly sentinels: number;
+      readonly quorum: number;
+    }
+  | { readonly shape: 'cluster'; readonly masters: number; readonly replicasPerMaster: number };
+
+const replication = (replicas: number): TopologySize => ({ shape: 'replication', replicas });
+
+const sentinel = (replicas: number, sentinels: number): TopologySize => ({
+  shape: 'sentinel',
+  replicas,
+  sentinels,
+  quorum: majorityOf(sentinels),
+});
+
+const cluster = (masters: number, replicasPerMaster: number): TopologySize => ({
+  shape: 'cluster',
+  masters,
+  replicasPerMaster,
+});
+
+/** The sizes offered in the wizard, the recommended one first. */
+export const usualSizes: Readonly<Record<Spec['shape'], readonly TopologySize[]>> = {
+  replication: [replication(2), replication(1), replication(3), replication(5), replication(0)],
+  sentinel: [sentinel(2, 3), sentinel(1, 3), sentinel(3, 3), sentinel(2, 5), sentinel(4, 5)],
+  cluster: [
+    cluster(3, 1),
+    cluster(3, 0),
+    cluster(4, 1),
+    cluster(5, 1),
+    cluster(6, 1),
+    cluster(3, 2),
+    cluster(1, 0),
+  ],
+};
+
+export function sizeOf(spec: Spec): TopologySize {
+  switch (spec.shape) {
+    case 'replication':
+      return replication(spec.replicas);
+    case 'sentinel':
+      return { ...sentinel(spec.replicas, spec.sentinels), quorum: spec.quorum } as TopologySize;
+    case 'cluster':
+      return cluster(spec.masters, spec.replicasPerMaster);
+  }
+}
+
+/** The spec with another size. Ignores a size for a different shape. */
+export function withSize(spec: Spec, size: TopologySize): Spec {
+  return spec.shape === size.shape ? ({ ...spec, ...size } as Spec) : spec;
+}
+
+export function sameSize(a: TopologySize, b: TopologySize): boolean {
+  const numbers = (size: TopologySize) => JSON.stringify(Object.entries(size).sort());
+  return numbers(a) === numbers(b);
+}
+
+/** Describes a size: "3 masters, 1 replica each". */
+export function describeSize(size: TopologySize): Text {
+  switch (size.shape) {
+    case 'replication':
+      return size.replicas === 0
+        ? text('1 server, no replicas')
+        : text('1 master, {0}', describeReplicas(size.replicas));
+    case 'sentinel':
+      return text(
+        '1 master, {0}, {1}',
+        describeReplicas(size.replicas),
+        size.sentinels === 1 ? text('1 sentinel') : text('{0} sentinels', size.sentinels),
+      );
+    case 'cluster':
+      if (size.masters === 1)
+        return size.replicasPerMaster === 0
+          ? text('1 master, no replicas')
+          : text('1 master, {0}', describeReplicas(size.replicasPerMaster));
+      return size.replicasPerMaster === 0
+        ? text('{0} masters, no replicas', size.masters)
+        : text('{0} masters, {1} each', size.masters, describeReplicas(size.replicasPerMaster));
+  }
+}
+
+/**
+ * What each machine of a Swarm gets, alike ones together: "one, two: 1 master, 1 replica each". Empty for a single
+ * engine.
+ * @param absent its machines that get nothing
+ */
+export function describePlacement(
+  spec: Spec,
+  machines: readonly string[],
+  absent: readonly AbsentMachine[] = [],
+): Text[] {
+  const nodes = placeNodes(nodeSpecs(spec), machines);
+  const alike = new Map<string, { readonly what: Text; readonly machines: string[] }>();
+  for (const machine of machines) {
+    const roles = nodes.flatMap((node) => (node.machine === machine ? [node.role] : []));
+    const what = describeRoles(roles);
+    const group = alike.get(render(what));
+    if (group) group.machines.push(machine);
+    else alike.set(render(what), { what, machines: [machine] });
+  }
+  const placed = [...alike.values()].map(({ what, machines: [first = '', ...others] }) =>
+    others.length === 0
+      ? text('{0}: {1}', first, what)
+      : text('{0}: {1} each', nameList([first, ...others]), what),
+  );
+  return [...placed, ...absent.map(describeAbsence)];
+}
+
+const describeAbsence = ({ name, address, state }: AbsentMachine): Text =>
+  state === 'unreachable'
+    ? text(
+        '{0}: no nodes, because no working Docker context (such as {1}) points to this machine',
+        name,
+        `ssh://${address}`,
+      )
+    : text('{0}: no nodes, because this machine is not responding', name);
+
+/** What a size requires: "6 containers", and the quorum for Sentinel. */
+export function describeCost(spec: Spec): Text {
+  const count = containerCount(spec);
+  const containers = count === 1 ? text('1 container') : text('{0} containers', count);
+  return spec.shape === 'sentinel' ? text('{0} · quorum {1}', containers, spec.quorum) : containers;
+}
+
+/** Warnings about a size; undefined if there are none. */
+export function sizeWarnings(spec: Spec): Text | undefined {
+  const warnings = specProblems(spec, []).filter((p) => p.severity === 'warning');
+  return joinTexts(
+    warnings.map((p) => p.what),
+    ' ',
+  );
+}

@@ -1,0 +1,63 @@
+import { CA_CERTIFICATE, TLS_FOLDER } from '../../core/model/config/node-paths';
+import type { CertifiedNode, Issuer } from '../../core/model/secrets';
+
+export const NODE_CERTIFICATE = `${TLS_FOLDER}/node.crt`;
+
+const NODE_KEY = `${TLS_FOLDER}/node.key`;
+
+/**
+ * The authority's private key, kept only in the first node's volume. Nodes added later get their certificates from it.
+ * When the first node is removed, the key moves to another node together with the completeness mark.
+ */
+export const CA_KEY = `${TLS_FOLDER}/ca.key`;
+
+/** Certificates that expire within this time, in ms, are reported, and renewed when the occasion arises. */
+export const SOON_MS = 30 * 86_400_000;
+
+/**
+ * Makes a data node reload its certificates. Settings that name a file are applied even if the name is unchanged
+ * (`VOLATILE_CONFIG` in config.c). Affects new connections only.
+ */
+export const READ_CERTIFICATES: readonly string[] = [
+  'CONFIG',
+  'SET',
+  'tls-cert-file',
+  `/data/${NODE_CERTIFICATE}`,
+];
+
+/**
+ * The files a node needs to identify itself and to verify others. Paths are relative to its data directory.
+ * @throws Error without an issuer: a node with TLS does not start without a certificate
+ */
+export function tlsFiles(
+  node: CertifiedNode,
+  issuer: Issuer | undefined,
+): { name: string; content: string }[] {
+  if (!issuer) throw new Error(`there is no certificate authority for ${node.container}`);
+  const { certificate, key } = issuer.issue(node);
+  return [
+    { name: CA_CERTIFICATE, content: issuer.certificate },
+    { name: NODE_CERTIFICATE, content: certificate },
+    { name: NODE_KEY, content: key },
+    ...(node.index === 0 ? [{ name: CA_KEY, content: issuer.key }] : []),
+  ];
+}
+
+/**
+ * Configuration lines that make a server accept only TLS and use it towards other nodes too. `tls-replication` covers a
+ * replica's link and all connections a sentinel opens, `tls-cluster` the bus and MIGRATE.
+ */
+export function tlsLines(port: number, kind: 'data' | 'cluster' | 'sentinel'): string[] {
+  return [
+    'port 0',
+    `tls-port ${port}`,
+    `tls-cert-file /data/${NODE_CERTIFICATE}`,
+    `tls-key-file /data/${NODE_KEY}`,
+    `tls-ca-cert-file /data/${CA_CERTIFICATE}`,
+    // Clients need only the authority's certificate; if they present one of their own, it is verified. Between cluster
+    // nodes both sides must present one regardless.
+    'tls-auth-clients optional',
+    'tls-replication yes',
+    ...(kind === 'cluster' ? ['tls-cluster yes'] : []),
+  ];
+}

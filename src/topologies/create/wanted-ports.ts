@@ -1,0 +1,135 @@
+/** What becomes of the ports that a user names: the same for flags, `--set`, files and the library. */
+
+import { randomInt } from 'node:crypto';
+import type { Application } from '../../core/application';
+import { Failure } from '../../core/model/failure';
+import { dataNodeCount, type Spec } from '../../core/model/spec';
+import { type Text, text } from '../../core/model/text';
+import { MAX_NODES } from '../../core/model/validate-spec';
+import type { TopologyFields } from '../topology-file/topology-fields';
+import { holderOfPorts, withFreePorts } from './create';
+import { portRange } from './spec-summary';
+
+const PORT_FIELDS = ['firstPort', 'firstSentinelPort'] as const;
+
+type PortField = (typeof PORT_FIELDS)[number];
+
+/** For a field that is absent, any free ports will do. */
+export type PortNeeds = Partial<Readonly<Record<PortField, 'required' | 'preferred'>>>;
+
+/**
+ * A program may have a named port built in, and would talk to whatever has taken it. The ports of a file are only
+ * preferred, because parallel jobs share the file.
+ */
+export const portNeeds = (named: TopologyFields, file: TopologyFields = {}): PortNeeds =>
+  Object.fromEntries(
+    PORT_FIELDS.filter((field) => (named[field] ?? file[field]) !== undefined).map((field) => [
+      field,
+      named[field] === undefined ? 'preferred' : 'required',
+    ]),
+  );
+
+interface Range {
+  readonly first: number;
+  readonly count: number;
+}
+
+const rangeOf = (spec: Spec, field: PortField): Range =>
+  field === 'firstSentinelPort' && spec.shape === 'sentinel'
+    ? { first: spec.firstSentinelPort, count: spec.sentinels }
+    : { first: spec.firstPort, count: field === 'firstPort' ? dataNodeCount(spec) : 0 };
+
+export const needsPort = (spec: Spec, needs: PortNeeds, port: number): boolean =>
+  PORT_FIELDS.some((field) => {
+    const { first, count } = rangeOf(spec, field);
+    return needs[field] && port >= first && port < first + count;
+  });
+
+/** The named fields for which a topology has other ports. */
+export const movedPorts = (wanted: Spec, needs: PortNeeds, got: Spec): PortField[] =>
+  PORT_FIELDS.filter((field) => needs[field] && rangeOf(wanted, field).first !== rangeOf(got, field).first);
+
+/** Tells which ports a topology has in place of the preferred ones. */
+export const movedPortNotes = (wanted: Spec, needs: PortNeeds, got: Spec): Text[] =>
+  movedPorts(wanted, needs, got).map((field) => {
+    const { first, count } = rangeOf(wanted, field);
+    return text(
+      'The ports in the file ({0}) are not all free, so {1} has {2} instead. A program that has them built in would reach another server.',
+      portRange(first, count),
+      got.name,
+      portRange(rangeOf(got, field).first, count),
+    );
+  });
+
+/** @throws Failure if one of the required ports is in use */
+export async function assertFreePorts(
+  app: Pick<Application, 'monitor'>,
+  spec: Spec,
+  needs: PortNeeds,
+): Promise<void> {
+  if (Object.values(needs).includes('required'))
+    await refuseMoved(app, spec, needs, await withFreePorts(app, spec));
+}
+
+async function refuseMoved(
+  app: Pick<Application, 'monitor'>,
+  spec: Spec,
+  needs: PortNeeds,
+  placed: Spec,
+): Promise<void> {
+  const field = movedPorts(spec, needs, placed).find((one) => needs[one] === 'required');
+  if (!field) return;
+  const { first, count } = rangeOf(spec, field);
+  const free = text('The next free port range begins at {0}.', String(rangeOf(placed, field).first));
+  const holder = await holderOfPorts(app, first, count);
+  throw new Failure(text('The required ports, starting at port {0}, are not all free', String(first)), {
+    next: holder ? text('{0} {1}', holder, free) : free,
+    remedies: ['choosePorts'],
+  });
+}
+
+/** The needs that remain if preferred ports are given up. */
+export const withoutPreferred = (needs: PortNeeds, fields: readonly string[] = PORT_FIELDS): PortNeeds =>
+  Object.fromEntries(
+    Object.entries(needs).filter(([field, need]) => need === 'required' || !fields.includes(field)),
+  );
+
+/**
+ * The spec of a run, with the named ports where they are free, and otherwise with random ones, so that parallel runs do
+ * not get in each other's way.
+ * @param avoided first ports that are not chosen at random
+ * @throws Failure if one of the required ports is in use
+ */
+export async function withPortsForRun(
+  app: Pick<Application, 'monitor'>,
+  spec: Spec,
+  needs: PortNeeds,
+  avoided: readonly number[],
+): Promise<Spec> {
+  const placed = await withFreePorts(app, scattered(spec, needs, avoided));
+  const left = withoutPreferred(needs, movedPorts(spec, needs, placed));
+  if (Object.keys(left).length < Object.keys(needs).length) return withPortsForRun(app, spec, left, avoided);
+  await refuseMoved(app, spec, needs, placed);
+  return placed;
+}
+
+/** More than most topologies need, so that two that start at different multiples do not overlap. */
+const PORT_STEP = 16;
+
+/**
+ * Data nodes, cluster buses (10,000 higher) and sentinels have ranges of their own, all below the ephemeral ports of
+ * Linux, which begin at 32,768.
+ */
+export const randomDataPort = (): number => 10_000 + PORT_STEP * randomInt(600);
+
+/** Beside a named first port, the sentinels have their usual ports, or the next free ones. */
+function scattered(spec: Spec, needs: PortNeeds, avoided: readonly number[]): Spec {
+  if (needs.firstPort) return spec;
+  const firstPort = randomDataPort();
+  if (avoided.includes(firstPort)) return scattered(spec, needs, avoided);
+  if (spec.shape !== 'sentinel') return { ...spec, firstPort };
+  if (!needs.firstSentinelPort)
+    return { ...spec, firstPort, firstSentinelPort: 30_000 + PORT_STEP * randomInt(160) };
+  const mayOverlap = Math.abs(firstPort - spec.firstSentinelPort) < MAX_NODES;
+  return mayOverlap ? scattered(spec, needs, avoided) : { ...spec, firstPort };
+}

@@ -1,0 +1,293 @@
+import { HOST_NAME } from '../../core/model/addresses/addresses';
+import { isBeingWired } from '../../core/model/exercise-steps';
+import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
+import type { ServerVersion } from '../../core/model/images/server-version';
+import type { BundledModules } from '../../core/model/observed/evidence';
+import { configWord } from '../../core/model/quoting';
+import type { SlotRange } from '../../core/model/slot-ranges';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type AppRights, holderName, type Spec, sharesNetwork, USUAL_RIGHTS } from '../../core/model/spec';
+import { containerOf, ownSlots, topologyStructure } from '../../core/model/topology';
+import { freeName } from '../../core/model/validate-spec';
+import { type NodesConfLine, nodesConfText } from '../create/cluster-config';
+import { listening, redisConf } from '../create/server-config';
+import { specToRepeat } from './current-spec';
+import { intendedShards } from './intended-shards';
+
+/** A node to create elsewhere. */
+export interface BlueprintNode {
+  readonly name: string;
+  readonly image: string;
+  readonly role: 'master' | 'replica' | 'sentinel';
+  readonly address: string;
+  readonly port: number;
+  /** Port published on the engine's machine; undefined: reachable only on its network. */
+  readonly published: number | undefined;
+  /** Name of the node it replicates. */
+  readonly master: string | undefined;
+  readonly slots: readonly SlotRange[];
+  /** Initial configuration file, without passwords; undefined for a sentinel. */
+  readonly conf: string | undefined;
+}
+
+/**
+ * A topology as plain data from which files and scripts are generated. Holds no secrets. All names are valid Docker
+ * names, so they need no quoting in shells and paths.
+ */
+export interface Blueprint {
+  readonly name: string;
+  readonly shape: TopologySnapshot['shape'];
+  /** Subnet of its network, such as 10.93.17.0/24. */
+  readonly subnet: string;
+  readonly nodes: readonly BlueprintNode[];
+  /** The container that publishes all ports, if the nodes share its network. */
+  readonly holder?: { readonly name: string; readonly image: string };
+  /** Whether its servers require a password. */
+  readonly password: boolean;
+  /** Modules that its data nodes would load twice after a CONFIG REWRITE. */
+  readonly modules: BundledModules | undefined;
+  /** Replaces the image's entry point on data nodes; undefined: they use the image's own. */
+  readonly entryPoint: readonly string[] | undefined;
+  /** What the user `app` may do; undefined in topologies without users. */
+  readonly appRights: AppRights | undefined;
+  /** Whether servers accept only TLS. */
+  readonly tls: boolean;
+  readonly server: ServerVersion;
+  readonly sentinel: SentinelSettings;
+}
+
+export interface SentinelSettings {
+  readonly masterName: string;
+  readonly quorum: number;
+  readonly downAfterMs: number;
+  readonly failoverTimeoutMs: number;
+  readonly parallelSyncs: number;
+}
+
+/** What a snapshot does not tell about a topology. */
+interface Beside
+  extends Pick<Blueprint, 'server' | 'password'>,
+    Partial<Pick<Blueprint, 'name' | 'modules' | 'entryPoint'>> {
+  /** Replaces {@link blueprintSpec}. */
+  readonly spec?: Spec;
+  /** New published ports by old ones; ports not listed stay the same. */
+  readonly ports?: ReadonlyMap<number, number>;
+  /** Added to the configuration of data nodes. */
+  readonly moduleConf?: string;
+}
+
+const isConnected = (snapshot: TopologySnapshot): boolean =>
+  snapshot.state === 'complete' && !isBeingWired(snapshot);
+
+export const blueprintSpec = (snapshot: TopologySnapshot): Spec =>
+  (!isConnected(snapshot) && snapshot.spec) || specToRepeat(snapshot);
+
+/**
+ * The blueprint of a topology in its current state: who is master, who replicates whom, who serves which slots, and
+ * which addresses clients are given. Nodes that have yet to be connected get the roles that they were created for.
+ */
+export function blueprintOf(
+  snapshot: TopologySnapshot,
+  {
+    name = plainName(snapshot.name),
+    ports,
+    server,
+    password,
+    modules,
+    entryPoint,
+    moduleConf = '',
+    spec = blueprintSpec(snapshot),
+  }: Beside,
+): Blueprint {
+  const { shards: current, sentinels } = topologyStructure(snapshot);
+  const intended = isConnected(snapshot) ? undefined : intendedShards(snapshot);
+  const shards = intended ?? current;
+  const slotsOf = (master: NodeSnapshot) =>
+    (snapshot.shape === 'cluster' && intended?.find((shard) => shard.master === master)?.slots) ||
+    ownSlots(master);
+  const timeoutMs = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
+  const { subnet, address } = ownSubnet(name);
+  const places = placesOf(snapshot, name, ports);
+  const node = (n: NodeSnapshot, role: BlueprintNode['role'], master?: NodeSnapshot): BlueprintNode => {
+    // `places` has an entry for every node of the snapshot.
+    const place = places.get(n) as NodePlace;
+    return {
+      ...place,
+      image: containerOf(n).image,
+      role,
+      address: sharesNetwork(spec) ? HOST_NAME : address(snapshot.nodes.indexOf(n)),
+      master: master && places.get(master)?.name,
+      slots: role === 'master' ? slotsOf(n) : [],
+      conf: role === 'sentinel' ? undefined : redisConf(spec, place.port, {}, server, timeoutMs) + moduleConf,
+    };
+  };
+  return {
+    name,
+    shape: snapshot.shape,
+    subnet,
+    ...(sharesNetwork(spec) && { holder: { name: holderName(name), image: spec.image } }),
+    nodes: [
+      ...shards.flatMap(({ master, replicas }) => [
+        ...(master ? [node(master, 'master')] : []),
+        ...replicas.map((r) => node(r, 'replica', master)),
+      ]),
+      ...sentinels.map((s) => node(s, 'sentinel')),
+    ],
+    password,
+    modules,
+    entryPoint,
+    appRights: spec.auth === 'users' ? (spec.appRights ?? USUAL_RIGHTS) : undefined,
+    tls: spec.tls === true,
+    server,
+    sentinel: sentinelSettings(snapshot, spec),
+  };
+}
+
+/** Whether its nodes need `cluster-bus-port-protected-mode no` if their image turns out to be Redis 8.12 or later. */
+export const mayNeedBusSetting = ({ shape, tls, server }: Blueprint): boolean =>
+  shape === 'cluster' && !tls && server.product === 'redis';
+
+/** Turns a name into a valid Docker name. Discovered topologies can have names such as `shop (cache)`. */
+export const plainName = (name: string): string =>
+  /^[a-z0-9][\w.-]*$/i.test(name)
+    ? name
+    : name.replace(/[^\w.-]+/g, '-').replace(/^[^a-z0-9]+|[^a-z0-9]+$/gi, '') || 'topology';
+
+type NodePlace = Pick<BlueprintNode, 'name' | 'port' | 'published'>;
+
+/**
+ * Chooses each node's name and ports. Every node gets its own container, even if several shared one before. A server
+ * published under its own port stays that way. In a cluster it must, because the nodes send clients to that port.
+ */
+function placesOf(
+  { name: original, shape, nodes }: TopologySnapshot,
+  name: string,
+  ports: ReadonlyMap<number, number> = new Map(),
+): ReadonlyMap<NodeSnapshot, NodePlace> {
+  const taken: string[] = [];
+  const oldName = plainName(original);
+  return new Map(
+    nodes.map((node) => {
+      const container = plainName(containerOf(node).name);
+      const before = publishedPort(node);
+      const published = before === undefined ? undefined : (ports.get(before) ?? before);
+      const port = published && (shape === 'cluster' || before === node.port) ? published : node.port;
+      const stem = container.replace(new RegExp(`-${node.port}$`), '');
+      const isShared = nodes.some((other) => other !== node && other.container?.id === containerOf(node).id);
+      const called = isShared || stem !== container ? `${stem}-${port}` : container;
+      const own = freeName(name === oldName ? called : renamed(called, oldName, name), taken);
+      taken.push(own);
+      return [node, { name: own, port, published }];
+    }),
+  );
+}
+
+/** Replaces the old topology name at the start of a container name with the new one. */
+const renamed = (container: string, from: string, to: string): string =>
+  `${to}-${container.startsWith(`${from}-`) ? container.slice(from.length + 1) : container}`;
+
+/** A server in its machine's own network is reachable there under its own port. */
+export const publishedPort = ({ port, container }: NodeSnapshot): number | undefined =>
+  container?.publishedPort ?? (container?.networkName === 'host' ? port : undefined);
+
+export function sentinelSettings(snapshot: TopologySnapshot, spec: Spec): SentinelSettings {
+  const view = sentinelViews(snapshot)[0]?.view;
+  const made = spec.shape === 'sentinel' ? spec : undefined;
+  return {
+    masterName: monitoredName(snapshot),
+    quorum: view?.quorum ?? made?.quorum ?? 2,
+    downAfterMs: view?.downAfterMs ?? made?.downAfterMs ?? 5000,
+    failoverTimeoutMs: made?.failoverTimeoutMs ?? 60_000,
+    parallelSyncs: made?.parallelSyncs ?? 1,
+  };
+}
+
+/**
+ * The configuration files that each node starts with. They contain the complete wiring: replicas know their master,
+ * sentinels their master and its settings, cluster nodes each other and their slots.
+ * @param randomId returns 40 new random hex digits on each call
+ */
+export function nodeFiles(blueprint: Blueprint, randomId: () => string): ExportedFile[] {
+  const lines = blueprint.shape === 'cluster' ? clusterLines(blueprint, randomId) : [];
+  return blueprint.nodes.flatMap((node): ExportedFile[] => {
+    const file = (name: string, content: string) => ({
+      path: `conf/${node.name}/${name}`,
+      content,
+      mode: 0o644,
+    });
+    if (node.role === 'sentinel') return [file('sentinel.conf', sentinelConf(blueprint, node))];
+    const line = lines.find((l) => l.address === node.address && l.port === node.port);
+    return [
+      file('redis.conf', `${node.conf}${replicaOf(blueprint, node)}`),
+      ...(line ? [file('nodes.conf', nodesConfText(lines, line.id, blueprint.server, blueprint.tls))] : []),
+    ];
+  });
+}
+
+export const blueprintMaster = ({ nodes }: Blueprint): BlueprintNode | undefined =>
+  nodes.find((n) => n.role === 'master');
+
+function replicaOf(blueprint: Blueprint, node: BlueprintNode): string {
+  const master = blueprint.nodes.find((n) => n.name === node.master);
+  return blueprint.shape === 'cluster' || !master ? '' : `replicaof ${master.address} ${master.port}\n`;
+}
+
+export function sentinelConf(blueprint: Blueprint, node: BlueprintNode): string {
+  const { quorum, downAfterMs, failoverTimeoutMs, parallelSyncs } = blueprint.sentinel;
+  const masterName = configWord(blueprint.sentinel.masterName);
+  const master = blueprintMaster(blueprint);
+  return [
+    ...listening(blueprint, node.port, 'sentinel'),
+    'protected-mode no',
+    'dir /data',
+    `sentinel monitor ${masterName} ${master?.address} ${master?.port} ${quorum}`,
+    `sentinel down-after-milliseconds ${masterName} ${downAfterMs}`,
+    `sentinel failover-timeout ${masterName} ${failoverTimeoutMs}`,
+    `sentinel parallel-syncs ${masterName} ${parallelSyncs}`,
+    '',
+  ].join('\n');
+}
+
+function clusterLines({ nodes }: Blueprint, randomId: () => string): NodesConfLine[] {
+  const ids = new Map(nodes.map((n) => [n.name, { id: randomId(), shardId: randomId() }]));
+  const masters = nodes.filter((n) => n.role === 'master');
+  return nodes.map((n) => {
+    const master = n.role === 'master' ? n : nodes.find((m) => m.name === n.master);
+    return {
+      id: ids.get(n.name)?.id ?? '',
+      address: n.address,
+      port: n.port,
+      shardId: ids.get(master?.name ?? n.name)?.shardId ?? '',
+      ...(n.role === 'master' ? {} : { masterId: ids.get(master?.name ?? '')?.id ?? '-' }),
+      epoch: Math.max(1, masters.indexOf(master ?? n) + 1),
+      slots: n.slots,
+    };
+  });
+}
+
+/** A file of an export; `path` is relative to the chosen folder. */
+export interface ExportedFile {
+  readonly path: string;
+  readonly content: string;
+  /** Permission bits; 0600 for files with secrets. */
+  readonly mode: number;
+}
+
+/** The network of an exported topology. It differs from that of the original, which may still exist. */
+interface OwnSubnet {
+  /** Such as 10.93.17.0/24. */
+  readonly subnet: string;
+  /** The address of the node with this index, from 0. There is room for 240. */
+  address(index: number): string;
+}
+
+/**
+ * Derives a private network from the topology's name alone, so that repeated exports agree. Networks are in
+ * 10.64.0.0/10, away from 172.16.0.0/12 and 192.168.0.0/16, from which Docker allocates its own.
+ */
+function ownSubnet(name: string): OwnSubnet {
+  let hash = 0;
+  for (const char of name) hash = (hash * 31 + (char.codePointAt(0) ?? 0)) >>> 0;
+  const prefix = `10.${64 + (hash % 64)}.${(hash >>> 8) % 256}`;
+  return { subnet: `${prefix}.0/24`, address: (index) => `${prefix}.${index + 10}` };
+}

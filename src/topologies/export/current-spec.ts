@@ -1,0 +1,90 @@
+import { announcedFor } from '../../core/model/connection-info';
+import { isBeingWired } from '../../core/model/exercise-steps';
+import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type ClusterSpec, defaultSpec, type Spec } from '../../core/model/spec';
+import { topologyStructure, usesTls } from '../../core/model/topology';
+import { masterNameProblem } from '../../core/model/validate-spec';
+
+/**
+ * A spec that re-creates a topology in its current state: its current size and the sentinels' current settings.
+ * Everything else is as in the original spec or, if that is unknown, the wizard's defaults.
+ */
+export function specToRepeat(snapshot: TopologySnapshot): Spec {
+  const { shards, sentinels } = topologyStructure(snapshot);
+  const image = snapshot.nodes[0]?.container?.image ?? '';
+  const known = snapshot.spec?.shape === snapshot.shape ? snapshot.spec : undefined;
+  const made = known ?? {
+    ...defaultSpec(snapshot.shape, snapshot.name, image),
+    ...(snapshot.spec ? commonOf(snapshot.spec) : usesTls(snapshot) ? { tls: true as const } : {}),
+  };
+  // A master that does not respond is listed among the replicas of its shard.
+  const perShard = shards.map((shard) => shard.replicas.length - (shard.master ? 0 : 1));
+  // Outside a cluster, a second master is a replica that has left, or an old master that has just returned.
+  const replicas = Math.max(snapshot.nodes.length - sentinels.length - 1, 0);
+  switch (made.shape) {
+    case 'replication':
+      return { ...made, replicas };
+    case 'cluster':
+      return {
+        ...made,
+        masters: shards.length,
+        replicasPerMaster: Math.max(...perShard, 0),
+        ...clientsNow(snapshot, made),
+      };
+    case 'sentinel': {
+      const view = sentinelViews(snapshot)[0]?.view;
+      const said = view ? { quorum: view.quorum, downAfterMs: view.downAfterMs } : {};
+      const masterName = monitoredName(snapshot);
+      const isOwnName = masterName !== made.name && masterNameProblem(masterName) === undefined;
+      return { ...made, replicas, sentinels: sentinels.length, ...said, ...(isOwnName && { masterName }) };
+    }
+  }
+}
+
+/** A topology with the nodes whose containers were removed, as nodes that do not respond. */
+export const withMissingNodes = (snapshot: TopologySnapshot): TopologySnapshot =>
+  snapshot.missing
+    ? { ...snapshot, nodes: [...snapshot.nodes, ...snapshot.missing.nodes].sort((a, b) => a.index - b.index) }
+    : snapshot;
+
+/** Like {@link specToRepeat}, but for what a topology is meant to be, also if only a part of it is there. */
+export function intendedSpec(snapshot: TopologySnapshot): Spec {
+  // Until its nodes exist and are connected, they do not show what it is meant to be.
+  if (snapshot.spec && (snapshot.state !== 'complete' || isBeingWired(snapshot))) return snapshot.spec;
+  return specToRepeat(withMissingNodes(snapshot));
+}
+
+/** Whether nodes announce themselves to clients on the host may have changed since creation. Empty if not. */
+function clientsNow(snapshot: TopologySnapshot, { clients = 'containers' }: Pick<ClusterSpec, 'clients'>) {
+  const now = announcedFor(snapshot);
+  return now === undefined || now === clients ? {} : { clients: now };
+}
+
+/**
+ * The settings that are independent of the shape. A replication topology that was given sentinels has no sentinel
+ * settings in its spec.
+ */
+function commonOf({
+  name,
+  image,
+  firstPort,
+  auth,
+  appRights,
+  tls,
+  persistence,
+  maxmemoryMb,
+  extraConfig,
+}: Spec) {
+  return {
+    name,
+    image,
+    firstPort,
+    auth,
+    persistence,
+    extraConfig,
+    ...(appRights === undefined ? {} : { appRights }),
+    ...(tls && { tls }),
+    ...(maxmemoryMb === undefined ? {} : { maxmemoryMb }),
+  };
+}

@@ -1,0 +1,177 @@
+import { isBeingWired } from '../../core/model/exercise-steps';
+import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { configWord } from '../../core/model/quoting';
+import { countSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { dataNodes, ownSlots, rightfulMaster, topologyStructure } from '../../core/model/topology';
+import { setLogin } from '../create/server-config';
+import type { SentinelSettings } from './blueprint';
+import { intendedShards, type WiredShard } from './intended-shards';
+
+/** One step in connecting servers by hand. */
+export interface WiringStep {
+  readonly title: Text;
+  readonly why: readonly Text[];
+  /** Lines for redis-cli, and the nodes to type them on. Words in angle brackets are for the reader to fill in. */
+  readonly commands: readonly { readonly on: readonly string[]; readonly lines: readonly string[] }[];
+  /** How to tell that the step is done, if that takes a while. */
+  readonly until?: Text;
+}
+
+export interface Wiring {
+  /** Whether the steps lead to the current roles and slots; otherwise to those that the nodes were created for. */
+  readonly isCurrent: boolean;
+  readonly steps: readonly WiringStep[];
+}
+
+/** The commands that turn running servers that do not know each other into this topology. Contains no secrets. */
+export function wiringOf(
+  topology: TopologySnapshot,
+  server: ServerVersion,
+  settings: SentinelSettings,
+): Wiring {
+  const current = isBeingWired(topology) ? undefined : currentShards(topology);
+  const shards = current ?? intendedShards(topology);
+  const steps =
+    topology.shape === 'cluster'
+      ? clusterSteps(shards, server)
+      : shards.flatMap((shard) => [replicationStep(shard), sentinelStep(topology, shard.master, settings)]);
+  return {
+    isCurrent: current !== undefined,
+    steps: steps.filter(({ commands }) =>
+      commands.some(({ on, lines }) => on.length > 0 && lines.length > 0),
+    ),
+  };
+}
+
+/** Undefined if what the nodes report does not add up to a working topology. */
+function currentShards(topology: TopologySnapshot): WiredShard[] | undefined {
+  if (topology.shape !== 'cluster') {
+    const master = rightfulMaster(topology);
+    return master && [{ master, replicas: dataNodes(topology).filter((node) => node !== master), slots: [] }];
+  }
+  const { shards } = topologyStructure(topology);
+  const led = shards.flatMap(({ master, replicas }) =>
+    master ? [{ master, replicas, slots: ownSlots(master) }] : [],
+  );
+  const covered = led.reduce((sum, { slots }) => sum + countSlots(slots), 0);
+  return led.length === shards.length && covered === SLOT_COUNT ? led : undefined;
+}
+
+const namesOf = (nodes: readonly NodeSnapshot[]): string[] => nodes.map(({ name }) => name);
+
+const addressOf = ({ name, container, port }: NodeSnapshot): string =>
+  `${container?.ip || `<address-of-${name}>`} ${port}`;
+
+function replicationStep({ master, replicas }: WiredShard): WiringStep {
+  return {
+    title: text('Connect the replicas to {0}', master.name),
+    why: [
+      text(
+        'Every server starts as a master. REPLICAOF (formerly SLAVEOF) makes a server a replica: its data is replaced with a copy of another server’s data, and is then kept up to date. CONFIG REWRITE saves that role for the next start.',
+      ),
+    ],
+    commands: [{ on: namesOf(replicas), lines: [`REPLICAOF ${addressOf(master)}`, 'CONFIG REWRITE'] }],
+    until: text('Wait until {0} shows {1} on these nodes.', 'INFO replication', 'master_link_status:up'),
+  };
+}
+
+function sentinelStep(
+  { nodes, spec }: TopologySnapshot,
+  master: NodeSnapshot,
+  settings: SentinelSettings,
+): WiringStep {
+  const sentinels = nodes.filter(({ intended }) => intended === 'sentinel');
+  const name = configWord(settings.masterName);
+  const auth = spec?.auth ?? 'none';
+  const login = { ...(auth === 'users' && { user: 'sentinel' }), password: '<password>' };
+  const lines = [
+    `SENTINEL MONITOR ${name} ${addressOf(master)} ${settings.quorum}`,
+    ...(auth === 'none' ? [] : [setLogin(name, login).join(' ')]),
+    `SENTINEL SET ${name} down-after-milliseconds ${settings.downAfterMs}`,
+    `SENTINEL SET ${name} failover-timeout ${settings.failoverTimeoutMs}`,
+    `SENTINEL SET ${name} parallel-syncs ${settings.parallelSyncs}`,
+  ];
+  return {
+    title: text('Let the sentinels monitor {0}', master.name),
+    why: [
+      text(
+        'A sentinel only needs the master’s address, because it discovers the replicas and the other sentinels through the master. All sentinels must use the same name for the master. The last number is the quorum: how many sentinels must agree that the master is down.',
+      ),
+      ...(auth === 'none' ? [] : [PASSWORD_NOTES[auth]]),
+    ],
+    commands: [{ on: namesOf(sentinels), lines }],
+    until: text(
+      'Wait until {0} shows {1} on these nodes.',
+      `SENTINEL CKQUORUM ${name}`,
+      `OK ${sentinels.length} usable Sentinels`,
+    ),
+  };
+}
+
+const PASSWORD_NOTES = {
+  password: text(
+    'Fill in the topology’s password. If it contains spaces, quotes or non-ASCII characters, write its bytes as lowercase hex digits instead. A sentinel can store that form, and these data nodes accept it too.',
+  ),
+  users: text('Fill in the password of the user “sentinel”.'),
+};
+
+function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): WiringStep[] {
+  const nodes = shards.flatMap(({ master, replicas }) => [master, ...replicas]);
+  return [
+    {
+      title: text('Introduce the nodes to each other'),
+      why: [text('The first node meets all others; they learn about each other through gossip.')],
+      commands: [
+        {
+          on: namesOf(nodes.slice(0, 1)),
+          lines: nodes.slice(1).map((node) => `CLUSTER MEET ${addressOf(node)}`),
+        },
+      ],
+      until: text(
+        'Wait until {0} shows {1} on all nodes.',
+        'CLUSTER INFO',
+        `cluster_known_nodes:${nodes.length}`,
+      ),
+    },
+    {
+      title: text('Attach the replicas'),
+      why: [
+        text(
+          'In a cluster, a replica refers to its master by node id. Each server generates its id when it first starts, so query the master’s id and fill it in.',
+        ),
+      ],
+      commands: shards
+        .filter(({ replicas }) => replicas.length > 0)
+        .flatMap(({ master, replicas }) => [
+          { on: [master.name], lines: ['CLUSTER MYID'] },
+          { on: namesOf(replicas), lines: [`CLUSTER REPLICATE <id-of-${master.name}>`] },
+        ]),
+      until: text('If the reply is “Unknown node”, the replica has not heard of its master yet: try again.'),
+    },
+    {
+      title: text('Assign the slots'),
+      why: [
+        text('Every key belongs to one of 16384 slots, and every slot needs a master.'),
+        ...(atLeast(server, 7, 0)
+          ? []
+          : [
+              text(
+                'This server version does not accept slot ranges. Run redis-cli in Bash with the ADDSLOTS command as its arguments, so that Bash expands the braces into slot numbers.',
+              ),
+            ]),
+      ],
+      commands: shards
+        .filter(({ slots }) => slots.length > 0)
+        .map(({ master, slots }) => ({ on: [master.name], lines: [addSlots(server, slots)] })),
+      until: text('Wait until {0} shows {1} on all nodes.', 'CLUSTER INFO', 'cluster_state:ok'),
+    },
+  ];
+}
+
+function addSlots(server: ServerVersion, slots: readonly SlotRange[]): string {
+  return atLeast(server, 7, 0)
+    ? `CLUSTER ADDSLOTSRANGE ${slots.flat().join(' ')}`
+    : `CLUSTER ADDSLOTS ${slots.map(([first, last]) => `{${first}..${last}}`).join(' ')}`;
+}

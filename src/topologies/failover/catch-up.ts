@@ -1,0 +1,142 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import { parseInfo } from '../../core/model/parse/info';
+import { nothingChanged } from '../../core/model/partly-done';
+import { text } from '../../core/model/text';
+import { poll, rest } from '../../core/wait';
+import type { FailoverNode } from '../nodes/node-handle';
+import { pauseWrites, type WritePause } from '../nodes/pause-writes';
+import type { PauseMethod } from './failover-plan';
+
+type Replica = Pick<FailoverNode, 'name' | 'connection'>;
+
+interface ReplicaPosition {
+  readonly linked: boolean;
+  readonly replicationId: string;
+  /** How much of the replication stream it has applied, in bytes. */
+  readonly offset: number;
+}
+
+/** @throws NoRoute, NoReply, ServerError */
+async function standingOf(replica: Replica, timeoutMs: number): Promise<ReplicaPosition> {
+  const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], timeoutMs)));
+  return {
+    linked: info.get('role') === 'slave' && info.get('master_link_status') === 'up',
+    replicationId: info.get('master_replid') ?? '',
+    offset: Number(info.get('slave_repl_offset') ?? 0),
+  };
+}
+
+/**
+ * Waits until a replica has applied its master's replication stream up to an offset.
+ * @param forMs how long to wait, in ms; a replica that does not respond within this time has not caught up
+ * @returns undefined when it has caught up, else what it lacks, worded for a failure's cause
+ */
+async function waitUntilCaughtUp(
+  replica: Replica,
+  goal: { readonly offset: number; readonly replicationId: string },
+  forMs: number,
+): Promise<string | undefined> {
+  const end = performance.now() + forMs;
+  let last = `${replica.name} was not asked`;
+  while (performance.now() < end) {
+    try {
+      const at = await standingOf(replica, Math.max(5, end - performance.now()));
+      if (at.linked && at.replicationId === goal.replicationId && at.offset >= goal.offset) return undefined;
+      last = at.linked
+        ? `${replica.name} lacks ${goal.offset - at.offset} bytes`
+        : `${replica.name}: its link to the master is down`;
+    } catch (error) {
+      last = `${replica.name}: ${errorMessage(error)}`;
+    }
+    await sleep(1);
+  }
+  return last;
+}
+
+/** How long a replica may take to get close to its master while clients keep writing, in ms. */
+const NEAR_MS = 8000;
+
+/**
+ * Waits, while clients keep writing, until the replica needs at most `withinMs` to reach the master's current offset.
+ * Only then is it worth pausing writes.
+ * @throws Failure saying what the replica lacks; Cancelled
+ */
+export async function waitUntilNear(
+  master: FailoverNode,
+  replica: FailoverNode,
+  withinMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const catchUp = async (): Promise<string | undefined> => {
+    throwIfCancelled(signal);
+    const info = parseInfo(String(await master.connection.run(['INFO', 'replication'])));
+    const goal = {
+      offset: Number(info.get('master_repl_offset')),
+      replicationId: info.get('master_replid') ?? '',
+    };
+    return waitUntilCaughtUp(replica, goal, withinMs);
+  };
+  const lacks = await poll(catchUp, (found) => found === undefined, { timeoutMs: NEAR_MS, everyMs: 50 });
+  if (lacks === undefined) return;
+  throw new Failure(text('{0} cannot take over: it cannot keep up with {1}', replica.name, master.name), {
+    why: lacks,
+    next: nothingChanged(text('{0} is still the master.', master.name)),
+    remedies: ['retry', 'showLog'],
+  });
+}
+
+/** How often to try again when the replica did not catch up in time. */
+const TRIES = 5;
+
+/** How long clients can write between two attempts, in ms. */
+const PAUSE_BETWEEN_MS = 250;
+
+/**
+ * Pauses writes on the master and waits until the replica has caught up. If that takes longer than `withinMs`, writes
+ * are resumed and it is tried again a little later, so that writers never wait long in vain.
+ * @returns the pause, with the replica in sync; the caller releases it
+ * @throws Failure, Cancelled, and connection errors; writes have been resumed by then
+ */
+export async function pauseUntilSynced(
+  master: FailoverNode,
+  replica: FailoverNode,
+  how: PauseMethod,
+  withinMs: number,
+  signal: AbortSignal,
+  log: Log,
+): Promise<WritePause> {
+  for (let attempt = 1; ; attempt++) {
+    await waitUntilNear(master, replica, withinMs / 2, signal);
+    const pause = await pauseWrites(master, how, log);
+    let equal = false;
+    try {
+      const lacks = await waitUntilCaughtUp(replica, pause, withinMs);
+      throwIfCancelled(signal);
+      equal = lacks === undefined;
+      if (equal) return pause;
+      log.info(`paused writes for ${withinMs} ms without success: ${lacks}`);
+      if (attempt >= TRIES) throw tooLate(master, replica, withinMs, lacks);
+    } finally {
+      if (!equal) await pause.release();
+    }
+    await rest(PAUSE_BETWEEN_MS, signal);
+  }
+}
+
+function tooLate(
+  master: FailoverNode,
+  replica: FailoverNode,
+  withinMs: number,
+  why: string | undefined,
+): Failure {
+  return new Failure(
+    text('{0} did not catch up within {1} ms, so it was not promoted', replica.name, withinMs),
+    {
+      why,
+      next: nothingChanged(text('{0} is still the master.', master.name)),
+      remedies: ['retry', 'showLog'],
+    },
+  );
+}

@@ -1,0 +1,228 @@
+import { createHash } from 'node:crypto';
+import { probePort } from '../../core/docker/exec/exec';
+import { Failure } from '../../core/model/failure';
+import { refuseLoss } from '../../core/model/loss';
+import {
+  evictedBetween,
+  evictionReport,
+  fullReport,
+  type Memory,
+  memoryOf,
+} from '../../core/model/memory-limits';
+import type { NodeRef } from '../../core/model/node-ref';
+import type { OperationContext } from '../../core/model/operation-context';
+import { parseInfo } from '../../core/model/parse/info';
+import { nothingChanged } from '../../core/model/partly-done';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import type { EngineAccess, NodeControl } from '../../core/monitor/roles';
+import { ServerError } from '../../core/redis/reply';
+import { connectNodes, explained, type FailoverNode } from '../nodes/node-handle';
+import { memoryAfterEviction } from '../nodes/read-memory';
+import { readSettings } from '../nodes/server-settings';
+import { lossOfStrandedKeys } from '../nodes/stranded-keys';
+import { settleAll } from '../nodes/wait';
+import { type FailoverOutcome, nodeByRef } from './failover-plan';
+import { assertAllSentinels } from './find-sentinels';
+import {
+  accessLosses,
+  differenceRemarks,
+  followProblem,
+  mayStayFull,
+  memoryLoss,
+  type Participant,
+  replicationUser,
+  writeLosses,
+} from './readiness';
+import { skippedWrites } from './skipped-writes';
+import { leftBehind, unaskedInPromotion } from './unaccounted';
+
+interface Roles<Node = FailoverNode> {
+  /** Undefined if it is lost. */
+  readonly master?: Node;
+  readonly to: Node;
+  readonly others: readonly Node[];
+  /** The old master is about to be started as a replica. Until then, min-replicas-to-write loses nothing. */
+  readonly isForStart?: boolean | undefined;
+}
+
+export interface Readiness {
+  /** Of the new master, before the failover. */
+  readonly memory: Memory;
+  /** False if the new master may reject writes: the user has accepted that, or the old one was as full. */
+  readonly isWritable: boolean;
+  /** Replicas that cannot follow it, which the user has accepted. */
+  readonly stranded: readonly FailoverNode[];
+  readonly remarks: readonly Text[];
+}
+
+/**
+ * Checks that a replica can do the job of a master, and that the other nodes can follow it. Changes nothing.
+ * @param willBe the replica as it will be by then, for a check ahead of time
+ * @throws Failure if a planned failover would break replication; LossRefused; Cancelled, and connection errors
+ */
+export async function checkReadiness(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  { master, to, others, isForStart }: Roles,
+  operation: OperationContext,
+  willBe: (replica: Participant) => Participant = (replica) => replica,
+): Promise<Readiness> {
+  await assertAllSentinels(monitor, topology);
+  const unasked = master ? [] : unaskedInPromotion(topology, to.place.id);
+  const next = willBe(await examine(to));
+  // Our own nodes share a network, and cluster nodes are connected to each other already.
+  const mustProbe = topology.origin === 'discovered' && topology.shape !== 'cluster';
+  const followers = await settleAll(
+    [...(master ? [master] : []), ...others].map(async (node) => {
+      const facts = await examine(node);
+      const problem =
+        followProblem(facts, next, to.place) ??
+        (await permissionProblem(facts, to)) ??
+        (mustProbe ? await connectionProblem(monitor, node, to, operation.signal) : undefined);
+      return { node, facts, problem };
+    }),
+  );
+  const problems = followers.flatMap(({ problem }) => problem ?? []);
+  // Without a master, a promotion that leaves a replica behind may still be the best that can be done.
+  if (master && problems[0])
+    throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, problems[0]), {
+      next: text('Nothing was changed.'),
+    });
+  const old = master && followers[0]?.facts;
+  const tooFull = memoryLoss(next, old);
+  const replicas = followers.length - problems.length;
+  const unwritable = [
+    ...(tooFull ? [tooFull] : []),
+    ...writeLosses(next, isForStart ? Number.POSITIVE_INFINITY : replicas),
+  ];
+  const isWritable = !tooFull && writeLosses(next, replicas).length === 0 && !mayStayFull(next);
+  const skipped = master ? await skippedWrites(monitor, master, to, next, operation) : [];
+  const present = master && nodeByRef(topology, master.place);
+  const stranded = present ? await lossOfStrandedKeys(monitor, present, 'failover') : [];
+  refuseLoss(
+    operation,
+    [
+      ...unasked,
+      ...skipped,
+      ...stranded,
+      ...unwritable,
+      ...(old ? accessLosses(old, next) : []),
+      // A replica that is left behind loses nothing, and the start would otherwise not be possible.
+      ...(isForStart ? [] : problems),
+    ],
+    nothingChanged(text('Correct that first, or fail over to another replica.')),
+  );
+  const unchecked = [next, ...followers.map(({ facts }) => facts)]
+    .filter(({ config, users }) => !config || !users)
+    .map(({ name }) =>
+      text('The settings and users of {0} were not checked, because it refuses CONFIG or ACL.', name),
+    );
+  return {
+    memory: memoryOf(next.info),
+    isWritable,
+    stranded: followers.filter(({ problem }) => problem).map(({ node }) => node),
+    remarks: [
+      ...(isWritable ? [] : [text('Whether {0} accepts writes was not checked.', to.name)]),
+      ...problems,
+      ...(old ? differenceRemarks(old, next) : []),
+      ...unchecked,
+      ...(master ? leftBehind(topology, master.place.id) : []),
+    ],
+  };
+}
+
+/** {@link checkReadiness} for the nodes of a plan that does not run yet. @throws LossRefused, Failure, Cancelled */
+export async function checkFailover(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  { master, to, others }: Roles<NodeRef>,
+  operation: OperationContext,
+  willBe?: (replica: Participant) => Participant,
+): Promise<void> {
+  const handle = await connectNodes(monitor, topology, operation);
+  const roles = { ...(master && { master: handle(master) }), to: handle(to), others: others.map(handle) };
+  await checkReadiness(monitor, topology, roles, operation, willBe).catch((error: unknown) => {
+    throw explained(text('{0} could not be checked', topology.name), error);
+  });
+}
+
+async function examine({ name, connection }: FailoverNode): Promise<Participant> {
+  const [settings, info] = await Promise.all([readSettings(connection), connection.run(['INFO'])]);
+  const password = settings.config?.get('masterauth');
+  const masterauthHash = password ? createHash('sha256').update(password).digest('hex') : undefined;
+  return { name, ...settings, info: parseInfo(String(info)), masterauthHash };
+}
+
+async function permissionProblem(follower: Participant, to: FailoverNode): Promise<Text | undefined> {
+  if (!follower.config) return undefined;
+  const user = replicationUser(follower);
+  const replies = await to.connection.batch([
+    ['ACL', 'DRYRUN', user, 'PSYNC', '?', '-1'],
+    ['ACL', 'DRYRUN', user, 'REPLCONF'],
+  ]);
+  // A denial is a plain reply. An error means that DRYRUN is not available, as before Redis 7.0.
+  if (replies.every((reply) => reply === 'OK' || reply instanceof ServerError)) return undefined;
+  return text(
+    '{0} would not be able to replicate from {1}. Allow the user {2} to run PSYNC and REPLCONF on {1}.',
+    follower.name,
+    to.name,
+    user,
+  );
+}
+
+/** Other errors of a probe, such as an option that the image's `nc` lacks, say nothing about the network. */
+const UNREACHABLE =
+  /no response$|timed out|no route|unreachable|bad address|not known|name resolution|Invalid argument$/i;
+
+async function connectionProblem(
+  monitor: EngineAccess,
+  follower: FailoverNode,
+  to: FailoverNode,
+  signal: AbortSignal,
+): Promise<Text | undefined> {
+  const refusal = await replicaOfRefusal(follower);
+  if (refusal)
+    return text('{0} refuses REPLICAOF ({1}). Allow that command on it.', follower.name, refusal.message);
+  const why = await probePort(
+    await monitor.connect(),
+    follower.containerId,
+    to.place.ip,
+    to.place.port,
+    signal,
+  );
+  return why === undefined || !UNREACHABLE.test(why)
+    ? undefined
+    : text(
+        '{0} cannot reach {1} ({2}). Check their networks, and the address that {1} announces.',
+        follower.name,
+        to.name,
+        why,
+      );
+}
+
+/**
+ * The error of a node that would not obey REPLICAOF: our user lacks the permission, or the command was renamed. A port
+ * that is no number is rejected only after the command itself was accepted, so nothing changes.
+ * @throws NoRoute, NoReply
+ */
+export async function replicaOfRefusal({ connection }: FailoverNode): Promise<ServerError | undefined> {
+  const [reply] = await connection.batch([['REPLICAOF', 'nobody', 'nowhere']]);
+  return reply instanceof ServerError && /^NOPERM|unknown command/.test(reply.message) ? reply : undefined;
+}
+
+/** Reads back what the new master's memory limit has cost, and gathers all remarks. @throws Failure */
+export async function readConsequences(
+  { name, connection }: FailoverNode,
+  { memory, remarks }: Readiness,
+  laterRemarks: readonly Text[],
+): Promise<Pick<FailoverOutcome, 'evictedKeys' | 'remarks'>> {
+  const after = await memoryAfterEviction(connection).catch((error: unknown) => {
+    throw explained(text('{0} is now master, but not all nodes could be checked', name), error);
+  });
+  const reports = [evictionReport(name, memory, after), fullReport(name, after)];
+  return {
+    evictedKeys: evictedBetween(memory, after),
+    remarks: [...reports.filter((report) => report !== undefined), ...remarks, ...laterRemarks],
+  };
+}

@@ -1,0 +1,310 @@
+import type { Check } from '../../core/model/checks';
+import type { Overwrite } from '../../core/model/copies/compare-replies';
+import { atLeast } from '../../core/model/images/server-version';
+import type { NodeRef } from '../../core/model/node-ref';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { hostOf } from '../../core/model/topology';
+import { deepEqual } from '../../core/model/util/deep-equal';
+
+/**
+ * How a master hands over.
+ *
+ * - `switch`: we pause writes and change the roles ourselves.
+ * - `announce`: the same, and the sentinels learn of it through a majority vote and a hello message.
+ * - `monitor`: the same with a single sentinel, which is told to monitor the new master.
+ * - `clusterFailover`: CLUSTER FAILOVER, which holds writes itself and loses nothing.
+ *
+ * SENTINEL FAILOVER is not used: it leaves clients writing to the old master for up to 11 s, and those writes are lost
+ * (measured: thousands).
+ */
+type FailoverMethod = 'switch' | 'announce' | 'monitor' | 'clusterFailover';
+
+/**
+ * How writes are held. `pause`: CLIENT PAUSE WRITE, which expires by itself. `refuse`: min-replicas-to-write set out of
+ * reach, so writers get an error instead of waiting. `server`: the server does it itself.
+ */
+export type PauseMethod = 'pause' | 'refuse' | 'server';
+
+/** How a replica becomes master when its master is gone. */
+export type PromoteMethod = 'promote' | 'force' | 'takeover';
+
+/** Commands to send to one node. */
+export interface FailoverStep {
+  readonly what: Text;
+  readonly node: string;
+  readonly commands: readonly string[];
+}
+
+/** Renders a plan's steps for confirmation. Nodes that are sent the same commands share a line. */
+export function stepLines(steps: readonly FailoverStep[]): Text[] {
+  const alike = new Map<string, [FailoverStep, ...FailoverStep[]]>();
+  for (const step of steps) {
+    const key = [step.what.key, ...step.commands].join('\n');
+    const group = alike.get(key);
+    if (!group) alike.set(key, [step]);
+    else if (!group.some((known) => deepEqual(known, step))) group.push(step);
+  }
+  return [...alike.values()].map(([{ what, commands }, ...others]) => {
+    const names = others.map((step) => step.node).join(', ');
+    const whole = names === '' ? what : text('{0} (same for {1})', what, names);
+    return commands.length === 0 ? whole : text('{0}: {1}', whole, commands.join('; '));
+  });
+}
+
+/** For a master that responds and can hand over. */
+export interface SwitchPlan {
+  readonly kind: 'failover';
+  readonly method: FailoverMethod;
+  readonly pauseMethod: PauseMethod;
+  readonly master: NodeRef;
+  readonly to: NodeRef;
+  /** Its other responding replicas. */
+  readonly others: readonly NodeRef[];
+  readonly sentinels: readonly NodeRef[];
+  /** Nodes of the shard, and sentinels, that do not respond. They are left out. */
+  readonly absent: readonly NodeRef[];
+  readonly steps: readonly FailoverStep[];
+  /** What the failover costs, one sentence each. */
+  readonly cost: readonly Text[];
+}
+
+/** One way to make a replica master without its old master. */
+export interface Promotion {
+  readonly method: PromoteMethod;
+  readonly to: NodeRef;
+  readonly others: readonly NodeRef[];
+  readonly sentinels: readonly NodeRef[];
+  readonly absent: readonly NodeRef[];
+  /**
+   * The old master, if its container is running. It is stopped first, because it could come back as a second master.
+   */
+  readonly fenced: NodeRef | undefined;
+  /** Bytes that this replica lacks compared with the most advanced responding replica of the same history. */
+  readonly behindBytes: number;
+  /** The other replicas that may have writes that this one lacks. */
+  readonly overwrites: readonly Overwrite[];
+  readonly steps: readonly FailoverStep[];
+  /** What is given up, one sentence each. */
+  readonly givesUp: readonly Text[];
+}
+
+/** A regular failover is not possible. `promotions` are the alternatives, least costly first. */
+interface NoFailover {
+  readonly kind: 'cannot';
+  readonly why: Text;
+  readonly promotions: readonly Promotion[];
+}
+
+export type FailoverPlan = SwitchPlan | NoFailover;
+
+/** A replica that could become master. */
+export interface Candidate {
+  readonly node: NodeSnapshot;
+  readonly place: NodeRef;
+  /** Bytes behind its master as the master sees it (acknowledged once a second); undefined if unknown. */
+  readonly lagBytes: number | undefined;
+  /** Why it cannot take over; undefined if it can. */
+  readonly unfit: Text | undefined;
+}
+
+export const nodeRef = (node: NodeSnapshot): NodeRef => ({
+  id: node.id,
+  name: node.name,
+  // A container in its host's network has no address of its own, so use the one other nodes use.
+  ip: hostOf(node) ?? (node.container && node.addresses?.[0]?.replace(/:\d+$/, '')) ?? '',
+  port: node.port,
+});
+
+/** Finds the node in a newer snapshot; undefined if it is gone. */
+export const nodeByRef = (snapshot: TopologySnapshot, ref: NodeRef): NodeSnapshot | undefined =>
+  snapshot.nodes.find((n) => n.id === ref.id);
+
+export type RedisCommand = readonly string[];
+
+/**
+ * The server releases writes by itself after this time, even if this process is gone. Much longer than a switch takes.
+ * ms
+ */
+export const WRITE_PAUSE_MS = 2000;
+
+/** More replicas than any master has, so every write is refused. */
+const OUT_OF_REACH = '1000';
+
+/** Holds writes on a master. @param ms after which a pause expires by itself */
+export function pauseCommands(how: PauseMethod, ms = WRITE_PAUSE_MS): RedisCommand[] {
+  if (how === 'pause') return [['CLIENT', 'PAUSE', String(ms), 'WRITE']];
+  return how === 'refuse' ? refuseCommands(OUT_OF_REACH, '10') : [];
+}
+
+/** Sets when a master refuses writes for lack of replicas. A lag of 0 s would disable the rule. */
+export const refuseCommands = (replicas: string, lagSeconds: string): RedisCommand[] => [
+  ['CONFIG', 'SET', 'min-replicas-max-lag', lagSeconds],
+  ['CONFIG', 'SET', 'min-replicas-to-write', replicas],
+];
+
+export const RELEASE: RedisCommand = ['CLIENT', 'UNPAUSE'];
+
+export const PROMOTE: RedisCommand = ['REPLICAOF', 'NO', 'ONE'];
+
+/** Nothing can listen on port 0, so a replica of this address keeps its data. */
+export const FOLLOW_NOBODY: RedisCommand = ['REPLICAOF', '127.0.0.1', '0'];
+
+export const REWRITE: RedisCommand = ['CONFIG', 'REWRITE'];
+
+/** Normal clients only. Replicas, subscribers and the connection that sends this stay. */
+export const DROP_CLIENTS: RedisCommand = ['CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes'];
+
+export const replicaOfCommand = (master: NodeRef): RedisCommand => [
+  'REPLICAOF',
+  master.ip,
+  String(master.port),
+];
+
+/**
+ * Asks a sentinel for its vote the way sentinels ask each other (sentinel.c, sentinelAskMasterStateToOtherSentinels).
+ */
+export const voteFor = (runId: string, master: Pick<NodeRef, 'ip' | 'port'>, epoch: number): RedisCommand => [
+  'SENTINEL',
+  'IS-MASTER-DOWN-BY-ADDR',
+  master.ip,
+  String(master.port),
+  String(epoch),
+  runId,
+];
+
+/** A sentinel as its peers know it. */
+export interface HelloSender {
+  readonly ip: string;
+  readonly port: number;
+  readonly runId: string;
+}
+
+/** The hello message with which a sentinel tells another about a new master (sentinel.c, sentinelSendHello). */
+export const announce = (sender: HelloSender, name: string, master: NodeRef, epoch: number): RedisCommand => [
+  'PUBLISH',
+  '__sentinel__:hello',
+  [sender.ip, sender.port, sender.runId, epoch, name, master.ip, master.port, epoch].join(','),
+];
+
+/** How a role is saved, for display. In the user's own files, only that line is changed. */
+export const saveRoleCommand = ({ origin }: TopologySnapshot): RedisCommand =>
+  origin === 'discovered' ? ['sed', '-i', "'/^replicaof/…'"] : REWRITE;
+
+export const shown = (commands: readonly RedisCommand[]): string[] => commands.map((c) => c.join(' '));
+
+/** The commands of a failover, in the order in which they are sent. */
+export function switchSteps(
+  plan: Omit<SwitchPlan, 'kind' | 'steps' | 'cost'>,
+  name: string,
+  save: RedisCommand,
+): FailoverStep[] {
+  const { master, to, others, sentinels, pauseMethod } = plan;
+  if (plan.method === 'clusterFailover') {
+    return [
+      {
+        what: text('{0} asks {1} to pause writes, catches up, and is elected master', to.name, master.name),
+        node: to.name,
+        commands: ['CLUSTER FAILOVER'],
+      },
+    ];
+  }
+  // Values known only during the failover are shown as placeholder words.
+  const sender = { ip: 'IP', port: 0, runId: 'ID' };
+  const numbered = (command: readonly string[]) => command.join(' ').replaceAll('NaN', 'EPOCH');
+  const steps: FailoverStep[] = [
+    {
+      what:
+        pauseMethod === 'pause'
+          ? text(
+              '{0} pauses writes; if the failover is interrupted, writes resume after {1} ms',
+              master.name,
+              WRITE_PAUSE_MS,
+            )
+          : text('{0} pauses writes', master.name),
+      node: master.name,
+      commands: shown(pauseCommands(pauseMethod)),
+    },
+    {
+      what: text('Wait until {0} has caught up', to.name),
+      node: to.name,
+      commands: ['INFO replication'],
+    },
+  ];
+  if (plan.method === 'announce') {
+    for (const s of sentinels)
+      steps.push({
+        what: text('{0} votes in a new election round (epoch)', s.name),
+        node: s.name,
+        commands: [numbered(voteFor('ID', master, Number.NaN))],
+      });
+  }
+  steps.push(
+    {
+      what: text('{0} follows {1}', master.name, to.name),
+      node: master.name,
+      commands: shown([replicaOfCommand(to)]),
+    },
+    { what: text('{0} becomes master', to.name), node: to.name, commands: shown([PROMOTE]) },
+  );
+  for (const s of sentinels)
+    steps.push({
+      what: text('{0} is informed of the new master', s.name),
+      node: s.name,
+      commands:
+        plan.method === 'announce'
+          ? [numbered(announce(sender, name, to, Number.NaN)).replace('IP,0,ID', 'IP,PORT,ID')]
+          : [`SENTINEL REMOVE ${name}`, `SENTINEL MONITOR ${name} ${to.ip} ${to.port} 1`],
+    });
+  steps.push({
+    what: text('Disconnect the clients of {0}', master.name),
+    node: master.name,
+    commands: shown([DROP_CLIENTS, ...(pauseMethod === 'pause' ? [RELEASE] : [])]),
+  });
+  for (const r of others)
+    steps.push({
+      what: text('{0} follows {1}', r.name, to.name),
+      node: r.name,
+      commands: shown([replicaOfCommand(to)]),
+    });
+  for (const n of [to, master, ...others])
+    steps.push({
+      what:
+        save === REWRITE
+          ? text('{0} saves its configuration', n.name)
+          : text('The new role of {0} is written to its configuration file, if possible', n.name),
+      node: n.name,
+      commands: shown([save]),
+    });
+  return steps;
+}
+
+/**
+ * How writes can be held on a server: with CLIENT PAUSE WRITE from Redis 6.2 on, by refusing them on older ones;
+ * undefined if neither works.
+ */
+export function pauseMethodOf({ answer }: Pick<NodeSnapshot, 'answer'>): PauseMethod | undefined {
+  const { product, version } = answer.kind === 'data' ? answer.server : {};
+  const [major = 0, minor = 0] = (version ?? '').split('.').map(Number);
+  const server = { product: product ?? 'redis', major, minor, full: version ?? '' };
+  if (atLeast(server, 6, 2)) return 'pause';
+  return atLeast(server, 5, 0) ? 'refuse' : undefined;
+}
+
+/** How a handover went, as measured. */
+export interface FailoverOutcome {
+  readonly from: string;
+  readonly to: string;
+  /** How long the old master held writes, as measured from here, ms; 0 if it was already gone. */
+  readonly heldMs: number;
+  /** Bytes of acknowledged writes that the new master lacks; undefined if that cannot be determined. */
+  readonly lostBytes: number | undefined;
+  /** Keys that the new master has evicted since. */
+  readonly evictedKeys?: number;
+  /** What else the user should know, in whole sentences. */
+  readonly remarks?: readonly Text[];
+  /** The old master if it is stopped and could not be reconfigured. It would come back as a second master. */
+  readonly untold?: string | undefined;
+  /** The final checks that all nodes agree, with evidence. */
+  readonly checks: readonly Check[];
+}

@@ -1,0 +1,78 @@
+import { Failure } from '../../core/model/failure';
+import { parseClientList } from '../../core/model/parse/client-list';
+import { nothingChanged } from '../../core/model/partly-done';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { hostOf, isLocked, sentinelNodes } from '../../core/model/topology';
+import type { ServerAccess, TopologyReader } from '../../core/monitor/roles';
+import { settleAll } from '../nodes/wait';
+import { assertUnlocked, type SentinelClient, sentinelClients, uninformedSentinels } from './unaccounted';
+
+const HELLO_CHANNEL = '__sentinel__:hello';
+
+interface Watchers {
+  readonly clients: readonly SentinelClient[];
+  /** Whether anybody listens where sentinels meet. That also shows those that may not name their connections. */
+  readonly hasListeners: boolean;
+}
+
+/** Asks the data nodes who monitors them, because discovery may not have found or placed every sentinel. */
+async function watchersOf(monitor: ServerAccess, { shape, nodes }: TopologySnapshot): Promise<Watchers> {
+  const replies = await settleAll(
+    nodes
+      .filter(({ answer }) => shape !== 'cluster' && answer.kind === 'data')
+      .map(async ({ id }) =>
+        (await monitor.connectionTo(id)).batch([
+          ['CLIENT', 'LIST', 'TYPE', 'normal'],
+          ['PUBSUB', 'NUMSUB', HELLO_CHANNEL],
+        ]),
+      ),
+  );
+  const listed = replies.flatMap(([list]) => (typeof list === 'string' ? parseClientList(list) : []));
+  return {
+    clients: sentinelClients(listed),
+    hasListeners:
+      !listed.some(({ name }) => name.startsWith('sentinel-')) &&
+      replies.some(([, count]) => Array.isArray(count) && Number(count[1]) > 0),
+  };
+}
+
+/** The servers on this engine that may be behind a connection. */
+const serversAt = ({ store }: TopologyReader, { host }: SentinelClient): NodeSnapshot[] =>
+  store.topologies
+    .flatMap(({ nodes }) => nodes)
+    .filter(
+      (node) =>
+        node.container && hostOf(node) === host && (isLocked(node) || node.answer.kind === 'sentinel'),
+    );
+
+/** The locked servers that are connected to a topology as its sentinels. @throws Failure, NoRoute, NoReply */
+export async function lockedSentinels(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+): Promise<NodeSnapshot[]> {
+  if (!monitor.store.topologies.some(({ nodes }) => nodes.some(isLocked))) return [];
+  const { clients } = await watchersOf(monitor, topology);
+  return clients.flatMap((client) => serversAt(monitor, client)).filter(isLocked);
+}
+
+/**
+ * Sentinels that are not told of new roles send clients to the old master, and later undo the change.
+ * @throws Failure naming such sentinels; NoRoute, NoReply
+ */
+export async function assertAllSentinels(monitor: ServerAccess, topology: TopologySnapshot): Promise<void> {
+  const { clients, hasListeners } = await watchersOf(monitor, topology);
+  const sentinels = sentinelNodes(topology);
+  if (sentinels.filter(isLocked).length * 2 >= sentinels.length) assertUnlocked(sentinels);
+  const uninformed = uninformedSentinels(clients, topology);
+  if (uninformed.length === 0 && !(hasListeners && sentinels.length === 0)) return;
+  assertUnlocked([...new Set(uninformed.flatMap((client) => serversAt(monitor, client)))]);
+  const names = new Set(uninformed.map((client) => serversAt(monitor, client)[0]?.name ?? client.host));
+  throw new Failure(
+    text('{0} is monitored by sentinels that Topology Lab cannot notify of a new master', topology.name),
+    {
+      why: [...names].join(', ') || `${HELLO_CHANNEL} has subscribers`,
+      next: nothingChanged(text('Send SENTINEL FAILOVER to one of them, or stop them first.')),
+    },
+  );
+}

@@ -1,0 +1,110 @@
+import type { Overwrite } from '../../core/model/copies/compare-replies';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { formatCount } from '../../core/model/format';
+import { refuseLoss } from '../../core/model/loss';
+import type { OperationContext } from '../../core/model/operation-context';
+import { nothingChanged } from '../../core/model/partly-done';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { findNodeByName } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import { ServerError } from '../../core/redis/reply';
+import { backUpNode } from '../backup/create-backup';
+import { countOwnKeys, reading } from '../compare-data/compare-contents';
+import { explained } from '../nodes/node-handle';
+import { ShardReader } from '../start-stop/newest-copy/shard-reader';
+
+/**
+ * Backs up the nodes whose data is about to be replaced, unless it is proven that the node which replaces it has all of it.
+ * @returns a remark about each of those
+ * @throws LossRefused, Failure, Cancelled
+ */
+export async function keepOverwritten(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  overwrites: readonly Overwrite[],
+  operation: OperationContext,
+): Promise<Text[]> {
+  const differing = new Set<NodeSnapshot>();
+  const losses: Text[] = [];
+  for (const overwrite of overwrites) {
+    const node = findNodeByName(topology, overwrite.node);
+    const by = findNodeByName(topology, overwrite.by);
+    const reader = new ShardReader(monitor, topology, { nodes: [node, by], named: undefined }, operation);
+    try {
+      if (await reader.mayOverwrite(by.id, node.id)) continue;
+      differing.add(node);
+      if (overwrite.needsConsent) losses.push(...(await lossOf(monitor, node, by, operation.signal)));
+    } catch (error) {
+      throw explained(text('{0} could not be checked', node.name), error);
+    } finally {
+      await reader.close();
+    }
+  }
+  refuseLoss(
+    operation,
+    losses,
+    nothingChanged(
+      text('It is unknown which node has the newer data. If you continue, a backup is made first.'),
+    ),
+  );
+  const remarks: Text[] = [];
+  for (const node of differing)
+    remarks.push(await backUp(monitor, topology, node, losses.length > 0, operation));
+  return remarks;
+}
+
+/** None if the other node has all of its keys. Whether its further keys were deleted here, only the backup can show. */
+async function lossOf(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  by: NodeSnapshot,
+  signal: AbortSignal,
+): Promise<Text[]> {
+  try {
+    const count = await reading(monitor, node, (own) =>
+      reading(monitor, by, (other) => countOwnKeys(own, other, signal)),
+    );
+    const loss = text(
+      '{0} would discard data that {1} does not have (keys: {2}).',
+      node.name,
+      by.name,
+      formatCount(count),
+    );
+    return count > 0 ? [loss] : [];
+  } catch (error) {
+    if (!(error instanceof Failure || error instanceof ServerError)) throw error;
+    const why = errorMessage(error);
+    return [
+      text(
+        '{0} would discard its data, which could not be compared with that of {1} ({2}).',
+        node.name,
+        by.name,
+        why,
+      ),
+    ];
+  }
+}
+
+/** @param isPromised whether the user has accepted the loss because there would be a backup */
+async function backUp(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  isPromised: boolean,
+  operation: OperationContext,
+): Promise<Text> {
+  try {
+    const { name } = await backUpNode(monitor, topology, node, operation);
+    return text('The previous data of {0} is in the backup “{1}”.', node.name, name);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    const loss = text('The previous data of {0} could not be backed up ({1}).', node.name, error.message);
+    if (isPromised)
+      throw new Failure(loss, {
+        next: nothingChanged(text('To go on without {0}, stop it.', node.name)),
+      });
+    refuseLoss(operation, [loss], text('Nothing was changed.'));
+    return loss;
+  }
+}

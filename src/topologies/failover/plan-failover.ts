@@ -1,0 +1,448 @@
+import { isLoadingData } from '../../core/model/answers/node-answers';
+import { hasLostEveryone } from '../../core/model/answers/peer-reports';
+import { isStopped } from '../../core/model/capabilities';
+import {
+  areComparable,
+  backupNotice,
+  hasAllWritesOf,
+  shareHistory,
+  wasLinkedLater,
+} from '../../core/model/copies/compare-replies';
+import { formatBytes } from '../../core/model/format';
+import { fullSyncOf } from '../../core/model/health/full-sync';
+import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
+import { isMajority, majorityOf } from '../../core/model/sizes';
+import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import {
+  isLocked,
+  keysOf,
+  lagBytes,
+  masterOf,
+  nodeAt,
+  observedRole,
+  offsetOf,
+  type Shard,
+  sentinelNodes,
+  topologyStructure,
+  votingMasters,
+} from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import { vitalMachines } from '../create/placement';
+import {
+  type Candidate,
+  type FailoverPlan,
+  nodeByRef,
+  nodeRef,
+  type PauseMethod,
+  PROMOTE,
+  type PromoteMethod,
+  type Promotion,
+  pauseMethodOf,
+  replicaOfCommand,
+  type SwitchPlan,
+  saveRoleCommand,
+  shown,
+  switchSteps,
+} from './failover-plan';
+import { newMasterRef } from './master-address';
+
+/** The replicas of a shard, the best successor first. Those that cannot take over come last, with the reason. */
+export function candidates(shard: Shard, snapshot: TopologySnapshot): Candidate[] {
+  return shard.replicas
+    .filter((n) => n.intended !== 'sentinel')
+    .map((node) => ({
+      node,
+      place: nodeRef(node),
+      lagBytes: lagBytes(node, snapshot),
+      unfit: unfitness(node, shard, snapshot),
+    }))
+    .sort(
+      (a, b) =>
+        Number(a.unfit !== undefined) - Number(b.unfit !== undefined) ||
+        Number(isNeverElected(a.node)) - Number(isNeverElected(b.node)) ||
+        (a.lagBytes ?? Number.MAX_SAFE_INTEGER) - (b.lagBytes ?? Number.MAX_SAFE_INTEGER) ||
+        offsetOf(b.node) - offsetOf(a.node),
+    );
+}
+
+/** The replica that takes over if the user does not choose one, among those that fit; undefined if there is none. */
+export const successorIn = (
+  shard: Shard,
+  snapshot: TopologySnapshot,
+  fits: (node: NodeSnapshot) => boolean = () => true,
+): Candidate | undefined =>
+  candidates(shard, snapshot).find(({ node, unfit }) => !unfit && !isNeverElected(node) && fits(node));
+
+/** `replica-priority 0` means that this replica becomes master only if a user chooses it. */
+export const isNeverElected = ({ answer }: NodeSnapshot): boolean =>
+  answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.priority === 0;
+
+function unfitness(node: NodeSnapshot, shard: Shard, snapshot: TopologySnapshot): Text | undefined {
+  if (node.answer.kind === 'unreachable' && node.answer.reason === 'loading')
+    return text('{0} is loading its data', node.name);
+  if (node.answer.kind !== 'data') return text('{0} is not responding', node.name);
+  const { replication } = node.answer;
+  if (replication.role !== 'replica' || !shard.master) return undefined;
+  if (masterOf(node, snapshot)?.id !== shard.master.id)
+    return text('{0} does not replicate {1} directly', node.name, shard.master.name);
+  if (replication.syncInProgress && fullSyncOf(node, snapshot) !== 'unlisted')
+    return text('{0} is still synchronizing', node.name);
+  if (replication.link === 'down')
+    return text('the replication link from {0} to its master is down', node.name);
+  return undefined;
+}
+
+/** The shard that a master or replica belongs to. Without a node, the only shard; undefined if there are several. */
+export function shardFor(snapshot: TopologySnapshot, nodeId: string | undefined): Shard | undefined {
+  const { shards } = topologyStructure(snapshot);
+  if (nodeId === undefined) return shards.length === 1 ? shards[0] : undefined;
+  return shards.find((s) => s.master?.id === nodeId || s.replicas.some((r) => r.id === nodeId));
+}
+
+/** Whether more than half of the masters with slots answer. Otherwise no replica can be elected. */
+function mostMastersAnswer(snapshot: TopologySnapshot): boolean {
+  const { shards } = topologyStructure(snapshot);
+  const alive = shards.filter((s) => s.master && observedRole(s.master) === 'master').length;
+  return isMajority(alive, shards.length);
+}
+
+/**
+ * Plans the handover of a master to a replica, or says why it is not possible and what can be done instead. Pure: the
+ * plan depends on the snapshot alone, so it can be shown before it is carried out.
+ * @param nodeId the replica to promote, or the master to hand over to its most up-to-date replica
+ */
+export function planFailover(snapshot: TopologySnapshot, nodeId?: string): FailoverPlan {
+  const shard = shardFor(snapshot, nodeId);
+  if (!shard)
+    return cannot(
+      text('Specify which master of {0} to fail over, or one of that master’s replicas', snapshot.name),
+    );
+  return planForShard(snapshot, shard, nodeId);
+}
+
+/** {@link planFailover} for a given shard. */
+export function planForShard(snapshot: TopologySnapshot, shard: Shard, nodeId?: string): FailoverPlan {
+  if (!shard.master) {
+    const locked = shard.replicas.filter(isLocked).map(({ name }) => name);
+    if (locked.length > 0)
+      return cannot(
+        text(
+          '{0} cannot be queried without a password: use {1}',
+          locked.join(', '),
+          userAction('enterPassword'),
+        ),
+      );
+    const chosen = shard.replicas.find((r) => r.id === nodeId && observedRole(r) === 'replica');
+    const ways = promotions(snapshot, shard, chosen);
+    const empty = ways.length === 0 && (chosen ? [chosen] : shard.replicas).find(awaitsData);
+    return {
+      kind: 'cannot',
+      why: empty
+        ? text('{0} has not received any data from its master yet', empty.name)
+        : text('The master is unavailable, so a planned failover is not possible'),
+      promotions: ways,
+    };
+  }
+  // A replica does not know about open slots. As master it would report migrated keys as missing instead of redirecting
+  // clients to the node that has them.
+  if (hasOpenSlots(shard.master))
+    return cannot(
+      text('{0} has partly migrated slots: finish or undo the migration first', shard.master.name),
+    );
+  const able = candidates(shard, snapshot);
+  const chosen = able.find((c) => c.node.id === nodeId) ?? able[0];
+  if (!chosen) return cannot(text('{0} has no replica', shard.master.name));
+  if (chosen.unfit) return cannot(chosen.unfit);
+  if (chosen.node.id !== nodeId && isNeverElected(chosen.node))
+    return cannot(
+      text('{0} has replica-priority 0: it becomes master only if you choose it', chosen.node.name),
+    );
+  if (snapshot.shape === 'cluster' && !mostMastersAnswer(snapshot)) {
+    return {
+      kind: 'cannot',
+      why: text('Most masters of the cluster are not responding, so no replica can be elected'),
+      promotions: promotions(snapshot, shard, chosen.node),
+    };
+  }
+  const obstacle = snapshot.shape === 'sentinel' ? sentinelObstacle(snapshot, shard.master) : undefined;
+  return obstacle ? cannot(obstacle) : planSwitch(snapshot, shard, shard.master, chosen.node);
+}
+
+/** Whether slots are being migrated from or to this master. */
+export const hasOpenSlots = ({ answer }: NodeSnapshot): boolean =>
+  answer.kind === 'data' && (answer.cluster?.open.length ?? 0) > 0;
+
+const cannot = (why: Text): FailoverPlan => ({ kind: 'cannot', why, promotions: [] });
+
+function planSwitch(
+  snapshot: TopologySnapshot,
+  shard: Shard,
+  master: NodeSnapshot,
+  chosen: NodeSnapshot,
+): FailoverPlan {
+  const pauseMethod = pauseMethodOf(snapshot, master);
+  if (!pauseMethod) return cannot(text('{0} is too old: it does not support REPLICAOF', master.name));
+  const sentinels = sentinelNodes(snapshot);
+  const others = shard.replicas.filter((r) => r.id !== chosen.id);
+  const isThere = (n: NodeSnapshot) => n.answer.kind === 'data' || n.answer.kind === 'sentinel';
+  const absent = [...others, ...sentinels].filter((n) => !isThere(n)).map(nodeRef);
+  const roles = {
+    method: methodFor(snapshot),
+    pauseMethod,
+    master: nodeRef(master),
+    to: newMasterRef(snapshot, chosen),
+    others: others.filter(isThere).map(nodeRef),
+    sentinels: sentinels.filter(isThere).map(nodeRef),
+    absent,
+  } as const;
+  return {
+    kind: 'failover',
+    ...roles,
+    steps: switchSteps(roles, monitoredName(snapshot), saveRoleCommand(snapshot)),
+    cost: [...cost(snapshot, roles), ...crowding(snapshot, master, chosen)],
+  };
+}
+
+function methodFor(snapshot: TopologySnapshot): SwitchPlan['method'] {
+  if (snapshot.shape === 'cluster') return 'clusterFailover';
+  if (snapshot.shape === 'replication') return 'switch';
+  return sentinelViews(snapshot).some((v) => v.view.otherSentinels.length > 0) ? 'announce' : 'monitor';
+}
+
+function pauseMethodOf(snapshot: TopologySnapshot, master: NodeSnapshot): PauseMethod | undefined {
+  return snapshot.shape === 'cluster' ? 'server' : pauseMethodOf(master);
+}
+
+/** The name of a sentinel that is running a failover; undefined if there is none. */
+export function failingOver(snapshot: TopologySnapshot): string | undefined {
+  return sentinelViews(snapshot).find(
+    ({ view }) =>
+      (view.failoverState || view.flags.includes('failover_in_progress')) && !isFutile(view, snapshot),
+  )?.node;
+}
+
+/** A sentinel that has only ever seen a replica knows nobody to promote, yet goes on holding elections. */
+function isFutile(view: SentinelView, snapshot: TopologySnapshot): boolean {
+  const monitored = nodeAt(snapshot, view.masterIp, view.masterPort);
+  // Elections are also futile if all addresses that the sentinel knows are outdated.
+  // But if its master's address is that of a stopped container, that master may come back.
+  if (!monitored?.container && hasLostEveryone(view)) return true;
+  return view.replicas.length === 0 && monitored !== undefined && observedRole(monitored) === 'replica';
+}
+
+/** What prevents the sentinels from agreeing on a new master. */
+function sentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
+  const views = sentinelViews(snapshot);
+  const locked = snapshot.nodes
+    .filter((n) => n.intended === 'sentinel' && isLocked(n))
+    .map(({ name }) => name);
+  if (locked.length > 0 && locked.length >= views.length)
+    return text(
+      '{0} cannot be queried without a password: use {1}',
+      locked.join(', '),
+      userAction('enterPassword'),
+    );
+  if (views.length === 0) return text('No sentinel is responding');
+  const busy = failingOver(snapshot);
+  if (busy !== undefined) return text('{0} is already failing over', busy);
+  // One sentinel may know the master by name, and another by its IP address.
+  const masters = views.map(
+    ({ view: { masterIp, masterPort } }) =>
+      nodeAt(snapshot, masterIp, masterPort)?.id ?? `${masterIp}:${masterPort}`,
+  );
+  if (new Set(masters).size > 1) return text('The sentinels disagree about the master');
+  const known = Math.max(...views.map((v) => v.view.otherSentinels.length + 1));
+  if (!isMajority(views.length, known))
+    return text('Only {0} of {1} sentinels are responding, which is not a majority', views.length, known);
+  const runId = master.answer.kind === 'data' && master.answer.server.runId;
+  return masters[0] === master.id || views[0]?.view.masterRunId === runId
+    ? undefined
+    : text('The sentinels report a different master');
+}
+
+function cost(
+  snapshot: TopologySnapshot,
+  { pauseMethod, absent }: Pick<SwitchPlan, 'pauseMethod' | 'absent'>,
+): Text[] {
+  const said = [
+    pauseMethod === 'refuse'
+      ? text(
+          'Until the replica has taken over, writes fail with NOREPLICAS, because this server cannot pause them',
+        )
+      : text('Writes pause until the replica has caught up and taken over'),
+    text('No acknowledged write is lost'),
+  ];
+  if (snapshot.shape !== 'cluster')
+    said.push(text('Connections to the old master are closed, so that clients reconnect to the new one'));
+  for (const ref of absent) {
+    const node = nodeByRef(snapshot, ref);
+    const stopped = node && node.intended !== 'sentinel' && isStopped({ nodes: [node] });
+    // The configuration file of a stopped node is changed instead, and a cluster node learns from the others.
+    if (node && isLoadingData(node))
+      said.push(text('The failover waits until {0} has loaded its data', ref.name));
+    else if (!stopped) said.push(text('{0} is not responding and is left unchanged', ref.name));
+  }
+  return said;
+}
+
+/** Warns if a failover puts so many masters on one machine of a Swarm that the cluster would stop without it. */
+function crowding(snapshot: TopologySnapshot, master: NodeSnapshot, chosen: NodeSnapshot): Text[] {
+  const before = votingMasters(snapshot);
+  const after = before.map((one) => (one.id === master.id ? chosen : one));
+  const needed = majorityOf(before.length);
+  if (vitalMachines(before, needed).length > 0) return [];
+  return vitalMachines(after, needed).map((machine) =>
+    text(
+      'After the failover, machine {0} runs so many masters that the cluster stops if that machine fails',
+      machine,
+    ),
+  );
+}
+
+/**
+ * Whether a replica has nothing yet because its first synchronization is not complete. As master it would make all
+ * others empty too, including the old master. A server that has no position in its master's stream reports 0 or 1.
+ */
+export const awaitsData = ({ answer }: NodeSnapshot): boolean =>
+  answer.kind === 'data' &&
+  answer.server.keys === 0 &&
+  answer.replication.role === 'replica' &&
+  answer.replication.link === 'down' &&
+  answer.replication.offset <= 1;
+
+/**
+ * How each responding replica (or only the chosen one) could become master when a regular failover is not possible, the
+ * most up-to-date first. Those that have not received any data yet are left out. In a cluster this takes a vote (FORCE)
+ * if enough masters are left to vote, and a TAKEOVER only if not.
+ */
+export function promotions(
+  snapshot: TopologySnapshot,
+  shard: Shard,
+  chosen: NodeSnapshot | undefined,
+): Promotion[] {
+  const alive = shard.replicas.filter((n) => n.answer.kind === 'data' && !awaitsData(n));
+  const aheadOf = (node: NodeSnapshot) => alive.filter((other) => !hasAllWritesOf(node, other));
+  const isOutdated = (node: NodeSnapshot) =>
+    aheadOf(node).some((other) => hasAllWritesOf(other, node) || wasLinkedLater(other, node));
+  const isOneHistory = alive.every((a) => alive.every((b) => shareHistory(a, b) && areComparable(a, b)));
+  // Offsets of unrelated replication ids cannot be compared. Key counts can: a node with 5 keys cannot hold another's 8.
+  const byData = (a: NodeSnapshot, b: NodeSnapshot) =>
+    isOneHistory
+      ? offsetOf(b) - offsetOf(a)
+      : Number(isOutdated(a)) - Number(isOutdated(b)) || keysOf(b) - keysOf(a);
+  return alive
+    .filter((n) => chosen === undefined || n.id === chosen.id)
+    .sort((a, b) => Number(isNeverElected(a)) - Number(isNeverElected(b)) || byData(a, b))
+    .map((n) => promotion(snapshot, shard, n, alive));
+}
+
+function promotion(
+  snapshot: TopologySnapshot,
+  shard: Shard,
+  node: NodeSnapshot,
+  alive: readonly NodeSnapshot[],
+): Promotion {
+  const related = alive.filter((other) => shareHistory(node, other) && areComparable(node, other));
+  const behindBytes = Math.max(0, ...related.map((other) => offsetOf(other) - offsetOf(node)));
+  const overwritten = alive.filter((other) => !hasAllWritesOf(node, other));
+  const unrelated = overwritten.filter((other) => !related.includes(other) && !wasLinkedLater(node, other));
+  const save = saveRoleCommand(snapshot);
+  const method = promoteMethodFor(snapshot);
+  const family = [...shard.replicas, ...(shard.master ? [shard.master] : [])].filter((n) => n.id !== node.id);
+  const sentinels = sentinelNodes(snapshot);
+  const others = family.filter((n) => n.answer.kind === 'data').map(nodeRef);
+  const old = masterOf(node, snapshot);
+  // Cluster nodes learn from each other who is master, so only here could the old master come back as a second one.
+  const isSilent = method === 'promote' && old && old.answer.kind !== 'data' && !isStopped({ nodes: [old] });
+  const fenced = old && isSilent && old.container ? nodeRef(old) : undefined;
+  const to = newMasterRef(snapshot, node);
+  return {
+    method,
+    to,
+    others,
+    sentinels: sentinels.filter((n) => n.answer.kind === 'sentinel').map(nodeRef),
+    absent: family.filter((n) => n.answer.kind !== 'data').map(nodeRef),
+    fenced,
+    behindBytes,
+    overwrites: overwritten.map((other) => ({
+      node: other.id,
+      by: node.id,
+      needsConsent: unrelated.includes(other),
+    })),
+    steps:
+      method === 'promote'
+        ? [
+            ...(fenced
+              ? [
+                  {
+                    what: text(
+                      'Kill {0}, because it might otherwise come back as a second master',
+                      fenced.name,
+                    ),
+                    node: fenced.name,
+                    commands: [`docker kill ${old?.container?.name}`],
+                  },
+                ]
+              : []),
+            { what: text('{0} becomes master', to.name), node: to.name, commands: shown([PROMOTE, save]) },
+            ...others.map((o) => ({
+              what: text('{0} follows {1}', o.name, to.name),
+              node: o.name,
+              commands: shown([replicaOfCommand(to), save]),
+            })),
+          ]
+        : [
+            {
+              what: text('{0} becomes master', to.name),
+              node: to.name,
+              commands: [`CLUSTER FAILOVER ${method.toUpperCase()}`],
+            },
+          ],
+    givesUp: [
+      ...givesUp(method, node, behindBytes, unrelated),
+      ...backupNotice(overwritten.map(({ name }) => name)),
+    ],
+  };
+}
+
+function promoteMethodFor(snapshot: TopologySnapshot): PromoteMethod {
+  if (snapshot.shape !== 'cluster') return 'promote';
+  return mostMastersAnswer(snapshot) ? 'force' : 'takeover';
+}
+
+function givesUp(
+  method: PromoteMethod,
+  node: NodeSnapshot,
+  behindBytes: number,
+  unrelated: readonly NodeSnapshot[],
+): Text[] {
+  const said = [text('Writes that the old master acknowledged but had not sent to {0} are lost', node.name)];
+  if (behindBytes > 0)
+    said.push(
+      text('{0} is missing {1} of data that another replica has', node.name, formatBytes(behindBytes)),
+    );
+  else if (unrelated.length === 0)
+    said.push(text('No responding replica is more up to date than {0}', node.name));
+  for (const { name } of unrelated)
+    said.push(
+      text(
+        '{0} and {1} have different replication histories, so their offsets do not show which is newer',
+        node.name,
+        name,
+      ),
+    );
+  if (method === 'force')
+    said.push(
+      text(
+        'FORCE: the old master is not asked to pause writes and send its remaining data; the other masters still vote',
+      ),
+    );
+  if (method === 'takeover')
+    said.push(
+      text(
+        'TAKEOVER: no vote takes place. If the rest of the cluster is alive elsewhere and elects another master, one of the two loses its writes',
+      ),
+    );
+  return said;
+}

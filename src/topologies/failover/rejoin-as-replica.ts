@@ -1,0 +1,106 @@
+import type { Engine } from '../../core/docker/engine';
+import { replaceFile } from '../../core/docker/files/file-owners';
+import { readPlainFile } from '../../core/docker/files/files';
+import { isLoadingData } from '../../core/model/answers/node-answers';
+import { withChange } from '../../core/model/config/edit';
+import { saveObstacle } from '../../core/model/config/saving';
+import { errorMessage } from '../../core/model/failure';
+import type { NodeRef } from '../../core/model/node-ref';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { userAction } from '../../core/model/user-actions';
+import type { NodeControl } from '../../core/monitor/roles';
+import { readStartup } from '../../core/startup/read-startup';
+import { readStartConfigs } from '../nodes/start-config';
+import type { StepLog } from './switch-roles';
+
+interface Rejoining {
+  /** Nodes that could not be reconfigured: paused, unreachable, or without a writable configuration file. */
+  readonly untold: readonly NodeRef[];
+  /** Restores the configuration of the others. @throws Failure */
+  undo(): Promise<void>;
+}
+
+/**
+ * Reconfigures stopped nodes to start as replicas of the new master; an old master would otherwise return as a second
+ * one. Failures are only logged.
+ */
+export async function rejoinAsReplicas(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  absent: readonly NodeRef[],
+  master: NodeRef,
+  steps: StepLog,
+): Promise<Rejoining> {
+  const untold: NodeRef[] = [];
+  const restores: (() => Promise<void>)[] = [];
+  const engine = await monitor.connect();
+  for (const ref of absent) {
+    const node = topology.nodes.find((n) => n.id === ref.id);
+    const stopped = node?.container?.state === 'exited' || node?.container?.state === 'created';
+    try {
+      const restore =
+        node &&
+        stopped &&
+        (await mayRewrite(monitor, topology, ref, master)) &&
+        (await rewrite(engine, node.container.id, master));
+      if (restore) {
+        restores.push(restore);
+        steps.note(text('{0} will come back as a replica', ref.name));
+        continue;
+      }
+    } catch (error) {
+      monitor.log.warn(`${ref.name}: ${errorMessage(error)}`);
+    }
+    untold.push(ref);
+  }
+  const undo = async () => {
+    for (const restore of restores) await restore();
+  };
+  return { untold, undo };
+}
+
+/** Remarks on the nodes that could not be told of the new master, because they were loading. */
+export const leftLoading = ({ nodes }: TopologySnapshot, absent: readonly NodeRef[]): Text[] =>
+  nodes
+    .filter((node) => isLoadingData(node) && absent.some(({ id }) => id === node.id))
+    .map(({ name }) =>
+      text(
+        '{0} was loading its data, so it does not follow the new master yet. When it is done, use {1}.',
+        name,
+        userAction('repair'),
+      ),
+    );
+
+/** A file that others use would make them replicas too, and one that the command overrides has no effect. */
+async function mayRewrite(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeRef,
+  master: NodeRef,
+): Promise<boolean> {
+  if (topology.origin !== 'discovered') return true;
+  const start = (await readStartConfigs(monitor, topology)).get(node.id);
+  const obstacle =
+    start && saveObstacle(start, [{ name: 'replicaof', value: `${master.ip} ${master.port}` }]);
+  return obstacle !== 'shared' && obstacle !== 'overridden';
+}
+
+/**
+ * @returns a function that restores the old file; undefined when there was none to change
+ * @throws Failure when the file cannot be written
+ */
+async function rewrite(
+  engine: Engine,
+  containerId: string,
+  master: NodeRef,
+): Promise<(() => Promise<void>) | undefined> {
+  const { configFile } = await readStartup(engine, containerId);
+  const file = configFile && (await readPlainFile(engine, containerId, configFile));
+  if (!file) return undefined;
+  const put = (content: Buffer) => replaceFile(engine, containerId, configFile, file, content);
+  // latin1 preserves every byte: a password may not be valid UTF-8.
+  const change = { remove: ['replicaof'], add: [`replicaof ${master.ip} ${master.port}`] };
+  await put(Buffer.from(withChange(file.content.toString('latin1'), change), 'latin1'));
+  return () => put(file.content);
+}

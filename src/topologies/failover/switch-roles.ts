@@ -1,0 +1,370 @@
+import { assertChecks, type Check } from '../../core/model/checks';
+import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import type { NodeRef } from '../../core/model/node-ref';
+import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
+import { parseInfo } from '../../core/model/parse/info';
+import { nothingChanged } from '../../core/model/partly-done';
+import { render, type Text, text } from '../../core/model/text';
+import { userAction } from '../../core/model/user-actions';
+import { NoRoute } from '../../core/redis/dial';
+import { isLoading, NoReply, ServerError } from '../../core/redis/reply';
+import { poll, retry } from '../../core/wait';
+import { type FailoverNode, roleOf } from '../nodes/node-handle';
+import type { WritePause } from '../nodes/pause-writes';
+import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
+import { pauseUntilSynced } from './catch-up';
+import {
+  DROP_CLIENTS,
+  type FailoverOutcome,
+  PROMOTE,
+  RELEASE,
+  type RedisCommand,
+  replicaOfCommand,
+  type SwitchPlan,
+} from './failover-plan';
+import type { SaveRoles } from './save-roles';
+
+/**
+ * The switch does not start with less of the write pause left than this, because demotion and promotion must both fit
+ * in. In ms.
+ */
+const MARGIN_MS = 900;
+
+export interface FailoverOptions {
+  /** A last check of the replica, while writes are paused and it has caught up. If it throws, nothing is changed. */
+  readonly vet?: (() => Promise<void>) | undefined;
+  /**
+   * Leaves the old master's clients connected, as a changed DNS name would. It is a replica before writes resume, so they
+   * get READONLY. Only for drills: many clients never recover from that.
+   */
+  readonly keepClients?: boolean | undefined;
+}
+
+export interface FailoverContext extends FailoverOptions {
+  readonly plan: SwitchPlan;
+  readonly master: FailoverNode;
+  readonly to: FailoverNode;
+  readonly others: readonly FailoverNode[];
+  readonly steps: StepLog;
+  readonly log: Log;
+  /** Whether the new master is expected to accept writes. */
+  readonly isWritable: boolean;
+  readonly saveRoles: SaveRoles;
+  /** Called once the replica has confirmed that it is master. After that, there is no way back. */
+  readonly onPromoted: () => void;
+}
+
+/**
+ * The role switch itself: pause writes, wait until the replica is in sync, make the old master follow it, promote it,
+ * inform the sentinels, disconnect the old master's clients, and save the new roles. Between demotion and promotion no
+ * node accepts writes, so this process may stall at any point without a write being lost. Until the replica is master
+ * every step is reversible and is undone on failure; after that there is no way back.
+ * @param equalWithinMs how long writes may be paused for the replica to catch up, in ms
+ * @param prepare prepares informing the sentinels; called when only an unresponsive server can still stop the switch.
+ *   The function it returns informs them and does not throw; it is awaited before clients are disconnected to look for
+ *   the new master
+ * @returns how long writes were paused, in ms; no byte is lost, or the switch was undone
+ * @throws Failure, Cancelled, and connection errors before the promotion
+ */
+export async function switchRoles(
+  context: FailoverContext,
+  equalWithinMs: number,
+  signal: AbortSignal,
+  prepare?: () => Promise<() => Promise<void>>,
+): Promise<{ heldMs: number; lostBytes: number }> {
+  const { plan, master, to, others, steps, log, keepClients } = context;
+  const pause = await pauseUntilSynced(master, to, plan.pauseMethod, equalWithinMs, signal, log);
+  let released: number;
+  let following: Promise<PromiseSettledResult<void>[]> | undefined;
+  try {
+    steps.note(text('{0} has received everything that {1} acknowledged', to.name, master.name));
+    await context.vet?.();
+    throwIfCancelled(signal);
+    assertPauseTimeLeft(pause, master);
+    const tell = await prepare?.();
+    await demote(master, to);
+    await promoteOrTakeBack(master, to, pause);
+    context.onPromoted();
+    steps.note(text('{0} is master', to.name));
+    following = Promise.allSettled(others.map((o) => redirect(o, to)));
+    // Sentinels immediately query the nodes they are told about. The old master must already report its new role: a
+    // sentinel that still sees the old one needs 10 s to agree.
+    await tell?.();
+    const last = [...(keepClients ? [] : [DROP_CLIENTS]), ...(plan.pauseMethod === 'pause' ? [RELEASE] : [])];
+    if (last.length > 0)
+      await sendUntilAccepted(master, last, (cause) => new NotFollowing(master, to, cause));
+    released = performance.now();
+    steps.note(
+      keepClients
+        ? text('{0} follows the new master; clients stay connected to the old master', master.name)
+        : text('{0} follows the new master; its clients reconnect to the new master', master.name),
+    );
+  } finally {
+    await pause.release();
+    // Also if a node does not follow: otherwise, the others would return to their old roles when they restart.
+    if (following) {
+      await following;
+      steps.remarks.push(...(await context.saveRoles(to, [master, ...others])));
+    }
+  }
+  for (const outcome of await following) if (outcome.status === 'rejected') throw outcome.reason;
+  return { heldMs: released - pause.since, lostBytes: 0 };
+}
+
+/**
+ * Refuses to start a switch when the write pause is about to expire: this process may not have been scheduled for a
+ * while.
+ * @throws Failure
+ */
+function assertPauseTimeLeft(pause: WritePause, master: FailoverNode): void {
+  if (pause.until - performance.now() > MARGIN_MS) return;
+  throw new Failure(text('Writes could not be paused long enough on {0}', master.name), {
+    next: nothingChanged(text('{0} is still the master.', master.name)),
+    remedies: ['retry'],
+  });
+}
+
+/** After this time without a confirmation, the replica is asked for its role. In ms. */
+const PROMOTE_MS = 300;
+
+const ASK_MS = 400;
+
+/** After the promotion there is no way back, so commands to the other nodes are repeated for this long. In ms. */
+const INSIST_MS = 10_000;
+
+/** No node accepts writes until the old master is master again, so this is retried for longer. In ms. */
+const TAKE_BACK_MS = 30_000;
+
+/** How long a replica that may still become a second master is waited for, in ms. Clients can write meanwhile. */
+const FROZEN_MS = 30_000;
+
+/**
+ * Promotes a replica. If it does not respond, it is asked once more for its role; if that fails too, it counts as not
+ * promoted, and the old master stays.
+ * @throws Failure
+ */
+export async function makeMaster(replica: FailoverNode): Promise<void> {
+  try {
+    const [reply, role] = await replica.order([PROMOTE, ['ROLE']], PROMOTE_MS);
+    if (reply instanceof ServerError) throw reply;
+    if (Array.isArray(role) && role[0] === 'master') return;
+    throw new NoReply(`it reports the role ${Array.isArray(role) ? String(role[0]) : String(role)}`);
+  } catch (error) {
+    if (error instanceof LockLost) throw error;
+    const now = await roleOf(replica, ASK_MS).catch((again: unknown) => errorMessage(again));
+    if (now === 'master') return;
+    throw new Failure(text('{0} did not become master', replica.name), {
+      why: errorMessage(error),
+      next: text(
+        'The old master is still the master. When {0} responds again, check that it is still replicating.',
+        replica.name,
+      ),
+      remedies: ['showLog'],
+      cause: error,
+    });
+  }
+}
+
+/** A master that has not confirmed its demotion within this time is made master again. In ms. */
+const DEMOTE_MS = 500;
+
+/** The replica's missing bytes may still be in transit when its master disconnects from it. In ms. */
+const ARRIVES_MS = 100;
+
+/**
+ * Makes the master follow its replica, which is not promoted yet: from now on no node accepts writes. If the write
+ * pause expired early, the master may have accepted writes in its last moment. Either the replica has received them, or
+ * the demotion is undone.
+ * @throws Failure when the old master remains
+ */
+async function demote(master: FailoverNode, to: FailoverNode): Promise<void> {
+  try {
+    const commands = [replicaOfCommand(to.place), ['INFO', 'replication']];
+    const replies = await master.order(commands, DEMOTE_MS);
+    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    const last = Number(parseInfo(String(replies.at(-1))).get('master_repl_offset'));
+    const lacks = () => offsetOf(to).then((offset) => last - offset);
+    const bytes = await poll(lacks, (found) => found <= PING_BYTES, { timeoutMs: ARRIVES_MS, everyMs: 2 });
+    if (bytes <= PING_BYTES) return;
+    throw new NoReply(`${to.name} lacks ${bytes} bytes of its last moment`);
+  } catch (error) {
+    if (error instanceof LockLost) throw error;
+    await takeBack(master, to);
+    throw new Failure(text('{0} could not be failed over', master.name), {
+      why: errorMessage(error),
+      next: nothingChanged(text('{0} is still the master.', master.name)),
+      remedies: ['retry', 'showLog'],
+      cause: error,
+    });
+  }
+}
+
+/**
+ * How much of the replication stream a replica has applied, in bytes, whether its link is up or not.
+ * @throws NoRoute, NoReply, ServerError
+ */
+async function offsetOf(replica: FailoverNode): Promise<number> {
+  const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], ASK_MS)));
+  return Number(info.get('slave_repl_offset') ?? 0);
+}
+
+/** @throws Failure when the replica did not become master; the old one is master again */
+async function promoteOrTakeBack(master: FailoverNode, to: FailoverNode, pause: WritePause): Promise<void> {
+  try {
+    await makeMaster(to);
+  } catch (error) {
+    if (error instanceof LockLost) throw error;
+    await takeBack(master, to);
+    await pause.release();
+    const isRefused = error instanceof Failure && error.cause instanceof ServerError;
+    // A frozen replica executes its promotion when it wakes up, and would then remain as a second master.
+    if (!isRefused) await redirect(to, master, FROZEN_MS);
+    throw error;
+  }
+}
+
+/** Makes the old master master again. @throws LockLost, Failure */
+const takeBack = (master: FailoverNode, to: FailoverNode) =>
+  sendUntilAccepted(master, [PROMOTE], (cause) => leaderless(master, to, cause), TAKE_BACK_MS);
+
+/** Makes a replica follow the master. @param forMs how long to repeat it @throws LockLost, Failure */
+export async function redirect(
+  replica: FailoverNode,
+  master: FailoverNode,
+  forMs = INSIST_MS,
+): Promise<void> {
+  await sendUntilAccepted(
+    replica,
+    [replicaOfCommand(master.place)],
+    (cause) => new NotFollowing(replica, master, cause),
+    forMs,
+  );
+}
+
+/** Repeats commands that a node must receive until it confirms them. @throws LockLost, Failure */
+async function sendUntilAccepted(
+  node: FailoverNode,
+  commands: readonly RedisCommand[],
+  otherwise: (cause: unknown) => Failure,
+  forMs = INSIST_MS,
+) {
+  const order = async () => {
+    const replies = await node.order(commands, 1000);
+    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    return replies;
+  };
+  const mayPass = (error: unknown): boolean =>
+    error instanceof NoReply || error instanceof NoRoute || isLoading(error);
+  return retry(order, mayPass, { timeoutMs: forMs, everyMs: 20 }).catch((error: unknown) => {
+    throw error instanceof LockLost ? error : otherwise(error);
+  });
+}
+
+/** The master was demoted and cannot be reached to undo that. */
+const leaderless = (master: FailoverNode, to: FailoverNode, cause: unknown): Failure =>
+  new Failure(
+    text('{0} is not responding, and may be following {1}, which is not a master', master.name, to.name),
+    {
+      why: errorMessage(cause),
+      next: text(
+        'No write was lost. When {0} is responding again, repair the problem that is reported.',
+        master.name,
+      ),
+      remedies: ['showLog'],
+      cause,
+    },
+  );
+
+/** A node could not be made to follow the master. */
+export class NotFollowing extends Failure {
+  readonly node: NodeRef;
+
+  constructor(node: FailoverNode, master: FailoverNode, cause: unknown) {
+    super(text('{0} is now master, but {1} is not replicating from it', master.name, node.name), {
+      why: errorMessage(cause),
+      next: isLoading(cause)
+        ? text(
+            '{0} was loading its data, so it does not follow the new master yet. When it is done, use {1}.',
+            node.name,
+            userAction('repair'),
+          )
+        : text(
+            'Stop {0} until it can be reconfigured, because any writes that it accepts will be lost.',
+            node.name,
+          ),
+      remedies: ['showLog'],
+      cause,
+    });
+    this.node = node.place;
+  }
+}
+
+/**
+ * The heartbeat that a master adds to its replication stream every 10 s: `*1\r\n$4\r\nPING\r\n`. Every write is longer.
+ * Bytes.
+ */
+const PING_BYTES = 14;
+
+/** How much of the 100 ms that writers may wait is available for the replica to catch up. */
+const EQUAL_WITHIN_MS = 50;
+
+/** Fails over a replication group without sentinels. @throws Failure, Cancelled */
+export async function failOverReplication(
+  context: FailoverContext,
+  signal: AbortSignal,
+): Promise<Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>> {
+  const switched = await switchRoles(context, EQUAL_WITHIN_MS, signal);
+  const checks = await proveRoles(context.to, [context.master, ...context.others], context.isWritable);
+  assertChecks(checks);
+  context.steps.note(text('Every replica follows {0}', context.to.name));
+  return { ...switched, checks };
+}
+
+/**
+ * How long replicas may take to follow, and sentinels and nodes to agree, in ms. A full synchronization may be needed.
+ */
+export const SETTLE_MS = 20_000;
+
+/**
+ * Checks that there is exactly one master, that every participating replica follows it, and that writes reach the
+ * replicas.
+ */
+export async function proveRoles(
+  master: FailoverNode,
+  replicas: readonly FailoverNode[],
+  isWritable: boolean,
+): Promise<Check[]> {
+  const one = checkUntil(text('{0} is the only master', master.name), SETTLE_MS, NEVER, async () => {
+    const roles = await Promise.all(
+      [master, ...replicas].map(async (a) => ({ a, role: await roleOf(a, 1000) })),
+    );
+    return {
+      passed: roles.every(({ a, role }) => (role === 'master') === (a.place.id === master.place.id)),
+      evidence: roles.map(({ a, role }) => `${a.name}: ${role}`),
+    };
+  });
+  const links = await Promise.all([one, proveLinks(master, replicas, SETTLE_MS, NEVER)]);
+  if (!isWritable) return links;
+  return [...links, await proveWrite(master, replicas, undefined, SETTLE_MS, NEVER)];
+}
+
+/** Reports each step as it happens and logs it with its time. */
+export class StepLog {
+  /** What the outcome has to mention. */
+  readonly remarks: Text[] = [];
+  readonly #began = performance.now();
+  readonly #operation: OperationContext;
+  readonly #log: Log;
+
+  constructor(operation: OperationContext, log: Log) {
+    this.#operation = operation;
+    this.#log = log;
+  }
+
+  note(what: Text): void {
+    const atMs = Math.round((performance.now() - this.#began) * 10) / 10;
+    this.#log.debug(`${atMs} ms: ${render(what)}`);
+    this.#operation.step(what);
+  }
+}

@@ -1,0 +1,221 @@
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { NodeRef } from '../../core/model/node-ref';
+import type { OperationContext } from '../../core/model/operation-context';
+import { clusterView } from '../../core/model/parse/cluster-nodes';
+import type {
+  ClusterView,
+  IntendedRole,
+  JoiningNode,
+  NodeSnapshot,
+  TopologySnapshot,
+} from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { containerOf, hostOf, observedRole } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
+import { NodeConnection } from '../../core/redis/connection';
+import { NoRoute } from '../../core/redis/dial';
+import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
+
+/** A node as operations use it: its identity, the address its peers reach it at, and a connection to its server. */
+export interface NodeHandle {
+  readonly name: string;
+  /** Empty for a server outside the engine, whose connection has no route either. */
+  readonly containerId: string;
+  readonly role: IntendedRole;
+  readonly shard: number | undefined;
+  /** Its machine, on a Swarm. */
+  readonly machine?: string | undefined;
+  /** Address on the topology's network. */
+  readonly address: string;
+  readonly port: number;
+  /**
+   * Other addresses its peers may know it by, as `host:port`. Discovered topologies may use published ports or host
+   * names.
+   */
+  readonly alsoAt?: readonly string[];
+  readonly connection: NodeConnection;
+  /** Why its container has exited, from the server's last output; undefined while it runs. */
+  readonly postMortem: () => Promise<string | undefined>;
+}
+
+/** Whether `place` (`host:port`) refers to this node. */
+export const isAt = ({ address, port, alsoAt }: NodeHandle, place: string): boolean =>
+  place === `${address}:${port}` || (alsoAt?.includes(place) ?? false);
+
+/**
+ * The address peers reach a node at. A container on the host network has no IP of its own, so its alias is used
+ * instead.
+ */
+export const addressForPeers = ({ address, port, alsoAt }: NodeHandle): string =>
+  address === '' ? (alsoAt?.[0] ?? `:${port}`) : `${address}:${port}`;
+
+export const isData = (m: NodeHandle) => m.role !== 'sentinel';
+
+/**
+ * The role that a server reports right now: `master`, `slave` or `sentinel`.
+ * @throws NoRoute, NoReply, ServerError
+ */
+export async function roleOf(
+  { connection }: Pick<NodeHandle, 'connection'>,
+  timeoutMs?: number,
+): Promise<string> {
+  const reply = await connection.run(['ROLE'], timeoutMs);
+  return String(Array.isArray(reply) ? reply[0] : reply);
+}
+
+/** Whether a server could not be reached, did not reply, or refused a command. */
+export const isServerTrouble = (error: unknown): error is NoRoute | NoReply | ServerError =>
+  error instanceof NoRoute || error instanceof NoReply || error instanceof ServerError;
+
+/**
+ * Wraps a connection or server error in a Failure that names the interrupted operation: such errors say what went
+ * wrong, but not what was being attempted. Failures, cancellations and defects are returned unchanged.
+ */
+export function explained(what: Text, error: unknown): unknown {
+  if (!isServerTrouble(error)) return error;
+  const where = error instanceof NoReply && error.node ? `${error.node}: ` : '';
+  return new Failure(what, {
+    why: where + errorMessage(error),
+    remedies: ['retry', 'showLog'],
+    cause: error,
+  });
+}
+
+/** Handles for all nodes of a topology. @throws Failure when a node has disappeared in the meantime */
+export function nodeHandles(monitor: ServerAccess, topology: TopologySnapshot): Promise<NodeHandle[]> {
+  return Promise.all(
+    topology.nodes.map(async (n) => ({
+      name: n.name,
+      containerId: n.container?.id ?? '',
+      role: n.intended,
+      shard: n.shard,
+      machine: n.container?.machine,
+      address: hostOf(n) ?? '',
+      port: n.port,
+      ...(n.addresses ? { alsoAt: n.addresses } : {}),
+      connection: await monitor.connectionTo(n.id),
+      postMortem: () => monitor.postMortem(n),
+    })),
+  );
+}
+
+/** A node's view of the cluster. @throws NoRoute, NoReply, ServerError */
+export async function readClusterView(node: NodeHandle): Promise<ClusterView> {
+  return viewIn(
+    node,
+    await node.connection.batch([
+      ['CLUSTER', 'NODES'],
+      ['CLUSTER', 'INFO'],
+    ]),
+  );
+}
+
+/** The same, from the replies to CLUSTER NODES and CLUSTER INFO. @throws ServerError, Failure */
+export function viewIn({ name }: NodeHandle, replies: readonly (Reply | ServerError)[]): ClusterView {
+  for (const reply of replies) if (reply instanceof ServerError) throw reply;
+  const view = clusterView(String(replies[0]), String(replies[1]));
+  if (!view) throw new Failure(text('{0} did not return a readable cluster state', name));
+  return view;
+}
+
+/**
+ * Opens a connection for a single purpose. On a shared connection, a paused write would block every command queued
+ * after it, and SELECT would affect all users. The caller closes it.
+ * @throws Failure when the node is gone
+ */
+export function ownConnection(
+  monitor: ServerAccess,
+  { id, name }: Pick<NodeSnapshot, 'id' | 'name'>,
+  clientName?: string,
+): NodeConnection {
+  const target = monitor.targetTo(id);
+  if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+  return new NodeConnection({ ...target, clientName });
+}
+
+/** A node that takes part in a failover, with its reference in the plan. */
+export interface FailoverNode extends NodeHandle {
+  readonly place: NodeRef;
+  /**
+   * Sends commands that change who is master. Proves the topology lock first: two windows doing this at once could
+   * create two masters.
+   * @throws LockLost, NoRoute, NoReply
+   */
+  readonly order: (
+    commands: readonly (readonly string[])[],
+    timeoutMs: number,
+  ) => Promise<(Reply | ServerError)[]>;
+}
+
+/** Returns a function that resolves the node references of a plan. @throws Failure when a node no longer exists */
+export async function connectNodes(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+  { proveLock }: OperationContext,
+): Promise<(ref: NodeRef) => FailoverNode> {
+  const nodes = await nodeHandles(monitor, topology);
+  const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
+  return (ref) => {
+    const node = byId.get(ref.id);
+    if (!node) throw new Failure(text('Node {0} no longer exists.', ref.name));
+    const order: FailoverNode['order'] = async (commands, timeoutMs) => {
+      await proveLock?.();
+      return node.connection.batch(commands, timeoutMs);
+    };
+    return { ...node, alsoAt: [...(node.alsoAt ?? []), `${ref.ip}:${ref.port}`], place: ref, order };
+  };
+}
+
+/**
+ * Opens the connections before writes are paused: connecting through a tunnel takes longer than writers may be kept
+ * waiting.
+ * @throws NoRoute, NoReply, ServerError
+ */
+export async function openConnections(actors: readonly FailoverNode[]): Promise<void> {
+  await Promise.all(actors.map((a) => a.connection.run(['PING'])));
+}
+
+/** A node that is being removed: how its peers know it, and what it leaves behind on the engine. */
+export interface RemovedNode {
+  readonly name: string;
+  readonly role: IntendedRole;
+  readonly ip: string | undefined;
+  readonly port: number;
+  readonly containerId: string;
+  readonly volume: string | undefined;
+}
+
+export const leaverOf = (node: NodeSnapshot | JoiningNode): RemovedNode => ({
+  name: node.name,
+  role: node.intended,
+  ip: hostOf(node),
+  port: node.port,
+  containerId: containerOf(node).id,
+  volume: node.container?.volumeName,
+});
+
+/** Handles for the nodes that respond and are not being removed, with the roles they reported. */
+export async function remainingNodes(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+  removed: readonly RemovedNode[] = [],
+): Promise<NodeHandle[]> {
+  const gone = new Set(removed.map((l) => l.containerId));
+  const nodes = topology.nodes.filter((n) => observedRole(n) !== undefined && !gone.has(containerOf(n).id));
+  const members = await nodeHandles(monitor, { ...topology, nodes });
+  const roles = new Map(nodes.map((n) => [containerOf(n).id, observedRole(n)]));
+  return members.map((m) => ({ ...m, role: roles.get(m.containerId) ?? m.role }));
+}
+
+/** @throws Failure unless exactly one of them is master */
+export function singleMaster(nodes: readonly NodeHandle[]): NodeHandle {
+  const [master, ...more] = nodes.filter((m) => m.role === 'master');
+  if (!master || more.length > 0)
+    throw new Failure(
+      text(
+        '{0} nodes claim to be master, but there must be exactly one master',
+        master ? more.length + 1 : 0,
+      ),
+    );
+  return master;
+}

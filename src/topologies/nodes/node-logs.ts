@@ -1,0 +1,84 @@
+import type { Application } from '../../core/application';
+import { followLogs, readLogTail } from '../../core/docker/containers/logs';
+import { maskOutput } from '../../core/known-passwords';
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { ContainerNode, NodeSnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { hasContainer } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
+
+/** How many lines of a log are read unless the user says otherwise. */
+export const LOG_LINES = 1000;
+
+export interface NodeLog {
+  readonly node: string;
+  /** Whole lines. Secrets are masked: a server that rejects a line of its configuration prints it in full. */
+  readonly text: string;
+}
+
+/** Reads the end of the nodes' logs, also of stopped ones. @throws Failure, Cancelled */
+export async function readNodeLogs(
+  { monitor }: Application,
+  nodes: readonly NodeSnapshot[],
+  tail: number,
+  signal: AbortSignal,
+): Promise<NodeLog[]> {
+  const lines = linesToRead(tail);
+  const engine = await monitor.connect();
+  await learnPasswords(monitor, nodes);
+  const logs: NodeLog[] = [];
+  for (const { name, container } of onePerContainer(nodes))
+    logs.push({ node: name, text: maskOutput(await readLogTail(engine, container.id, lines, signal)) });
+  return logs;
+}
+
+/** Follows the nodes' logs until all have exited or the signal is aborted. @throws Failure, Cancelled */
+export async function followNodeLogs(
+  { monitor }: Application,
+  nodes: readonly NodeSnapshot[],
+  tail: number,
+  signal: AbortSignal,
+  onLog: (log: NodeLog) => void,
+): Promise<void> {
+  const count = linesToRead(tail);
+  const engine = await monitor.connect();
+  await learnPasswords(monitor, nodes);
+  await Promise.all(
+    onePerContainer(nodes).map(({ name, container }) => {
+      const onData = (lines: string): void => onLog({ node: name, text: maskOutput(lines) });
+      return followLogs(engine, container.id, { tail: count, signal, onData, onEnd() {} });
+    }),
+  );
+}
+
+/** Reads the nodes' logins, which nothing has needed yet if they are stopped. A log is also shown if that fails. */
+export async function learnPasswords(monitor: ServerAccess, nodes: readonly NodeSnapshot[]): Promise<void> {
+  for (const { id, name } of nodes)
+    try {
+      await monitor.targetTo(id)?.login?.();
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      monitor.log.warn(`the password of ${name} cannot be masked: ${errorMessage(error)}`);
+    }
+}
+
+/** More lines than any log has, and few enough for every engine. */
+const ALL_LINES = 2 ** 31 - 1;
+
+/** As for Docker, a negative number means all lines. @throws Failure if an untyped caller has passed no number of lines */
+export function linesToRead(tail: number): number {
+  const lines = Number(tail);
+  if (Math.trunc(lines) !== lines)
+    throw new Failure(text('“{0}” must be {1}.', 'tail', text('a whole number')));
+  return lines < 0 ? ALL_LINES : Math.min(lines, ALL_LINES);
+}
+
+/** Servers in one container share their log. */
+const onePerContainer = (nodes: readonly NodeSnapshot[]): ContainerNode[] =>
+  nodes
+    .filter(hasContainer)
+    .filter((node) => nodes.find((n) => n.container?.id === node.container.id) === node);
+
+/** @param named whether each line begins with the name of its node */
+export const logLines = (log: NodeLog, named: boolean): string[] =>
+  (log.text.match(/[^\r\n]+/g) ?? []).map((line) => (named ? `${log.node} | ${line}` : line));

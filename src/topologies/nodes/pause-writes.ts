@@ -1,0 +1,101 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import { parseInfo } from '../../core/model/parse/info';
+import { text } from '../../core/model/text';
+import { ServerError } from '../../core/redis/reply';
+import {
+  type PauseMethod,
+  pauseCommands,
+  RELEASE,
+  refuseCommands,
+  WRITE_PAUSE_MS,
+} from '../failover/failover-plan';
+import type { FailoverNode } from './node-handle';
+
+/** Resuming writes must not fail, so it is tried this often, at this interval. */
+const RELEASE_TRIES = 20;
+
+const RELEASE_EVERY_MS = 100;
+
+/** A pause of the writes on a master. It lasts until released, or until it expires. */
+export interface WritePause {
+  /** When the pause began (performance.now(), ms). */
+  readonly since: number;
+  /** When the pause may expire (performance.now(), ms). Counted from before the request, so it is never too late. */
+  readonly until: number;
+  /** The master's replication offset after writes stopped, in bytes. */
+  readonly offset: number;
+  readonly replicationId: string;
+  /**
+   * Resumes writes; harmless when they are not paused. Never throws: if it fails, the pause expires by itself or the
+   * failure is logged.
+   */
+  release(): Promise<void>;
+}
+
+type PausedMaster = Pick<FailoverNode, 'name' | 'connection'>;
+
+/**
+ * Pauses writes on a master.
+ * @param ms when the pause expires by itself
+ * @throws NoRoute, NoReply, ServerError; writes are then not paused, or the pause expires by itself
+ */
+export async function pauseWrites(
+  master: PausedMaster,
+  how: PauseMethod,
+  log: Log,
+  ms: number = WRITE_PAUSE_MS,
+  replyMs = 500,
+): Promise<WritePause> {
+  const undo = how === 'refuse' ? await presentRule(master) : [RELEASE];
+  const since = performance.now();
+  const release = () => surely(master, undo, log);
+  try {
+    const replies = await master.connection.batch(
+      [...pauseCommands(how, ms), ['INFO', 'replication']],
+      replyMs,
+    );
+    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    const info = parseInfo(String(replies.at(-1)));
+    // The snapshot behind the plan may be a second old.
+    if (info.get('role') !== 'master') throw new Failure(text('{0} is no longer the master', master.name));
+    return {
+      since,
+      until: how === 'pause' ? since + ms : Number.POSITIVE_INFINITY,
+      offset: Number(info.get('master_repl_offset')),
+      replicationId: info.get('master_replid') ?? '',
+      release,
+    };
+  } catch (error) {
+    await release();
+    throw error;
+  }
+}
+
+/** The commands that restore the current `min-replicas-*` settings. */
+async function presentRule(master: PausedMaster): Promise<ReturnType<typeof refuseCommands>> {
+  const value = async (name: string) => {
+    const reply = await master.connection.run(['CONFIG', 'GET', name]);
+    return Array.isArray(reply) ? String(reply[1] ?? '0') : '0';
+  };
+  return refuseCommands(await value('min-replicas-to-write'), await value('min-replicas-max-lag'));
+}
+
+async function surely(
+  master: PausedMaster,
+  commands: readonly (readonly string[])[],
+  log: Log,
+): Promise<void> {
+  for (let i = 0; i < RELEASE_TRIES; i++) {
+    try {
+      const replies = await master.connection.batch(commands, 500);
+      for (const reply of replies)
+        if (reply instanceof ServerError) log.warn(`${master.name}: ${reply.message}`);
+      return;
+    } catch (error) {
+      log.warn(`${master.name}: writes could not be resumed: ${errorMessage(error)}`);
+      await sleep(RELEASE_EVERY_MS);
+    }
+  }
+}

@@ -1,0 +1,74 @@
+import {
+  aclCommands,
+  differingSettings,
+  parseUsers,
+  type ServerSettings,
+} from '../../core/model/config/server-settings';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import type { NodeConnection } from '../../core/redis/connection';
+import { isLoading, ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+
+type ServerKind = 'data' | 'sentinel';
+
+const CONFIG: Readonly<Record<ServerKind, readonly string[]>> = {
+  data: ['CONFIG'],
+  sentinel: ['SENTINEL', 'CONFIG'],
+};
+
+/** Reads the settings and ACL users that a server has now. @throws NoRoute, NoReply; ServerError while it loads */
+export async function readSettings(
+  connection: NodeConnection,
+  kind: ServerKind = 'data',
+): Promise<ServerSettings> {
+  const [config, users] = await connection.batch([
+    [...CONFIG[kind], 'GET', '*'],
+    ['ACL', 'LIST'],
+  ]);
+  if (isLoading(config)) throw config;
+  return {
+    config: fieldsOf(config),
+    users: Array.isArray(users) ? parseUsers(users.map(String)) : undefined,
+  };
+}
+
+/** Names of settings, and `user NAME` or `role NAME` for ACL entries. */
+interface AppliedSettings {
+  readonly changed: readonly string[];
+  /** What still differs, with the server's error. */
+  readonly refused: readonly { readonly name: string; readonly why: string }[];
+}
+
+/**
+ * Changes the settings and ACL users that differ from the wanted ones, and reads them back. Does not save them.
+ * @param skip settings to leave as they are
+ * @throws NoRoute, NoReply, ServerError
+ */
+export async function applySettings(
+  connection: NodeConnection,
+  wanted: ServerSettings,
+  skip: (name: string) => boolean = () => false,
+  kind: ServerKind = 'data',
+): Promise<AppliedSettings> {
+  const pending = async (): Promise<Map<string, string[]>> => {
+    const present = await readSettings(connection, kind);
+    const commands = new Map<string, string[]>();
+    for (const name of differingSettings(wanted, present))
+      if (!skip(name)) commands.set(name, [...CONFIG[kind], 'SET', name, wanted.config?.get(name) ?? '']);
+    // Users come last, because `requirepass` replaces the passwords of the default user.
+    for (const [name, command] of aclCommands(wanted, present)) commands.set(name, command);
+    return commands;
+  };
+  const commands = await pending();
+  if (commands.size === 0) return { changed: [], refused: [] };
+  const names = [...commands.keys()];
+  const replies = await connection.batch([...commands.values()], timeLimits.stalledReply);
+  const left = await pending();
+  return {
+    changed: names.filter((name) => !left.has(name)),
+    refused: [...left.keys()].map((name) => {
+      const reply = replies[names.indexOf(name)];
+      return { name, why: reply instanceof ServerError ? reply.message : 'the server reports another value' };
+    }),
+  };
+}

@@ -1,0 +1,94 @@
+import { Failure, throwIfCancelled } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import { type Text, text } from '../../core/model/text';
+import { poll } from '../../core/wait';
+import { reportingWait } from './report-wait';
+
+/** Returned by a test while its condition is not met yet; says which node is still missing what. */
+export class NotYet {
+  constructor(readonly because: string) {}
+}
+
+interface WaitOptions {
+  readonly signal: AbortSignal;
+  /** ms */
+  readonly timeoutMs: number;
+  /** Polling interval in ms; default 25 */
+  readonly everyMs?: number;
+  /** What the user can do after a timeout. */
+  readonly next?: Text;
+  /** If given, a wait that lasts is reported as a step, with what is still missing. */
+  readonly step?: OperationContext['step'];
+  /** The text of that step, if what is awaited does not read as one. */
+  readonly shown?: Text;
+}
+
+/**
+ * Polls until the test returns something other than NotYet.
+ * @throws Failure on timeout, with what was awaited and the last NotYet
+ * @throws Cancelled as soon as the signal is aborted
+ */
+export function waitUntil<T>(what: Text, test: () => Promise<T | NotYet>, options: WaitOptions): Promise<T> {
+  const { step, shown = what } = options;
+  return step
+    ? reportingWait(step, shown, (because) => pollOrFail(what, test, options, because))
+    : pollOrFail(what, test, options);
+}
+
+async function pollOrFail<T>(
+  what: Text,
+  test: () => Promise<T | NotYet>,
+  options: WaitOptions,
+  because?: (cause: string) => void,
+): Promise<T> {
+  const { signal, timeoutMs, everyMs = 25, next } = options;
+  const look = async (): Promise<T | NotYet> => {
+    throwIfCancelled(signal);
+    const found = await test();
+    if (found instanceof NotYet) because?.(found.because);
+    return found;
+  };
+  const last = await poll(look, (found) => !(found instanceof NotYet), { timeoutMs, everyMs, signal });
+  if (!(last instanceof NotYet)) return last;
+  throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(timeoutMs / 1000)), {
+    why: last.because,
+    ...(next && { next }),
+    remedies: ['retry', 'showLog'],
+  });
+}
+
+/**
+ * Runs `act` on all items, at most `limit` at a time. After an error no further item is started, the running ones are
+ * awaited, and the first error is thrown: nothing continues in the background.
+ */
+export async function forEachLimit<T>(
+  items: readonly T[],
+  limit: number,
+  act: (item: T) => Promise<void>,
+): Promise<void> {
+  const errors: unknown[] = [];
+  const waiting = [...items];
+  const worker = async () => {
+    for (let item = waiting.shift(); item !== undefined && errors.length === 0; item = waiting.shift()) {
+      try {
+        await act(item);
+      } catch (error) {
+        errors.push(error);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, worker));
+  if (errors.length > 0) throw errors[0];
+}
+
+/**
+ * Waits until every promise has settled, then throws the first error. Unlike with Promise.all, nothing continues in the
+ * background.
+ */
+export async function settleAll<T>(under: Iterable<Promise<T>>): Promise<T[]> {
+  const ended = await Promise.allSettled(under);
+  return ended.map((r) => {
+    if (r.status === 'rejected') throw r.reason;
+    return r.value;
+  });
+}

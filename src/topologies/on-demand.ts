@@ -1,0 +1,8 @@
+// What every command may need, and hardly any does. One import() for all of it keeps the bundler from splitting the rest
+// into many small files.
+
+export { importIntoTopology } from './backup/backup';
+export { findData } from './backup/data-sources';
+export { imageForSources } from './backup/image-for-sources';
+export { endLeftLockouts } from './backup/lockout/admit-clients';
+export { loadTopologyFile } from './topology-file/load-topology-file';

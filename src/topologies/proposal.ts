@@ -1,0 +1,46 @@
+import { LossRefused } from '../core/model/loss';
+import type { OperationContext } from '../core/model/operation-context';
+import type { Text } from '../core/model/text';
+
+/** What a user reads before agreeing to a change. */
+export interface Question {
+  readonly title: Text;
+  /** The consequences, one sentence each. */
+  readonly remarks: readonly Text[];
+  /** What will be done, line by line. */
+  readonly lines: readonly Text[];
+  /** What a dialog shows until the user asks for details: a sentence or two, and every loss. By default, the remarks. */
+  readonly brief?: readonly Text[];
+}
+
+/** Leaves out the remarks that have the template of a routine one. Whatever a plan adds later thus stays visible. */
+export const without = (remarks: readonly Text[], ...routine: readonly Text[]): Text[] =>
+  remarks.filter(({ key }) => !routine.some((one) => one.key === key));
+
+/**
+ * A use case that has been planned, but has not changed anything. A dry run prints it, the editor and the tools have it
+ * confirmed, and the API and the library run it at once.
+ */
+export interface Proposal<Result> extends Question {
+  /**
+   * The checks of the servers with which `run` begins. They change nothing, but take too long for every plan.
+   * @throws LossRefused, Failure, Cancelled
+   */
+  check?(operation: OperationContext): Promise<unknown>;
+  /** @param report gets updates that are too frequent for a log. @throws Failure, Cancelled */
+  run(operation: OperationContext, report?: (line: Text) => void): Promise<Result>;
+}
+
+/** The loss for which a proposal's checks would refuse it now. @throws Failure if it cannot run at all; Cancelled */
+export async function foreseenLoss(
+  proposal: Proposal<unknown>,
+  operation: OperationContext,
+): Promise<Text | undefined> {
+  try {
+    await proposal.check?.({ ...operation, acceptLoss: false });
+    return undefined;
+  } catch (error) {
+    if (error instanceof LossRefused) return error.what;
+    throw error;
+  }
+}

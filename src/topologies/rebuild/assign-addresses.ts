@@ -1,0 +1,82 @@
+import { editFile } from '../../core/docker/containers/start-server';
+import type { Engine } from '../../core/docker/engine';
+import { readFile } from '../../core/docker/files/files';
+import { networkAddresses } from '../../core/docker/networks/networks';
+import { hostAddresses, isInSubnet } from '../../core/model/addresses/subnets';
+import { couldBeNodeAddress } from './former-addresses';
+import { CLUSTER_FILE, configurationFile } from './left-nodes';
+import { type Mention, mentionsIn, ownAddressIn, withAddresses } from './node-files';
+
+/** A node, with or without a container of its own. */
+export interface Addressee {
+  readonly port: number;
+  readonly isSentinel: boolean;
+  /** The id of a container that has its volume. */
+  readonly access: string;
+  /** The address that its container was given. */
+  readonly address: string | undefined;
+  /** Its server runs, so it keeps its address, and its files are not ours to change. */
+  readonly isUp: boolean;
+}
+
+/**
+ * Gives each node an address in a network, and puts the addresses into the files of those that do not run. A node keeps
+ * the one that the others know, unless the network has another subnet now. The addresses of servers outside
+ * the topology stay as they are. May be repeated.
+ * @param reserved addresses of other stopped containers
+ * @returns the addresses by port
+ * @throws Failure, Cancelled
+ */
+export async function assignAddresses(
+  engine: Engine,
+  network: string,
+  nodes: readonly Addressee[],
+  reserved: readonly (string | undefined)[],
+  signal: AbortSignal,
+): Promise<Map<number, string>> {
+  const { subnet, gateway, held } = await networkAddresses(engine, network, signal);
+  const files = nodes.flatMap((node) =>
+    [configurationFile(node.isSentinel), ...(node.isSentinel ? [] : [CLUSTER_FILE])].map((path) => ({
+      node,
+      path,
+    })),
+  );
+  const contents = [];
+  for (const file of files)
+    contents.push({
+      ...file,
+      content: (await readFile(engine, file.node.access, file.path, signal))?.toString() ?? '',
+    });
+  const known = [
+    ...nodes.map(({ address }) => address),
+    ...reserved,
+    ...contents.map(({ content }) => ownAddressIn(content)),
+  ].flatMap((address) => address || []);
+  const isNode = ({ node, path }: (typeof files)[number], { address, port }: Mention): boolean =>
+    // Each node has its own port. So if the node on 7001 has `replicaof 10.0.0.5 7001`, that server is not one of ours.
+    (port !== node.port || path === CLUSTER_FILE) && couldBeNodeAddress(address, subnet, known);
+  const mentions = contents.flatMap((file) => mentionsIn(file.content).filter((one) => isNode(file, one)));
+
+  const assigned = new Map<number, string>();
+  const taken = new Set([gateway, ...held, ...reserved]);
+  const offer = (port: number, address: string | undefined): void => {
+    if (!address || assigned.has(port) || taken.has(address) || !isInSubnet(address, subnet)) return;
+    assigned.set(port, address);
+    taken.add(address);
+  };
+  for (const { port, address, isUp } of nodes) {
+    if (isUp && address) assigned.set(port, address);
+    else offer(port, address);
+  }
+  for (const { port, address } of mentions)
+    if (nodes.some((node) => node.port === port)) offer(port, address);
+  const nth = hostAddresses(subnet, gateway);
+  for (const { port } of nodes) for (let i = 0; !assigned.has(port); i++) offer(port, nth(i));
+
+  for (const file of files.filter(({ node }) => !node.isUp)) {
+    const edit = (content: string) =>
+      withAddresses(content, (mention) => (isNode(file, mention) ? assigned.get(mention.port) : undefined));
+    await editFile(engine, file.node.access, file.path, edit, signal);
+  }
+  return assigned;
+}

@@ -1,0 +1,82 @@
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { dataNodeCount, type Spec } from '../../core/model/spec';
+import { text } from '../../core/model/text';
+import type { Provisioner } from '../../core/monitor/roles';
+import { choosePorts } from '../create/choose-ports';
+import { createTopology, type LoadData } from '../create/create-topology';
+import { secretsFor } from '../create/new-secrets';
+import { releasePorts } from '../create/release-ports';
+import { portRange } from '../create/spec-summary';
+import { removeByLabel } from '../removal/remove-topology';
+import { assertCreatorGone, specOfUnused } from './unused-remains';
+
+const portsOf = (spec: Spec): string =>
+  [
+    portRange(spec.firstPort, dataNodeCount(spec)),
+    ...(spec.shape === 'sentinel' ? [portRange(spec.firstSentinelPort, spec.sentinels)] : []),
+  ].join(', ');
+
+/** What is asked of a topology that is created again. */
+interface SecondAttempt {
+  /** By default, what it was going to be. */
+  readonly spec?: Spec | undefined;
+  /** Identifies the topology file that asks for it. */
+  readonly file?: string;
+  /** Generated if it is needed and omitted. */
+  readonly password?: string | undefined;
+  readonly prepareSeed?: () => Promise<LoadData | undefined>;
+  /** Refuses a spec whose required ports are taken. It is called once the first attempt has released its own. */
+  readonly assertPorts?: () => Promise<void>;
+}
+
+/**
+ * Finishes a creation that was killed before all containers existed, by beginning again under the same id. It cannot be
+ * continued, because its passwords and addresses were only in the memory of its process.
+ * @returns false, having changed nothing, if the topology is in another state, may hold data, or lacks its seed
+ * @throws Failure, Cancelled
+ */
+export async function createAgain(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+  { spec: wanted, file, password, prepareSeed, assertPorts }: SecondAttempt = {},
+): Promise<boolean> {
+  const { id, name, state, nodes, missing } = topology;
+  if (state !== 'partial') return false;
+  // Before its first container exists, a creation that is running looks the same.
+  await assertCreatorGone(monitor, topology);
+  const hasOnlyNetwork = nodes.length === 0 && !missing;
+  const planned = hasOnlyNetwork ? wanted : await specOfUnused(monitor, topology, operation);
+  if (!planned) return false;
+  // What can still be refused comes before anything is removed.
+  const spec = wanted ?? planned;
+  const secrets = secretsFor(spec, password);
+  const loadData = await prepareSeed?.();
+  if (spec.seeded && !loadData) return false;
+  operation.step(
+    text(
+      'The creation of {0} was interrupted before the topology had any data, so it is being created again',
+      name,
+    ),
+  );
+  const engine = await monitor.connect();
+  await operation.proveLock?.();
+  await releasePorts(engine, () => removeByLabel(engine, id, operation.proveLock), operation.signal);
+  monitor.credentials.forget(id);
+  await monitor.refresh();
+  const origin = { id, file: file || topology.file, loadData };
+  await assertPorts?.();
+  const placed = await choosePorts(engine, spec);
+  await createTopology(monitor, placed, secrets, operation, origin);
+  if (portsOf(placed) !== portsOf(spec))
+    (operation.onRemark ?? operation.step)(
+      text(
+        'The ports that {0} was to have ({1}) are not all free, so it has {2} instead.',
+        name,
+        portsOf(spec),
+        portsOf(placed),
+      ),
+    );
+  return true;
+}

@@ -1,0 +1,168 @@
+import { holderIn } from '../../core/docker/containers/container-row';
+import { listTopologyContainers, removeContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { listLocalImages } from '../../core/docker/images/images';
+import { openVolume } from '../../core/docker/volumes/volume-access';
+import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
+import { Failure } from '../../core/model/failure';
+import { NEWEST_REDIS } from '../../core/model/images/official-images';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { sharesNetwork } from '../../core/model/spec';
+import { text } from '../../core/model/text';
+import { containerOf } from '../../core/model/topology';
+import { wasConnected } from '../../core/monitor/listing/completion-marks';
+import type { NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
+import { readNodeVolume } from '../../core/stored/node-volumes';
+import { recoverLabels, specFromFiles } from '../../core/stored/recover-labels';
+import { markComplete } from '../create/create-topology';
+import { nodeSpecs } from '../create/plan-topology';
+import { fetchImage } from '../servers/inspect-image';
+import { imageFor, imageForData, knownImages } from './choose-image';
+import { coverAddresses } from './cover-addresses';
+import { createAgain } from './create-again';
+import { type LeftNode, readLeftNode, setSyncSnapshotAside } from './left-nodes';
+import {
+  createNodes,
+  inOwnAddresses,
+  inSharedNetwork,
+  provideNetwork,
+  type RebuildContext,
+  settingsOf,
+} from './recreate-parts';
+
+/**
+ * Creates the network and the containers that were removed from a topology, around the volumes that are left. Starts
+ * nothing and changes no data, so it can be interrupted and repeated. If the network or its holder is missing, no node
+ * may be running. A topology that never had data is created again instead.
+ * @param suggestedImage for a topology of which nothing records the image
+ * @throws Failure, Cancelled
+ */
+export async function rebuildTopology(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+  suggestedImage?: string,
+): Promise<void> {
+  assertOwnName(monitor, topology);
+  if (await createAgain(monitor, topology, operation)) return;
+  const engine = await monitor.connect();
+  const opened: string[] = [];
+  try {
+    const left = await readLeftNodes(engine, topology, opened, operation);
+    assertFinished(topology, left);
+    const rows = (await listTopologyContainers(engine)).filter(
+      ({ labels }) => labels?.topology === topology.id,
+    );
+    const images = await knownImages(engine, topology);
+    if (images.length === 0) images.push(await imageForData(engine, left, suggestedImage, operation.signal));
+    const [image = NEWEST_REDIS] = images;
+    const spec = topology.spec ?? specFromFiles(topology.name, image, left);
+    const owner = { topology: topology.id, name: topology.name, file: topology.file };
+    const labels = recoverLabels(
+      owner,
+      spec,
+      left,
+      rows.flatMap((row) => row.labels ?? []),
+      nodeSpecs,
+    );
+    const nodes = [];
+    for (const [i, node] of left.entries()) {
+      const own = labels[i];
+      if (own) nodes.push({ ...node, labels: own, image: await imageFor(engine, node, images, operation) });
+    }
+    const holder = holderIn(await listTopologyContainers(engine), topology.id);
+    const settings = await settingsOf(monitor, left, rows, holder);
+    const rebuild: RebuildContext = { engine, owner, spec, image, settings, rows, holder, nodes, operation };
+    await operation.proveLock?.();
+    for (const node of nodes) await setSyncSnapshotAside(engine, node, node.image, operation);
+    const networkId = await provideNetwork(rebuild);
+    await createNodes(
+      rebuild,
+      await (sharesNetwork(spec) ? inSharedNetwork : inOwnAddresses)(rebuild, networkId),
+    );
+  } finally {
+    for (const id of opened) await removeContainer(engine, id);
+    // Without containers, the topology seemed to have no passwords.
+    monitor.credentials.forget(topology.id);
+    await monitor.relistAfterwards();
+  }
+  if (topology.state !== 'complete') await markAll(monitor, topology.id);
+  await coverAddresses(monitor, topology.id, operation);
+}
+
+/** A second topology of the same name may have been created while the containers of the first were gone. */
+function assertOwnName({ store }: TopologyReader, { id, name }: TopologySnapshot): void {
+  const other = store.topologies.find(
+    (one) => one.origin === 'created' && one.name === name && one.id !== id && one.nodes.length > 0,
+  );
+  if (!other) return;
+  throw new Failure(text('{0} cannot be rebuilt: another topology has the same name', name), {
+    why: `${id}, ${other.id}`,
+    next: text(
+      'Its data stays in its volumes. To get this data back, first back up the other topology and then remove it. Removing the other topology deletes that topology’s data.',
+    ),
+  });
+}
+
+/** The missing nodes: data nodes by port, then sentinels. @param opened receives the containers to remove afterwards */
+async function readLeftNodes(
+  engine: Engine,
+  topology: TopologySnapshot,
+  opened: string[],
+  operation: OperationContext,
+): Promise<LeftNode[]> {
+  const rows = await listTopologyVolumes(engine, operation.signal);
+  const volumes = (topology.missing?.nodes ?? []).flatMap(({ remains }) =>
+    rows.flatMap((row) => (row.name === remains.volumeName && readNodeVolume(row)) || []),
+  );
+  if (volumes.length === 0) return [];
+  const image =
+    (await knownImages(engine, topology))[0] ??
+    (await listLocalImages(engine, operation.signal))[0] ??
+    NEWEST_REDIS;
+  await fetchImage(engine, image, operation);
+  const found: LeftNode[] = [];
+  for (const volume of volumes) {
+    operation.step(text('Reading the volume of {0}', volume.node));
+    const access = await openVolume(engine, volume, image, operation.signal);
+    opened.push(access);
+    const node = await readLeftNode(engine, volume, access, operation.signal);
+    if (node.configuration === '' && node.addition !== undefined && !node.isMarked && !node.server) {
+      // An addition was interrupted before any server used this volume.
+      await operation.proveLock?.();
+      await removeContainer(engine, access);
+      await removeVolume(engine, volume.volume);
+    } else found.push(node);
+  }
+  return found;
+}
+
+/** @throws Failure unless the topology's creation was finished, and each node still has its configuration */
+function assertFinished({ id, name, state, spec }: TopologySnapshot, left: readonly LeftNode[]): void {
+  const shows = ({ isMarked, configuration }: LeftNode) =>
+    isMarked || (!spec?.seeded && wasConnected(configuration));
+  if (state !== 'complete' && !left.some(shows)) {
+    throw new Failure(text('{0} cannot be rebuilt: its creation was never finished', name), {
+      next: text('Remove it, which deletes its data, and create it again.'),
+      remedies: ['removeTopology'],
+      about: id,
+    });
+  }
+  const bare = left.find(({ configuration, port }) => configuration === '' || port === undefined);
+  if (!bare) return;
+  throw new Failure(text('{0} cannot be rebuilt: its volume has no configuration file', bare.node), {
+    next: text(
+      'Copy what you need from the volume {0}, then remove that volume to continue without this node.',
+      bare.volume,
+    ),
+  });
+}
+
+/** The node that had the mark may be gone for good. */
+async function markAll(monitor: NodeControl, id: string): Promise<void> {
+  const { state, nodes = [] } = monitor.store.get(id) ?? {};
+  if (state === 'complete') return;
+  await markComplete(await monitor.connect(), nodes.map(containerOf));
+  await monitor.relist();
+}

@@ -1,0 +1,126 @@
+/** What a creation leaves behind if it is killed early, and whether that is worth keeping. */
+
+import { listTopologyContainers, removeContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { readBeginning } from '../../core/docker/files/files';
+import { LABEL } from '../../core/docker/labels';
+import { listTopologyNetworks } from '../../core/docker/networks/networks';
+import { openVolume } from '../../core/docker/volumes/volume-access';
+import { listAllLeaseVolumes, listTopologyVolumes } from '../../core/docker/volumes/volumes';
+import { readAnnouncement } from '../../core/locks/announcement';
+import { isWorkOn } from '../../core/locks/work-lease';
+import { DATA_DIR } from '../../core/model/config/node-paths';
+import { Failure } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { Spec } from '../../core/model/spec';
+import { text } from '../../core/model/text';
+import { isUp } from '../../core/model/topology';
+import { wasConnected } from '../../core/monitor/listing/completion-marks';
+import type { NodeControl } from '../../core/monitor/roles';
+import { readNodeVolume } from '../../core/stored/node-volumes';
+import { releasePorts } from '../create/release-ports';
+import { removeByLabel } from '../removal/remove-topology';
+import { fetchImage } from '../servers/inspect-image';
+import { knownImages } from './choose-image';
+import { type LeftNode, readLeftNode } from './left-nodes';
+
+/**
+ * What a topology was to become, if its creation ended before its nodes were connected, and none of them has any data.
+ * Changes nothing.
+ * @returns undefined if that is not certain
+ * @throws Failure, Cancelled
+ */
+export async function specOfUnused(
+  monitor: NodeControl,
+  { id, state, spec }: TopologySnapshot,
+  operation: OperationContext,
+): Promise<Spec | undefined> {
+  if (state !== 'partial' || !spec) return undefined;
+  const engine = await monitor.connect();
+  const topology = await monitor.query(id);
+  if (engine.absentMachines.length > 0 || topology.nodes.some(({ container }) => container?.machineIsAway))
+    return undefined;
+  const volumes = (await listTopologyVolumes(engine, operation.signal))
+    .flatMap((row) => readNodeVolume(row) ?? [])
+    .filter((volume) => volume.topology === id);
+  // The sizes in the snapshot's spec count only what is left.
+  const planned = volumes.find(({ labels }) => labels?.spec)?.labels?.spec ?? spec;
+  if (topology.nodes.some(({ name }) => !volumes.some(({ node }) => node === name))) return undefined;
+  const [image = spec.image] = await knownImages(engine, topology);
+  await fetchImage(engine, image, operation);
+  for (const volume of volumes) {
+    const node = topology.nodes.find(({ name }) => name === volume.node);
+    const access = node?.container?.id ?? (await openVolume(engine, volume, image, operation.signal));
+    try {
+      const left = await readLeftNode(engine, volume, access, operation.signal);
+      if (await mayBeUsed(engine, left, node, operation.signal)) return undefined;
+    } finally {
+      if (!node) await removeContainer(engine, access);
+    }
+  }
+  return planned;
+}
+
+/** Where servers keep their data unless their configuration says otherwise. */
+const DATA_FILES = ['dump.rdb', 'appendonly.aof', 'appendonlydir/appendonly.aof.manifest'];
+
+async function mayBeUsed(
+  engine: Engine,
+  { isMarked, isSentinel, addition, configuration, server, access }: LeftNode,
+  node: NodeSnapshot | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (isMarked || addition !== undefined) return true;
+  if (isSentinel) return false;
+  if (wasConnected(configuration)) return true;
+  // A server writes its append-only file as soon as it starts, so it is asked instead.
+  if (node && isUp(node))
+    return node.answer.kind !== 'data' || node.answer.server.loading || node.answer.server.keys > 0;
+  if (server) return true;
+  for (const file of DATA_FILES)
+    if (await readBeginning(engine, access, `${DATA_DIR}/${file}`, signal)) return true;
+  return false;
+}
+
+/** Takes some seconds if the creator was killed only a moment ago. @throws Failure if it is still at work */
+export async function assertCreatorGone(
+  monitor: NodeControl,
+  { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
+): Promise<void> {
+  const leases = await listAllLeaseVolumes(await monitor.connect());
+  const hasEnded = await monitor.endedWork(id);
+  const names = leases
+    .filter(({ labels }) => !readAnnouncement(labels[LABEL.leaseHolder]))
+    .map(({ labels }) => labels[LABEL.lease] ?? '');
+  if (names.some((lease) => isWorkOn(id, lease) && !hasEnded(lease)))
+    throw new Failure(text('{0} is still being created', name), { next: text('Wait until it is ready.') });
+}
+
+/**
+ * Removes the network of a creation that was killed before it created a node. Such a topology is not listed at
+ * first, but its network takes the name.
+ * @throws Failure, Cancelled
+ */
+export async function removeUnusedNetwork(
+  monitor: NodeControl,
+  name: string,
+  { signal, step }: OperationContext,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const network = (await listTopologyNetworks(engine, signal)).find((one) => one.name === name);
+  // Machines of a Swarm that do not respond may have its nodes.
+  if (!network || engine.absentMachines.length > 0) return;
+  step(text('Checking whether another operation on {0} is still running', name));
+  const id = network.labels[LABEL.topology] ?? '';
+  await assertCreatorGone(monitor, { id, name });
+  const [containers, volumes] = await Promise.all([
+    listTopologyContainers(engine),
+    listTopologyVolumes(engine),
+  ]);
+  const hasNodes =
+    containers.some(({ labels }) => labels?.topology === id) ||
+    volumes.some(({ labels }) => labels[LABEL.topology] === id);
+  // The container that holds a shared network may exist already.
+  if (!hasNodes) await releasePorts(engine, () => removeByLabel(engine, id), signal);
+}

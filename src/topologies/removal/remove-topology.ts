@@ -1,0 +1,121 @@
+import { type ContainerRow, holderIn } from '../../core/docker/containers/container-row';
+import { listTopologyContainers, removeContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { engineTrouble } from '../../core/docker/engine-errors';
+import { LABEL } from '../../core/docker/labels';
+import { listTopologyNetworks, removeNetwork } from '../../core/docker/networks/networks';
+import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
+import { revokeWork } from '../../core/locks/work-lease';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { machinesOf } from '../../core/model/machines';
+import type { OperationContext } from '../../core/model/operation-context';
+import { text } from '../../core/model/text';
+import type { NodeControl } from '../../core/monitor/roles';
+import { forEachLimit, settleAll } from '../nodes/wait';
+
+/** Only what is on machines of a Swarm that do not respond is left of a topology. */
+export class PartlyRemoved extends Failure {
+  constructor(topology: string, machines: readonly string[], cause: unknown) {
+    const names = machines.join(', ');
+    super(text('{0} was removed, except for its parts on {1}', topology, names), {
+      why: errorMessage(cause),
+      next: text(
+        'The rest is removed when {1} responds again, if VS Code is still open. Otherwise, remove {0} again.',
+        topology,
+        names,
+      ),
+      cause,
+    });
+  }
+}
+
+/**
+ * Removes a topology and everything that belongs to it: containers, volumes with their data, networks. Not cancellable;
+ * after a failure, running it again continues where it stopped.
+ * @throws PartlyRemoved, Failure
+ */
+export async function removeTopology(
+  monitor: NodeControl,
+  topologyId: string,
+  operation: OperationContext,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const topology = monitor.store.get(topologyId);
+  if (topology?.origin === 'discovered') {
+    throw new Failure(text('{0} was created elsewhere, so it cannot be removed here', topology.name), {
+      next: text('Remove its containers with the tool that created them.'),
+    });
+  }
+  try {
+    await removeByLabel(engine, topologyId, async (name) => {
+      await operation.proveLock?.();
+      operation.step(text('Removing {0}', name));
+    });
+  } catch (error) {
+    await monitor.relistAfterwards();
+    const { name = '', nodes = [] } = monitor.store.get(topologyId) ?? {};
+    const machines = machinesOf(nodes);
+    const isReached = nodes.some(({ container }) => !container?.machineIsAway);
+    if (machines.length === 0 || isReached || engineTrouble(error) === undefined) throw error;
+    throw new PartlyRemoved(name, machines, error);
+  }
+  await monitor.relist();
+  const left = monitor.store.get(topologyId);
+  if (left && left.nodes.length > 0) {
+    throw new Failure(text('{0} was not removed completely', left.name), {
+      why: `still listed: ${left.nodes.map(({ container }) => container?.name).join(', ')}`,
+      remedies: ['retry'],
+    });
+  }
+}
+
+/** Most of a removal is spent waiting for the kernel. */
+const AT_A_TIME = 8;
+
+/**
+ * Removes everything labeled with a topology's id: containers, then volumes and networks. Because it looks for labels
+ * on the engine, it also cleans up a topology that was only partly created or removed. Objects that are already gone
+ * are ignored, and what is on a machine that does not respond comes last.
+ * @param onContainer awaited before each container is removed
+ * @throws Failure naming what could not be removed
+ */
+export async function removeByLabel(
+  engine: Engine,
+  topologyId: string,
+  onContainer?: (name: string) => Promise<void>,
+): Promise<void> {
+  const containers = (await listTopologyContainers(engine)).filter(
+    (c) => c.rawLabels[LABEL.topology] === topologyId,
+  );
+  const remove = (some: readonly ContainerRow[]) =>
+    forEachLimit(some, AT_A_TIME, async (c) => {
+      await onContainer?.(c.facts.name);
+      await removeContainer(engine, c.facts.id);
+    });
+  const reached = containers.filter(({ facts }) => !facts.machineIsAway);
+  const holder = holderIn(reached, topologyId);
+  const others = reached.filter((container) => container !== holder);
+  // With all its ports, the holder takes longest. But Podman does not remove it while others share its network.
+  if (holder && engine.dockerVersion !== undefined) await remove([holder, ...others]);
+  else {
+    await remove(others);
+    if (holder) await remove([holder]);
+  }
+  const [volumes, networks] = await Promise.all([listTopologyVolumes(engine), listTopologyNetworks(engine)]);
+  const ours = <T extends { labels: Readonly<Record<string, string>> }>(rows: readonly T[]) =>
+    rows.filter((r) => r.labels[LABEL.topology] === topologyId);
+  const away = containers.filter(({ facts }) => facts.machineIsAway);
+  await settleAll([
+    forEachLimit(away.length > 0 ? [] : ours(networks), 1, (n) =>
+      removeNetwork(engine, n.id, undefined, n.name),
+    ),
+    forEachLimit(ours(volumes), AT_A_TIME, (v) => removeVolume(engine, v.name)),
+  ]);
+  if (away.length > 0) {
+    // Fails unless their machine has just come back, with more volumes.
+    await remove(away);
+    return removeByLabel(engine, topologyId, onContainer);
+  }
+  for (const { name } of await listActivityVolumes(engine, topologyId)) await removeVolume(engine, name);
+  await revokeWork(engine, topologyId);
+}

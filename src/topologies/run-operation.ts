@@ -1,0 +1,190 @@
+import type { Severity } from '../core/activity/entry';
+import type { OperationStart, Timelines } from '../core/activity/timelines';
+import type { Application } from '../core/application';
+import { TopologyBusy } from '../core/locks/topology-locks';
+import { beginWork } from '../core/locks/work-lease';
+import { isStopped } from '../core/model/capabilities';
+import { Cancelled, errorMessage, Failure, withCause } from '../core/model/failure';
+import { LockLost, type OperationContext } from '../core/model/operation-context';
+import type { Effects, TopologySnapshot } from '../core/model/snapshot';
+import { isReadOnly } from '../core/model/sources';
+import { type Text, text } from '../core/model/text';
+import { rest } from '../core/wait';
+import { endLeftLockouts } from './backup/lockout/admit-clients';
+import { refreshTimeSeries } from './nodes/refresh-time-series';
+import { clearEndedWork } from './removal/ended-work';
+import { closeSentinels } from './servers/close-sentinels';
+import { keepTopology } from './temporary/keep-topology';
+import { whileReading } from './temporary/read-unused-topology';
+
+interface Ending {
+  readonly severity: Severity;
+  readonly what: Text;
+}
+
+/** How an operation appears to others. */
+interface Shown<T> {
+  /** Shown to anyone who tries to start another operation on the topology. */
+  readonly doing: Text;
+  /** What it does on purpose, which views then show as `doing`. Without them, it explains no symptom. */
+  readonly effects?: Effects | undefined;
+  /** For an operation that also returns when it was canceled. */
+  readonly hasSucceeded?: (result: T) => boolean;
+  /**
+   * Whether the topology is locked meanwhile; true by default. False for fault injection, which must be possible at any
+   * time, and for operations that only read. With `ifNeeded`, the operation gets `withLock`, and decides itself.
+   */
+  readonly exclusive?: boolean | 'ifNeeded';
+  /** Set if it starts servers, which then know nothing of what their modules were told before. */
+  readonly startsNodes?: boolean;
+  /** True if it leaves nothing in the topology that the user would miss, so that runs may still reuse or remove it. */
+  readonly leavesNothing?: boolean;
+  /**
+   * The timeline entry, which also collects the engine events of the topology's nodes. Without it, the operation writes
+   * to the timeline itself.
+   */
+  readonly entry?: Omit<OperationStart, 'what'> & { readonly ended: (result: T) => Ending };
+}
+
+/**
+ * Runs an operation on a topology. The editor, the API and the assistant tools all lock here and the operations
+ * themselves never do, so operations can call each other freely. A topology that a run has left behind becomes an
+ * ordinary one first, unless the operation leaves nothing there.
+ * @throws Failure if another operation holds the topology; what `act` throws
+ */
+export async function runOperation<O extends OperationContext, T>(
+  app: Application,
+  topology: TopologySnapshot,
+  {
+    doing,
+    effects,
+    hasSucceeded = () => true,
+    exclusive = true,
+    startsNodes,
+    leavesNothing = false,
+    entry,
+  }: Shown<T>,
+  operation: O,
+  act: (operation: O) => Promise<T>,
+): Promise<T> {
+  const { locks, monitor, timeline } = app;
+  // Also those that take no lock.
+  if (isReadOnly(topology))
+    throw new Failure(
+      text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
+    );
+  if (!leavesNothing) await keepTopology(app, topology, operation);
+  const acted = async (own: O): Promise<T> => {
+    const end = effects && monitor.store.activities.begin(topology.id, doing, effects);
+    const giveUp = (): void => end?.(false);
+    own.signal.addEventListener('abort', giveUp);
+    try {
+      const result = await (leavesNothing ? whileReading(app, topology, () => act(own)) : act(own));
+      end?.(hasSucceeded(result) && !isStopped(monitor.store.get(topology.id) ?? topology));
+      return result;
+    } finally {
+      own.signal.removeEventListener('abort', giveUp);
+      giveUp();
+    }
+  };
+  const admitClients = async (): Promise<void> => {
+    if (!monitor.store.get(topology.id)?.hasLockout) return;
+    for (const note of await endLeftLockouts(monitor, topology.id)) (operation.onRemark ?? app.notify)(note);
+  };
+  const told = async (own: O): Promise<T> => {
+    if (startsNodes || effects?.starts) await closeSentinels(monitor, topology.id);
+    // Other operations only read, or inject a fault.
+    const changesNodes = exclusive === true || startsNodes;
+    await admitClients();
+    const result = await (entry
+      ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => acted(own))
+      : acted(own)
+    ).catch(async (error: unknown) => {
+      // It may have started nodes or moved slots before it failed.
+      if (changesNodes && !(error instanceof LockLost)) await refreshTimeSeries(monitor, topology.id);
+      throw error;
+    });
+    // A node that was paused or down when a restore ended may come back with its lockout.
+    if (changesNodes || entry?.gathers.includes('unpause')) await admitClients();
+    if (changesNodes) await refreshTimeSeries(monitor, topology.id, startsNodes ? own : undefined);
+    if (changesNodes || entry?.gathers.includes('unpause')) await closeSentinels(monitor, topology.id);
+    return result;
+  };
+  const announcement = effects && {
+    topology: topology.id,
+    origin: monitor.store.activities.origin,
+    doing,
+    effects,
+  };
+  const unlocked = async (own: O): Promise<T> => {
+    if (!announcement) return told(own);
+    // Nodes must also start on a Swarm without managers, which has no leases.
+    const work = await monitor
+      .connect()
+      .then((engine) => beginWork(engine, topology.id, monitor.log, undefined, announcement))
+      .catch((error: unknown) =>
+        monitor.log.warn(`announcing an operation on ${topology.name}: ${errorMessage(error)}`),
+      );
+    return told(own).finally(() => work?.release());
+  };
+  if (!exclusive) return unlocked(operation);
+  const lock = <P extends OperationContext, R>(outer: P, locked: (own: P) => Promise<R>): Promise<R> =>
+    locks.whileLocked(
+      monitor,
+      topology,
+      doing,
+      outer,
+      async (own) => {
+        await clearEndedWork(monitor, topology.id);
+        return locked(own);
+      },
+      exclusive === true ? announcement : undefined,
+    );
+  // An operation on several topologies has to lock the outer ones too.
+  const lockAll = <R>(locked: (own: O) => Promise<R>): Promise<R> =>
+    operation.withLock
+      ? operation.withLock((outer) => lock({ ...operation, ...outer, withLock: undefined }, locked))
+      : lock(operation, locked);
+  if (exclusive === true) return lockAll(told);
+  const withLock: OperationContext['withLock'] = async (locked) => {
+    for (const end = performance.now() + IN_TURN_MS; ; await rest(200, operation.signal))
+      try {
+        return await lockAll(locked);
+      } catch (error) {
+        // Scripts start several nodes side by side, so operations of the same kind take turns.
+        if (!(error instanceof TopologyBusy) || error.doing?.key !== doing.key || performance.now() > end)
+          throw error;
+        operation.step(text('Waiting for another operation on {0} to finish', topology.name));
+      }
+  };
+  return unlocked({ ...operation, withLock });
+}
+
+/** How long an operation waits for another of its kind, in ms. */
+const IN_TURN_MS = 120_000;
+
+/** Runs `act` as an entry of the timeline that collects the engine events meanwhile and ends with the outcome. */
+async function onTimeline<T>(
+  timeline: Timelines,
+  topologyId: string,
+  { ended, ...begun }: OperationStart & { readonly ended: (result: T) => Ending },
+  act: () => Promise<T>,
+): Promise<T> {
+  const end = timeline.begin(topologyId, begun);
+  try {
+    const result = await act();
+    end(ended(result));
+    return result;
+  } catch (error) {
+    end(failedEntry(begun.what, error));
+    throw error;
+  }
+}
+
+/** The timeline's description of an operation that failed or was canceled. */
+export function failedEntry(doing: Text, error: unknown): Ending {
+  if (error instanceof Cancelled) return { severity: 'info', what: text('{0}: canceled', doing) };
+  if (!(error instanceof Failure))
+    return { severity: 'error', what: text('{0}: {1}', doing, errorMessage(error)) };
+  return { severity: 'error', what: withCause(error) };
+}

@@ -1,0 +1,502 @@
+import type { Migrations } from '../../core/activity/running-migrations';
+import {
+  listTopologyContainers,
+  removeContainer,
+  stopContainer,
+} from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { LABEL } from '../../core/docker/labels';
+import { removeVolume } from '../../core/docker/volumes/volumes';
+import { assertChecks } from '../../core/model/checks';
+import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { monitoredName } from '../../core/model/health/node-health';
+import { refuseLoss } from '../../core/model/loss';
+import { namesOf } from '../../core/model/node-names';
+import type { NodeRef } from '../../core/model/node-ref';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { afterChanges } from '../../core/model/partly-done';
+import { openSlots } from '../../core/model/slots/slot-owners';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { containerOf, observedRole, ownSlots, topologyStructure } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monitor/roles';
+import { isLoading } from '../../core/redis/reply';
+import { linkUp } from '../create/configure-replication';
+import { markComplete, PROOF_MS } from '../create/create-topology';
+import { agreement } from '../create/form-cluster';
+import { nodeRef } from '../failover/failover-plan';
+import { runFailover } from '../failover/run-failover';
+import {
+  explained,
+  leaverOf,
+  type NodeHandle,
+  nodeHandles,
+  type RemovedNode,
+  readClusterView,
+  remainingNodes,
+  singleMaster,
+} from '../nodes/node-handle';
+import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
+import { inheritBesideKeys } from '../slots/carry-beside-keys';
+import { moveSlots } from '../slots/move-slots';
+import { copyCaKey } from '../tls/topology-certificates';
+import { checkTopology } from '../verify/verify-topology';
+import { forgetInCluster, forgetInSentinels } from './forget-nodes';
+import { COPY_DATA_MS, replicate } from './join-cluster';
+import { setQuorum } from './join-nodes';
+import { keepingRoles } from './keep-roles';
+import { lastCopyLoss } from './last-copy';
+import { planRemoval, type RemovalPlan, type RemovalWay } from './plan-removal';
+
+interface RemoveOptions {
+  /** Limit for moving the node's slots; see moveSlots. */
+  readonly budgetMs?: number;
+}
+
+/**
+ * Removes a node from a topology, with its container and volume. First its role is reassigned: a master fails over, or
+ * its slots move and its replicas follow other masters. Then the other nodes forget it. After cancellation or failure
+ * the topology still works, and running it again continues from the state that the servers report.
+ * @param way one of the options that planRemoval returns for the node
+ * @returns remarks, such as on losses that the user has accepted
+ * @throws LossRefused; Failure naming the node that did not respond as expected; Cancelled
+ */
+export async function removeNode(
+  monitor: NodeControl,
+  migrations: Migrations,
+  topologyId: string,
+  nodeId: string,
+  way: RemovalWay,
+  operation: OperationContext,
+  options: RemoveOptions = {},
+): Promise<Text[]> {
+  let { topology, plan } = await planned(monitor, topologyId, nodeId, way);
+  refuseLastCopy(plan, operation);
+  const remarks: Text[] = [];
+  const done: Text[] = [];
+  try {
+    if (plan.successor) {
+      const outcome = await runFailover(monitor, topologyId, plan.successor.id, operation);
+      remarks.push(...(outcome.remarks ?? []));
+      done.push(text('{0} has already become master.', outcome.to));
+      ({ topology, plan } = await planned(monitor, topologyId, nodeId, 'leave'));
+      // If the new master has died since, that is not the loss that the user may have accepted.
+      refuseLastCopy(plan, { acceptLoss: false });
+    } else if (plan.way !== 'leave') {
+      remarks.push(...(await empty(monitor, migrations, topology, plan, operation, options)));
+      topology = await fresh(monitor, topologyId);
+    } else remarks.push(...(await inheritBesideKeys(monitor, topology, plan.leavers, operation, 'copy')));
+    throwIfCancelled(operation.signal);
+    return [...remarks, ...(await depart(monitor, topology, plan, operation))];
+  } catch (error) {
+    throw afterChanges(explained(text('{0} was not removed', plan.node.name), error), done);
+  } finally {
+    await monitor.relistAfterwards();
+    await monitor.askAll(topologyId);
+  }
+}
+
+/**
+ * Removes several nodes on which nothing depends: sentinels, replicas, and shards without slots. They may be stopped
+ * already. The quorum stays as it is.
+ * @throws Failure, also if one of them is needed after all; Cancelled
+ */
+export async function removeSpareNodes(
+  monitor: NodeControl,
+  topologyId: string,
+  nodeIds: readonly string[],
+  operation: OperationContext,
+): Promise<Text[]> {
+  const topology = await fresh(monitor, topologyId);
+  const leaving = topology.nodes.filter(({ id }) => nodeIds.includes(id));
+  const remaining = { ...topology, nodes: topology.nodes.filter((n) => !leaving.includes(n)) };
+  const leavers = leaving.map(nodeRef);
+  const [node] = leavers;
+  if (!node) return [];
+  for (const one of leaving) {
+    const why = whyNeeded(one, topology, remaining);
+    if (why)
+      throw new Failure(text('{0} cannot be removed: {1}', one.name, why), {
+        next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+      });
+  }
+  try {
+    if (topology.shape === 'cluster')
+      for (const one of leavers)
+        await onceLoaded(operation, () => untilEmptied(monitor, remaining, one, operation.signal));
+    const inherited = await inheritBesideKeys(monitor, topology, leavers, operation, 'copy');
+    throwIfCancelled(operation.signal);
+    return [
+      ...inherited,
+      ...(await depart(monitor, topology, { node, leavers, quorum: undefined }, operation)),
+    ];
+  } catch (error) {
+    throw explained(text('{0} was not removed', namesOf(leavers)), error);
+  } finally {
+    await monitor.relistAfterwards();
+  }
+}
+
+function whyNeeded(
+  node: NodeSnapshot,
+  topology: TopologySnapshot,
+  { nodes: others }: TopologySnapshot,
+): Text | undefined {
+  const silent = others.find((other) => observedRole(other) === undefined);
+  if (silent) return text('{0} is not responding', silent.name);
+  if (openSlots(topology).length > 0) return text('Slots are being migrated, or were left open');
+  if (observedRole(node) === 'master' && (topology.shape !== 'cluster' || ownSlots(node).length > 0))
+    return text('{0} became master', node.name);
+  // The keys of a shard that leaves as a whole have moved with its slots.
+  return others.some(({ shard }) => shard === node.shard) ? lastCopyLoss(topology, node) : undefined;
+}
+
+function refuseLastCopy({ loss }: RemovalPlan, operation: Pick<OperationContext, 'acceptLoss'>): void {
+  if (loss)
+    refuseLoss(
+      operation,
+      [loss],
+      text('To keep the data, use {0} or {1} first.', userAction('failover'), userAction('repair')),
+    );
+}
+
+async function fresh(monitor: NodeControl, topologyId: string): Promise<TopologySnapshot> {
+  await monitor.connect();
+  const topology = await monitor.query(topologyId);
+  return topology;
+}
+
+/** Plans the removal from the current state. @throws Failure when this option is no longer available */
+async function planned(monitor: NodeControl, topologyId: string, nodeId: string, way: RemovalWay) {
+  const topology = await fresh(monitor, topologyId);
+  const name = topology.nodes.find((n) => n.id === nodeId)?.name ?? nodeId;
+  const removal = planRemoval(topology, nodeId);
+  if (removal.kind === 'cannot') throw new Failure(text('{0} cannot be removed: {1}', name, removal.why));
+  const plan = removal.plans.find((p) => p.way === way);
+  if (!plan) {
+    throw new Failure(text('{0} can no longer be removed with the chosen method', name), {
+      next: text(
+        'Use {0} again, and choose one of the methods that it offers now.',
+        userAction('removeNode'),
+      ),
+    });
+  }
+  return { topology, plan };
+}
+
+/** Moves a master's slots away, and its remaining replicas to other masters. */
+async function empty(
+  monitor: NodeControl,
+  migrations: Migrations,
+  topology: TopologySnapshot,
+  plan: RemovalPlan,
+  operation: OperationContext,
+  options: RemoveOptions,
+): Promise<readonly Text[]> {
+  let remarks: readonly Text[] = [];
+  if (plan.moves.length > 0) {
+    const moved = await keepingRoles(monitor, [...plan.leavers, ...plan.repointed], () =>
+      moveSlots(monitor, migrations, topology.id, plan.moves, options, operation),
+    );
+    if (moved.outcome === 'cancelled') throw new Cancelled();
+    remarks = moved.remarks;
+  }
+  await onceLoaded(operation, () => untilEmptied(monitor, topology, plan.node, operation.signal));
+  // Also after a move, during which a client may have loaded a library.
+  const emptied = await monitor.query(topology.id);
+  const inherited = await inheritBesideKeys(monitor, emptied, plan.leavers, operation, 'copy');
+  await repointReplicas(monitor, topology.id, plan, operation);
+  return [...remarks, ...inherited];
+}
+
+/**
+ * Repeats a step while a node refuses it with LOADING. If {@link keepingRoles} could not prevent it, a drained master
+ * and its replicas begin to copy the data of the new owner, at a moment that we cannot know.
+ */
+function onceLoaded(operation: OperationContext, step: () => Promise<void>): Promise<void> {
+  const what = text('Waiting for the nodes to load their data');
+  let isShown = false;
+  const attempt = () =>
+    step().catch((error: unknown) => {
+      if (!isLoading(error)) throw error;
+      if (!isShown) operation.step(what);
+      isShown = true;
+      return new NotYet(errorMessage(error));
+    });
+  return waitUntil(what, attempt, {
+    signal: operation.signal,
+    timeoutMs: COPY_DATA_MS,
+    everyMs: 100,
+  });
+}
+
+async function depart(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  plan: Pick<RemovalPlan, 'node' | 'leavers' | 'quorum'>,
+  operation: OperationContext,
+): Promise<Text[]> {
+  const gone = new Set(plan.leavers.map((l) => l.id));
+  const remaining = { ...topology, nodes: topology.nodes.filter((n) => !gone.has(n.id)) };
+  // The removed node may hold the completeness mark and the key of the certificate authority, so a remaining node gets
+  // both.
+  const heirs = [...remaining.nodes]
+    .sort((a, b) => a.index - b.index)
+    .map(containerOf)
+    .filter(({ machineIsAway }) => !machineIsAway);
+  const [heir] = heirs;
+  if (heir) {
+    const engine = await monitor.connect();
+    await markComplete(engine, heirs);
+    if (topology.spec?.tls) await copyCaKey(engine, topology, heir.id);
+  }
+  await forgetAndErase(
+    monitor,
+    topology,
+    topology.nodes.filter((n) => gone.has(n.id)).map(leaverOf),
+    operation,
+  );
+  // From here on the node is gone, so errors must not suggest removing it again.
+  if (plan.quorum !== undefined) await lowerQuorum(monitor, remaining, plan.node, plan.quorum);
+  return checkRemaining(monitor, remaining, plan.node, operation);
+}
+
+async function lowerQuorum(
+  monitor: ServerAccess,
+  remaining: TopologySnapshot,
+  removed: NodeRef,
+  quorum: number,
+): Promise<void> {
+  try {
+    const sentinels = (await remainingNodes(monitor, remaining)).filter((m) => m.role === 'sentinel');
+    await setQuorum(sentinels, monitoredName(remaining), quorum);
+  } catch (error) {
+    throw new Failure(
+      text('{0} was removed, but the quorum was not changed on every sentinel', removed.name),
+      {
+        why: errorMessage(error),
+        next: text(
+          'Run "{0}" on each sentinel.',
+          `SENTINEL SET ${monitoredName(remaining)} quorum ${quorum}`,
+        ),
+        remedies: ['showLog'],
+        cause: error,
+      },
+    );
+  }
+}
+
+async function checkRemaining(
+  monitor: ServerAccess,
+  remaining: TopologySnapshot,
+  removed: NodeRef,
+  operation: OperationContext,
+): Promise<Text[]> {
+  // A node that was already unresponsive would fail checks that are not about it.
+  const silent = remaining.nodes.find((n) => observedRole(n) === undefined);
+  if (silent)
+    return [text('The remaining nodes were not checked, because {0} is not responding.', silent.name)];
+  operation.step(text('Checking the remaining nodes'));
+  try {
+    const whole = { shape: remaining.shape, name: monitoredName(remaining), isExact: true };
+    assertChecks(await checkTopology(whole, await nodeHandles(monitor, remaining), PROOF_MS, NEVER));
+    return [];
+  } catch (error) {
+    throw new Failure(text('{0} was removed, but the remaining nodes have a problem', removed.name), {
+      why: errorMessage(error),
+      next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+      remedies: ['openDashboard', 'showLog'],
+      about: remaining.id,
+      cause: error,
+    });
+  }
+}
+
+const EMPTY_MS = 20_000;
+
+/**
+ * Waits until every node knows that a master has no slots left: a node that believes otherwise refuses to forget it.
+ */
+async function untilEmptied(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+  node: NodeRef,
+  signal: AbortSignal,
+): Promise<void> {
+  const nodes = await remainingNodes(monitor, topology);
+  await waitUntil(
+    text('waiting for every node to see that {0} has no slots', node.name),
+    async () => {
+      const views = await Promise.all(nodes.map(readClusterView));
+      const owns = (i: number) =>
+        views[i]?.peers.some((p) => p.ip === node.ip && p.port === node.port && p.slots.length > 0);
+      const late = nodes.filter((_, i) => owns(i));
+      return late.length === 0 ? true : new NotYet(`${namesOf(late)} still list it as an owner of slots`);
+    },
+    { signal, timeoutMs: EMPTY_MS, everyMs: 50 },
+  );
+}
+
+/**
+ * Distributes the replicas of a removed master among the masters with the fewest replicas. On a Swarm, masters on
+ * another machine than the replica's come first.
+ * @throws Failure, Cancelled
+ */
+async function repointReplicas(
+  monitor: ServerAccess,
+  topologyId: string,
+  plan: RemovalPlan,
+  operation: OperationContext,
+): Promise<void> {
+  if (plan.repointed.length === 0) return;
+  const topology = await monitor.query(topologyId);
+  const gone = new Set(plan.leavers.map((l) => l.id));
+  const moving = new Set(plan.repointed.map((r) => r.id));
+  const nodes = await nodeHandles(monitor, topology);
+  const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
+  const counts = replicaCounts(topology, (n) => !gone.has(n.id) && !moving.has(n.id));
+  const machineOf = (id: string) => topology.nodes.find((n) => n.id === id)?.container?.machine;
+  for (const replica of plan.repointed) {
+    const isNeighbor = (id: string) => Number(machineOf(id) === machineOf(replica.id));
+    const [fewest] = [...counts].sort((a, b) => isNeighbor(a[0]) - isNeighbor(b[0]) || a[1] - b[1]);
+    const node = byId.get(replica.id);
+    const master = fewest && byId.get(fewest[0]);
+    if (!fewest || !node || !master) throw new Failure(text('Node {0} no longer exists.', replica.name));
+    counts.set(fewest[0], fewest[1] + 1);
+    await operation.proveLock?.();
+    operation.step(text('{0} follows {1}', node.name, master.name));
+    await onceLoaded(operation, () => replicate(node, master));
+    await linkUp(node, operation.signal, COPY_DATA_MS);
+  }
+  await onceLoaded(operation, () => agreement(answering(topology, byId), operation.signal));
+}
+
+/** The remaining masters with slots, by id, with the number of replicas that stay with each. */
+function replicaCounts(
+  topology: TopologySnapshot,
+  stays: (node: NodeSnapshot) => boolean,
+): Map<string, number> {
+  const serving = topologyStructure(topology).shards.filter(
+    ({ master }) => master && stays(master) && ownSlots(master).length > 0,
+  );
+  return new Map(serving.map(({ master, replicas }) => [master?.id ?? '', replicas.filter(stays).length]));
+}
+
+const answering = (
+  topology: TopologySnapshot,
+  byId: ReadonlyMap<string, NodeHandle | undefined>,
+): NodeHandle[] =>
+  topology.nodes.filter((n) => observedRole(n) !== undefined).flatMap((n) => byId.get(n.id) ?? []);
+
+/**
+ * Removes nodes that a topology no longer needs: stops their servers, makes all others forget them, then removes their
+ * containers and volumes. The containers stay until no node knows them, so after an interruption, running it again
+ * continues where it stopped.
+ * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
+ */
+export async function forgetAndErase(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  removed: readonly RemovedNode[],
+  operation: OperationContext,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const nodes = await remainingNodes(monitor, topology, removed);
+  await stopRemovedNodes(engine, removed, operation);
+  if (topology.shape === 'cluster') {
+    operation.step(text('The other nodes forget {0}', namesOf(removed)));
+    await forgetInCluster(nodes, removed, operation.signal);
+  }
+  const sentinels = nodes.filter((m) => m.role === 'sentinel');
+  if (sentinels.length > 0) {
+    const login = await monitor.credentials.loginOf(topology.id, 'sentinel');
+    const watch = { engine, name: monitoredName(topology), login, master: singleMaster(nodes), sentinels };
+    await forgetInSentinels(watch, removed, operation, monitor.log);
+  }
+  if (removed.some(({ role }) => role !== 'sentinel'))
+    await assertMastersSurvived(monitor, topology, removed);
+  await eraseNodes(engine, removed, operation);
+}
+
+/** If a master has died or restarted since the snapshot, a removed node's volume may hold the last copy. @throws Failure */
+async function assertMastersSurvived(
+  monitor: TopologyReader,
+  before: TopologySnapshot,
+  removed: readonly RemovedNode[],
+): Promise<void> {
+  const runId = ({ answer }: NodeSnapshot): string | undefined =>
+    answer.kind === 'data' ? answer.server.runId : undefined;
+  const running = new Set((await monitor.query(before.id, { retry: true })).nodes.map(runId));
+  const lost = before.nodes
+    .filter(({ container }) => !removed.some(({ containerId }) => containerId === container?.id))
+    .find((node) => observedRole(node) === 'master' && !running.has(runId(node)));
+  if (!lost) return;
+  const names = namesOf(removed);
+  throw new Failure(
+    text(
+      '{0} was stopped but not removed, because the master {1} has failed in the meantime and the stopped node’s data may be needed',
+      names,
+      lost.name,
+    ),
+    {
+      next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+      remedies: ['openDashboard'],
+    },
+  );
+}
+
+/** The engine serializes part of the work anyway. */
+const AT_A_TIME = 3;
+
+/** Stops the servers of removed nodes, so that they cannot introduce themselves again. @throws Failure, Cancelled */
+async function stopRemovedNodes(
+  engine: Engine,
+  removed: readonly RemovedNode[],
+  operation: OperationContext,
+): Promise<void> {
+  await operation.proveLock?.();
+  await forEachLimit([...removed], AT_A_TIME, async (l) => {
+    operation.step(text('Stopping {0}', l.name));
+    await stopContainer(engine, l.containerId, {}, operation.signal);
+  });
+}
+
+/** Removes the containers and volumes of nodes. Those already gone are ignored. @throws Failure */
+async function eraseNodes(
+  engine: Engine,
+  removed: readonly RemovedNode[],
+  operation: OperationContext,
+): Promise<void> {
+  await operation.proveLock?.();
+  await forEachLimit([...removed], AT_A_TIME, async (l) => {
+    operation.step(text('Removing {0}', l.name));
+    await removeContainer(engine, l.containerId);
+    if (l.volume !== undefined) await removeVolume(engine, l.volume);
+  });
+  const listed = new Set((await listTopologyContainers(engine)).map(({ facts }) => facts.id));
+  const left = removed.find(({ containerId }) => listed.has(containerId));
+  if (left)
+    throw new Failure(text('The engine still lists the container of {0}', left.name), {
+      remedies: ['retry', 'showLog'],
+    });
+}
+
+/** The nodes that an addition has created so far, as listed by the engine. @throws Failure */
+export async function madeBy(engine: Engine, addition: string): Promise<RemovedNode[]> {
+  const rows = await listTopologyContainers(engine);
+  return rows.flatMap(({ labels, facts, rawLabels }) =>
+    labels && rawLabels[LABEL.addition] === addition
+      ? [
+          {
+            name: labels.node,
+            role: labels.role,
+            ip: facts.ip,
+            port: labels.port,
+            containerId: facts.id,
+            volume: facts.volumeName,
+          },
+        ]
+      : [],
+  );
+}

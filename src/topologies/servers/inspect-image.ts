@@ -1,0 +1,296 @@
+import { inspectContainer } from '../../core/docker/containers/containers';
+import { runOnce } from '../../core/docker/containers/helper-container';
+import { bundledModulesOf } from '../../core/docker/containers/start-server';
+import type { Engine } from '../../core/docker/engine';
+import { ownerOfFolder } from '../../core/docker/files/file-owners';
+import { readPlainFile } from '../../core/docker/files/files';
+import {
+  copyImage,
+  hasImage,
+  type ImageFacts,
+  inspectImage,
+  lookIntoImage,
+} from '../../core/docker/images/images';
+import { pullImage } from '../../core/docker/images/pull-image';
+import { LABEL } from '../../core/docker/labels';
+import { askOncePerImage } from '../../core/docker/records/image-records';
+import { cleaningEntryPoint, moduleConf } from '../../core/model/config/bundled-modules';
+import { bundlesAnnouncedSearch, relayingEntryPoint } from '../../core/model/config/loopback-relay';
+import { DATA_CONF, DATA_DIR } from '../../core/model/config/node-paths';
+import { Failure } from '../../core/model/failure';
+import { CHOOSE_OFFICIAL_IMAGE } from '../../core/model/images/official-images';
+import { parseServerVersion, type ServerVersion } from '../../core/model/images/server-version';
+import type { BundledModules } from '../../core/model/observed/evidence';
+import type { OperationContext } from '../../core/model/operation-context';
+import { text } from '../../core/model/text';
+import { deepEqual } from '../../core/model/util/deep-equal';
+import { isRecord } from '../../core/model/util/json';
+
+/** Makes sure that the engine has an image, pulling it if necessary. @throws Failure, Cancelled */
+export async function fetchImage(engine: Engine, image: string, operation: OperationContext): Promise<void> {
+  if (!(await hasImage(engine, image, operation.signal))) {
+    operation.step(text('Pulling {0}', image));
+    await pullImage(engine, image, {
+      signal: operation.signal,
+      onProgress: (fraction, what) =>
+        operation.step(
+          fraction === undefined ? what : text('Pulling {0}: {1} %', image, Math.round(fraction * 100)),
+        ),
+    });
+  }
+  await copyToMachines(engine, image, operation);
+}
+
+/** Copies an image to those machines of a Swarm that lack it. They may not reach its registry. */
+async function copyToMachines(engine: Engine, image: string, operation: OperationContext): Promise<void> {
+  if (engine.members.length === 1) return;
+  const asked = engine.members.map(async (member) => ({
+    member,
+    has: await hasImage(member, image, operation.signal),
+  }));
+  const outcomes = await Promise.allSettled(asked);
+  // Machines that do not respond get no containers.
+  const replies = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
+  const source = replies.find(({ has }) => has)?.member;
+  for (const { member, has } of replies) {
+    if (has || !source) continue;
+    operation.step(text('Copying {0} to {1}', image, member.name));
+    await copyImage(source, member, image, operation.signal);
+  }
+}
+
+/**
+ * The user that official images run their server as. Files we create belong to it from the start: not every entry point
+ * changes their owner, and not every image starts as root. It is used even if an image has its own user, so that a
+ * node's files still fit after a change of image.
+ */
+export const SERVER_UID = 999;
+
+export const SERVER_GID = 999;
+
+/** The user a node's container runs as, and the root capabilities it keeps. */
+interface ServerUser {
+  /** Undefined: the image's user. */
+  readonly user?: string;
+  readonly capabilities: readonly string[];
+}
+
+/**
+ * The capabilities needed by an entry point that starts as root, changes the owner of the data folder and then drops
+ * root.
+ */
+const TO_GIVE_ROOT_UP = ['CHOWN', 'DAC_OVERRIDE', 'SETGID', 'SETPCAP', 'SETUID'];
+
+/**
+ * The user that servers run as. It is always the official images' user, so that a node's files fit every image that it
+ * is changed to. An image with a user of its own keeps that user's group, through which images such as Bitnami's let
+ * any user write. An image that starts as root, and whose data folder is not that user's, gets the capabilities to drop
+ * root itself.
+ * @param containerId a container of the image; it need not run
+ * @throws Failure, Cancelled
+ */
+async function serverUserIn(
+  engine: Engine,
+  containerId: string,
+  imageUser: string,
+  owner: { readonly uid: number; readonly gid: number } | undefined,
+  signal: AbortSignal,
+): Promise<ServerUser> {
+  const [name = '', group] = imageUser.split(':');
+  if (!['', '0', 'root'].includes(name)) {
+    const users = String((await readPlainFile(engine, containerId, '/etc/passwd', signal))?.content ?? '');
+    const entries = users.split('\n').map((line) => line.split(':'));
+    // Like Docker, which gives a user without an entry the group 0.
+    const [, , uid = name, gid = '0'] = entries.find((entry) => entry[0] === name || entry[2] === name) ?? [];
+    return { ...(uid !== String(SERVER_UID) && { user: `${SERVER_UID}:${group ?? gid}` }), capabilities: [] };
+  }
+  return owner?.uid === SERVER_UID
+    ? { user: `${owner.uid}:${owner.gid}`, capabilities: [] }
+    : { capabilities: TO_GIVE_ROOT_UP };
+}
+
+/** How container runtimes report that an image has no shell. */
+const NO_PROGRAM = /executable file .*not found|no such file or directory/i;
+
+/**
+ * Finds out which server an image contains, from the environment variables of official images or by running the server
+ * with `--version`. The format of nodes.conf depends on it.
+ * @throws Failure when the image contains no Redis or Valkey server
+ */
+export async function serverVersionOf(
+  engine: Engine,
+  image: string,
+  signal: AbortSignal,
+): Promise<ServerVersion> {
+  return versionIn(engine, await inspectImage(engine, image, signal), signal);
+}
+
+async function versionIn(engine: Engine, image: ImageFacts, signal: AbortSignal): Promise<ServerVersion> {
+  const question = {
+    name: 'version',
+    isAnswer: isVersion,
+    ask: () => printed(engine, image.reference, signal),
+  };
+  return declared(image.env) ?? askOncePerImage(engine, image, question, signal);
+}
+
+const isVersion = (value: unknown): value is ServerVersion =>
+  isRecord(value) && deepEqual(value, parseServerVersion(`${value.product} server v=${value.full}`));
+
+function declared(env: readonly string[]): ServerVersion | undefined {
+  for (const line of env) {
+    const m = /^(REDIS|VALKEY)_VERSION=(\d+\.\d+\S*)$/.exec(line);
+    if (m) return parseServerVersion(`${m[1]} server v=${m[2]}`);
+  }
+  return undefined;
+}
+
+async function printed(engine: Engine, image: string, signal: AbortSignal): Promise<ServerVersion> {
+  const ask = 'redis-server --version 2>/dev/null || valkey-server --version';
+  const labels = { [LABEL.probe]: 'version' };
+  const { output } = await runOnce(engine, image, { entrypoint: ['sh', '-c', ask], labels }, signal).catch(
+    (error: unknown) => {
+      // Other failures concern the engine, not the image.
+      if (error instanceof Failure && NO_PROGRAM.test(error.why ?? '')) throw notAServer(image, error.why);
+      throw error;
+    },
+  );
+  const version = parseServerVersion(output);
+  if (!version) throw notAServer(image, output.trim().split('\n')[0] ?? '');
+  return version;
+}
+
+function notAServer(image: string, why = ''): Failure {
+  return new Failure(text('There is no Redis or Valkey server in the image {0}', image), {
+    why,
+    next: CHOOSE_OFFICIAL_IMAGE,
+    remedies: ['chooseImage'],
+  });
+}
+
+/**
+ * Makes sure that an image's server was built with TLS, before anything is created.
+ * @throws Failure when it was not, or when it cannot be checked; Cancelled
+ */
+export async function assertTls(engine: Engine, image: string, signal: AbortSignal): Promise<void> {
+  const isAnswer = (value: unknown): value is boolean => typeof value === 'boolean';
+  const question = { name: 'tls', isAnswer, ask: () => speaksTls(engine, image, signal) };
+  if (await askOncePerImage(engine, await inspectImage(engine, image, signal), question, signal)) return;
+  throw new Failure(text('The server in the image {0} was built without TLS', image), {
+    next: CHOOSE_OFFICIAL_IMAGE,
+    remedies: ['chooseImage'],
+  });
+}
+
+/**
+ * Servers read their options in order and stop at the first invalid one: `--tls-port` without TLS support, otherwise
+ * `--port none`.
+ */
+async function speaksTls(engine: Engine, image: string, signal: AbortSignal): Promise<boolean> {
+  const ask =
+    'server=$(command -v redis-server || command -v valkey-server); "$server" --tls-port 0 --port none 2>&1';
+  const program = { entrypoint: ['sh', '-c', ask], labels: { [LABEL.probe]: 'tls' } };
+  const { output } = await runOnce(engine, image, program, signal);
+  return !output.includes("'tls-port");
+}
+
+/** How an image's servers are started in the containers we create. */
+export interface ServerStart {
+  readonly runsAs: ServerUser;
+  /** Whether the image's data folder belongs to {@link SERVER_UID} already. */
+  readonly ownsFolder: boolean;
+  /** Modules that a data node would load twice after CONFIG REWRITE; undefined: none. */
+  readonly modules: BundledModules | undefined;
+  /** Replaces the image's entry point on data nodes; undefined: the image's own is used. */
+  readonly entryPoint: readonly string[] | undefined;
+  /** The same without the relay, for scripts that people read. */
+  readonly exportedEntryPoint: readonly string[] | undefined;
+  /**
+   * Added to the configuration of data nodes: loads the modules that the image's own command, which ours replaces,
+   * would load, as that of redis-stack-server does. May be empty.
+   */
+  readonly moduleConf: string;
+}
+
+/** The part that is read from the image's files. */
+type StartFacts = Pick<ServerStart, 'runsAs' | 'ownsFolder' | 'modules' | 'moduleConf'>;
+
+/** They reach a shell, a configuration file and the rights of a container, so only what an image can yield passes. */
+function areStartFacts(value: unknown): value is StartFacts {
+  if (!isRecord(value) || !isRecord(value.runsAs)) return false;
+  const { runsAs, ownsFolder, modules, moduleConf: conf } = value;
+  const matches = (word: unknown, pattern: RegExp): boolean => typeof word === 'string' && pattern.test(word);
+  const areModules =
+    isRecord(modules) &&
+    modules.configFile === DATA_CONF &&
+    Array.isArray(modules.from) &&
+    modules.from.every((path) => matches(path, /^\/[\w./-]+$/));
+  return (
+    typeof ownsFolder === 'boolean' &&
+    (modules === undefined || areModules) &&
+    matches(conf, /^(?:loadmodule[\w./ \t-]+\n)*$/) &&
+    (runsAs.user === undefined || matches(runsAs.user, new RegExp(`^${SERVER_UID}:[\\w.-]+$`))) &&
+    [[], TO_GIVE_ROOT_UP].some((known) => deepEqual(runsAs.capabilities, known))
+  );
+}
+
+/** Finds out how to start an image's servers. @throws Failure, Cancelled */
+export async function serverStartOf(
+  engine: Engine,
+  image: string,
+  signal: AbortSignal,
+): Promise<ServerStart> {
+  const facts = await inspectImage(engine, image, signal);
+  const question = {
+    name: 'start',
+    isAnswer: areStartFacts,
+    ask: () => readStartFacts(engine, facts, signal),
+  };
+  const found = await askOncePerImage(engine, facts, question, signal);
+  const cleaning = found.modules && cleaningEntryPoint(facts.entrypoint, found.modules);
+  const relays = cleaning && bundlesAnnouncedSearch(await versionIn(engine, facts, signal));
+  const { user, capabilities } = found.runsAs;
+  return {
+    ...found,
+    runsAs: { ...(user && { user }), capabilities },
+    entryPoint: relays ? relayingEntryPoint(cleaning) : cleaning,
+    exportedEntryPoint: cleaning,
+  };
+}
+
+function readStartFacts(
+  engine: Engine,
+  { reference, user, cmd }: ImageFacts,
+  signal: AbortSignal,
+): Promise<StartFacts> {
+  const probe = {
+    image: reference,
+    command: ['redis-server', DATA_CONF],
+    labels: { [LABEL.probe]: 'start' },
+  };
+  return lookIntoImage(engine, probe, async (containerId) => {
+    const container = await inspectContainer(engine, containerId, signal);
+    const owner = await ownerOfFolder(engine, containerId, DATA_DIR, signal);
+    const facts = {
+      runsAs: await serverUserIn(engine, containerId, user, owner, signal),
+      ownsFolder: owner?.uid === SERVER_UID,
+      modules: await bundledModulesOf(engine, container, signal),
+      moduleConf: moduleConf(await withScripts(engine, containerId, cmd, signal)),
+    };
+    // Had a prune removed the container meanwhile, its files would have seemed not to exist.
+    await inspectContainer(engine, containerId, signal);
+    return facts;
+  });
+}
+
+/** A command, followed by the content of the scripts in it. */
+async function withScripts(
+  engine: Engine,
+  containerId: string,
+  command: readonly string[],
+  signal: AbortSignal,
+): Promise<string> {
+  const paths = command.filter((word) => /^\/.*\.sh$/.test(word));
+  const scripts = await Promise.all(paths.map((path) => readPlainFile(engine, containerId, path, signal)));
+  return [command.join(' '), ...scripts.map((script) => String(script?.content ?? ''))].join('\n');
+}

@@ -1,0 +1,166 @@
+import { posix } from 'node:path';
+import type { Engine } from '../../core/docker/engine';
+import { readFile } from '../../core/docker/files/files';
+import type { TarFile } from '../../core/docker/files/tar';
+import { directivesIn, linesOf } from '../../core/model/config/directives';
+import { type ConfigChange, changedDirectives, withChange } from '../../core/model/config/edit';
+import { DATA_CONF, DATA_DIR } from '../../core/model/config/node-paths';
+import { withMastersShardIds } from '../../core/model/config/shard-ids';
+import { Failure } from '../../core/model/failure';
+import { NEVER } from '../../core/model/operation-context';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { Spec } from '../../core/model/spec';
+import { text } from '../../core/model/text';
+import { containerOf } from '../../core/model/topology';
+import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { NodeConnection } from '../../core/redis/connection';
+import { timeLimits } from '../../core/time-limits';
+import { forImage, type ImageTraits } from '../apply/rolling-restart/changed-config';
+import { isDataNode, type NodeChange, needsImage } from '../apply/rolling-restart/restart-plan';
+import { REWRITE } from '../failover/failover-plan';
+import { explained } from '../nodes/node-handle';
+import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from './inspect-image';
+import { runningImage } from './running-image';
+
+/** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */
+export interface NodeConfig {
+  readonly conf: string;
+  readonly nodesConf?: string | undefined;
+}
+
+const NODES_CONF = 'nodes.conf';
+
+const confName = (node: NodeSnapshot): string =>
+  isDataNode(node) ? posix.basename(DATA_CONF) : 'sentinel.conf';
+
+export async function serverCommand(
+  engine: Engine,
+  node: NodeSnapshot,
+  image: string,
+  folder: string,
+): Promise<string[]> {
+  const { product } = await serverVersionOf(engine, image, NEVER);
+  return [`${product}-${isDataNode(node) ? 'server' : 'sentinel'}`, `${folder}/${confName(node)}`];
+}
+
+/** Makes a server write what was set while it ran, and its role, to its file. @throws Failure */
+export async function saveConfig(monitor: ServerAccess, node: NodeSnapshot): Promise<void> {
+  const connection = await monitor.connectionTo(node.id);
+  await connection
+    .run(isDataNode(node) ? REWRITE : ['SENTINEL', 'FLUSHCONFIG'], timeLimits.stalledReply)
+    .catch((error: unknown) => {
+      throw explained(text('{0} could not save its configuration', node.name), error);
+    });
+}
+
+/** Reads a node's files, or their copies in another container. @throws Failure */
+export async function readConfig(
+  engine: Engine,
+  node: NodeSnapshot,
+  containerId: string = containerOf(node).id,
+  folder: string = DATA_DIR,
+): Promise<NodeConfig> {
+  const read = async (name: string): Promise<string | undefined> =>
+    (await readFile(engine, containerId, `${folder}/${name}`))?.toString('latin1');
+  const conf = await read(confName(node));
+  if (conf === undefined) throw new Failure(text('{0} no longer has a file {1}', node.name, confName(node)));
+  return {
+    conf,
+    nodesConf: linesOf('cluster-enabled', conf).length > 0 ? await read(NODES_CONF) : undefined,
+  };
+}
+
+export const serverFile = (path: string, latin1: string): TarFile => ({
+  path,
+  content: Buffer.from(latin1, 'latin1'),
+  mode: 0o600,
+  uid: SERVER_UID,
+  gid: SERVER_GID,
+});
+
+export const configFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig): TarFile[] => [
+  serverFile(confName(node), conf),
+  ...(nodesConf === undefined ? [] : [serverFile(NODES_CONF, nodesConf)]),
+];
+
+/** Text as the bytes of its UTF-8 form, which is how {@link NodeConfig} holds it. */
+export const asBytes = (lines: string): string => Buffer.from(lines).toString('latin1');
+
+const inLatin1 = ({ remove, add }: ConfigChange): ConfigChange => ({
+  remove,
+  add: add.map((line) => asBytes(line.trim())),
+});
+
+/** A node's files after a change. @param writer the image whose server wrote them, if not its own @throws Failure */
+export async function changedConfig(
+  engine: Engine,
+  spec: Spec | undefined,
+  node: NodeSnapshot,
+  { conf, nodesConf }: NodeConfig,
+  { image, config }: NodeChange,
+  writer?: string,
+): Promise<NodeConfig> {
+  const from = writer ?? (await runningImage(engine, containerOf(node).id));
+  const kind = isDataNode(node) ? 'data' : 'sentinel';
+  const adapted = forImage(
+    conf,
+    kind,
+    spec,
+    await traitsOf(engine, from),
+    await traitsOf(engine, image ?? from),
+  );
+  return {
+    conf: config && kind === 'data' ? withChange(adapted, inLatin1(config)) : adapted,
+    nodesConf: nodesConf && withMastersShardIds(nodesConf),
+  };
+}
+
+async function traitsOf(engine: Engine, image: string): Promise<ImageTraits> {
+  const server = await serverVersionOf(engine, image, NEVER);
+  const { modules, moduleConf } = await serverStartOf(engine, image, NEVER);
+  const loaded = directivesIn(moduleConf).flatMap(([, path]) => path ?? []);
+  return { server, moduleConf, modulePaths: [...(modules?.from ?? []), ...loaded] };
+}
+
+/** The values of those directives that a server reports. @throws NoRoute, NoReply, ServerError */
+export async function reportedValues(
+  connection: NodeConnection,
+  directives: readonly string[],
+): Promise<Record<string, string>> {
+  const replies = await Promise.all(directives.map((name) => connection.run(['CONFIG', 'GET', name])));
+  return Object.fromEntries(replies.flatMap((reply) => [...(fieldsOf(reply) ?? [])]));
+}
+
+/**
+ * The ids of the nodes that lack a change.
+ * @param settings what a server with the change reports. Other directives, such as `rename-command`, are looked up in
+ *   the node's file
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+export async function nodesLacking(
+  monitor: NodeControl,
+  { nodes }: TopologySnapshot,
+  change: NodeChange,
+  settings: Readonly<Record<string, string>>,
+): Promise<Set<string>> {
+  const lacksConfig = async (node: NodeSnapshot, config: ConfigChange): Promise<boolean> => {
+    const directives = changedDirectives(config);
+    const values = await reportedValues(await monitor.connectionTo(node.id), directives);
+    const { conf } = await readConfig(await monitor.connect(), node);
+    const wanted = withChange(conf, inLatin1(config));
+    return directives.some((name) =>
+      name in settings
+        ? values[name] !== settings[name]
+        : linesOf(name, conf).join('\n') !== linesOf(name, wanted).join('\n'),
+    );
+  };
+  const lacking = new Set<string>();
+  for (const node of nodes)
+    if (
+      needsImage(node, change) ||
+      (change.config && isDataNode(node) && (await lacksConfig(node, change.config)))
+    )
+      lacking.add(node.id);
+  return lacking;
+}

@@ -1,0 +1,81 @@
+import { randomInt } from 'node:crypto';
+import {
+  type AttachedOptions,
+  attachContainer,
+  type HelperContainer,
+} from '../../core/docker/containers/helper-container';
+import type { Engine } from '../../core/docker/engine';
+import type { Failure } from '../../core/model/failure';
+import { hasGivenUp } from '../../core/model/rdb/load-failure';
+import type { Login } from '../../core/model/secrets';
+import type { Text } from '../../core/model/text';
+import { serverTarget } from '../../core/monitor/server-target';
+import { NodeConnection } from '../../core/redis/connection';
+import { NotYet, waitUntil } from '../nodes/wait';
+
+/** Loading several gigabytes takes a while. In ms. */
+export const LOADED_MS = 600_000;
+
+/** Until a server has logged this, whoever answers on its port may be another one, with other data. */
+const READY = /ready to accept connections|Sentinel ID is/i;
+
+/** On the built-in engine, all containers share this machine's ports. */
+const PORT_TAKEN = /address already in use/i;
+
+interface ServerOptions extends Omit<AttachedOptions, 'script' | 'name'> {
+  readonly name: string;
+  /** Shell commands: what has to succeed first, and the server itself. */
+  readonly setup: string;
+  readonly command: string;
+  readonly waitingFor: Text;
+  /** Puts the server's files into its container. */
+  fill(containerId: string, port: number): Promise<void>;
+  login(): Promise<Login | undefined>;
+  /** Explains why it exited or gave up instead of starting. */
+  failure(output: string): Failure;
+}
+
+/** A server without a network, reached through the engine. It ends when our process does. */
+export interface TemporaryServer extends Pick<HelperContainer, 'output' | 'hasEnded'> {
+  readonly name: string;
+  readonly connection: NodeConnection;
+  readonly containerId: string;
+  /** Stops and removes it. @throws Failure */
+  end(): Promise<void>;
+}
+
+/** Returns when the server has loaded its data. @throws Failure, Cancelled; nothing is left behind then */
+export async function startTemporaryServer(
+  engine: Engine,
+  options: ServerOptions,
+  signal: AbortSignal,
+): Promise<TemporaryServer> {
+  const { name, setup, command, waitingFor, fill, login, failure, ...held } = options;
+  // The shell turns into the server; a process beside it stops the server when the input closes.
+  const script = `${setup} || exit; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${command}`;
+  for (let portsLeft = 30; ; portsLeft--) {
+    const port = randomInt(10_000, 22_000);
+    const helper = await attachContainer(engine, { ...held, script }, (id) => fill(id, port), signal);
+    const container = { id: helper.id, ip: undefined, publishedPort: undefined };
+    const connection = new NodeConnection(serverTarget(engine, { name, port, container }, login));
+    const end = async (): Promise<void> => {
+      connection.close();
+      await helper.release();
+    };
+    const hasEnded = (): boolean => helper.hasEnded() || hasGivenUp(helper.output());
+    let isLost = false;
+    const isReady = async (): Promise<true | NotYet> => {
+      if (isLost || helper.hasEnded()) throw failure(helper.output());
+      // It is refused in the next round, because the cause follows the first line of a crash report.
+      isLost = hasEnded();
+      return READY.test(helper.output()) || new NotYet(`${name}: still loading`);
+    };
+    try {
+      await waitUntil(waitingFor, isReady, { signal, timeoutMs: LOADED_MS, everyMs: 50 });
+      return { ...helper, name, connection, containerId: helper.id, hasEnded, end };
+    } catch (error) {
+      await end();
+      if (portsLeft === 0 || !PORT_TAKEN.test(helper.output())) throw error;
+    }
+  }
+}

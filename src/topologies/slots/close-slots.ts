@@ -1,0 +1,126 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Failure } from '../../core/model/failure';
+import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
+import { text } from '../../core/model/text';
+import { type Reply, ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import { explained } from '../nodes/node-handle';
+import { countKeys, type MigrationNode, setSlots } from './migration-node';
+
+/** A master that was seen working is not replaced within this time: an election alone begins after 500 ms. In ms. */
+const SAFE_MS = 1000;
+
+/** The others keep a master marked as failed for twice the node timeout. In ms. */
+const RECOVERED_MS = 45_000;
+
+const TAKE_OVER = `local now = redis.call('TIME')
+if now[1] * 1000 + now[2] / 1000 > tonumber(ARGV[1]) then return 0 end
+for i = 3, #ARGV do redis.call('CLUSTER', 'SETSLOT', ARGV[i], 'NODE', ARGV[2]) end
+return 1`;
+
+/**
+ * Makes a target the owner of slots that it imports. That raises its epoch without a vote. If it has been frozen and
+ * replaced, it would thereby take all its slots back, and what its successor has accepted would be lost.
+ */
+export class SlotTakeover {
+  readonly #source: MigrationNode;
+  readonly #target: MigrationNode;
+  /** When the target was last known to be master, in ms by its own clock. */
+  #confirmedAt = 0;
+
+  constructor(source: MigrationNode, target: MigrationNode) {
+    this.#source = source;
+    this.#target = target;
+  }
+
+  /** @throws Failure, LockLost */
+  async run(
+    slots: readonly number[],
+    proveLock: () => Promise<void>,
+    onWait: (node: MigrationNode) => void,
+  ): Promise<void> {
+    const target = this.#target;
+    const end = performance.now() + RECOVERED_MS;
+    // A slow network needs a later deadline.
+    for (let allowedMs = SAFE_MS; performance.now() < end; await sleep(100)) {
+      await proveLock();
+      const now = await clockOf(target);
+      if (now - this.#confirmedAt > SAFE_MS && !(await this.#isUndisputed())) continue;
+      this.#confirmedAt = Math.max(this.#confirmedAt, now);
+      const isDone = await runScript(target, TAKE_OVER, [now + allowedMs, target.clusterId, ...slots]);
+      if (isDone === undefined)
+        return setSlots(target, slots, { state: 'node', peer: target.clusterId }, onWait);
+      if (isDone === 1) return;
+      allowedMs += SAFE_MS;
+    }
+    throw new Failure(text('{0} still regards {1} as failed', this.#source.name, target.name), {
+      remedies: ['openDashboard', 'showLog'],
+    });
+  }
+
+  /**
+   * Whether no replica is about to replace the target. The source is asked, as the target would be the last to know.
+   * @throws Failure if one has
+   */
+  async #isUndisputed(): Promise<boolean> {
+    const source = this.#source;
+    const target = this.#target;
+    const reply = await ask(source, ['CLUSTER', 'NODES']);
+    const peer = parseClusterNodes(String(reply)).peers.find(({ id }) => id === target.clusterId);
+    if (!peer || peer.masterId !== undefined || (target.hadSlots && peer.slots.length === 0))
+      throw new Failure(text('{0} is no longer the master', target.name), {
+        remedies: ['openDashboard', 'showLog'],
+      });
+    return !peer.flags.some((flag) => flag === 'fail' || flag === 'fail?');
+  }
+}
+
+const CLOSE_EMPTY = `for _, slot in ipairs(ARGV) do
+  if redis.call('CLUSTER', 'COUNTKEYSINSLOT', slot) == 0 then redis.call('CLUSTER', 'SETSLOT', slot, 'STABLE') end
+end
+return 1`;
+
+/**
+ * Ends the import of slots that should have no keys. Where scripts can do it, a slot in which a client has just created
+ * one stays open, so that the key is not hidden if we stop now.
+ * @returns the slots that have keys
+ * @throws Failure
+ */
+export async function closeEmptySlots(node: MigrationNode, slots: readonly number[]): Promise<number[]> {
+  await node.proveLock();
+  if ((await runScript(node, CLOSE_EMPTY, slots)) === undefined)
+    await setSlots(node, slots, { state: 'stable' });
+  const counts = await countKeys(node, slots);
+  return slots.filter((_, i) => counts[i] !== 0);
+}
+
+/**
+ * Runs a script that sends SETSLOT.
+ * @returns undefined if the plain command has to be used, which also reports any refusal. Valkey cannot wait for its
+ *   replicas in a script; but for the same reason, it does not execute the command once a replica has replaced it
+ */
+async function runScript(
+  node: MigrationNode,
+  script: string,
+  args: readonly (string | number)[],
+): Promise<Reply | undefined> {
+  if (node.replicatesSlots) return undefined;
+  const reply = await ask(node, ['EVAL', script, '0', ...args.map(String)]);
+  return reply instanceof ServerError ? undefined : reply;
+}
+
+/** In ms. Our own clock stands in if the ACL forbids TIME, and then the script fails as well. */
+async function clockOf(node: MigrationNode): Promise<number> {
+  const reply = await ask(node, ['TIME']);
+  return Array.isArray(reply) ? Number(reply[0]) * 1000 + Number(reply[1]) / 1000 : Date.now();
+}
+
+async function ask(
+  { name, control }: MigrationNode,
+  command: string[],
+): Promise<Reply | ServerError | undefined> {
+  const [reply] = await control.batch([command], timeLimits.stalledReply).catch((error: unknown) => {
+    throw explained(text('{0} is not responding', name), error);
+  });
+  return reply;
+}

@@ -1,0 +1,252 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import { type SlotJob, slotJobs } from '../../core/model/parse/slot-jobs';
+import { type Text, text } from '../../core/model/text';
+import type { NodeConnection } from '../../core/redis/connection';
+import { NoRoute } from '../../core/redis/dial';
+import { NoReply } from '../../core/redis/reply';
+import { explained } from '../nodes/node-handle';
+import type { HoldRecords } from '../start-stop/holds';
+import { type CountedMove, type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
+import { migrationTasks } from './plans/migration-method';
+import { withWritesPaused } from './write-pause';
+
+const ANSWER_MS = 5000;
+
+/** A handover takes a few ms. The source's own pause lasts for 2 s at least, and usually for 10 s. In ms. */
+const STALLED_MS = 300;
+
+/** How long clients are kept waiting for a target that may still take over, in ms. */
+const HOLD_MS = 60_000;
+
+const NO_FAILOVER = 'cluster-replica-no-failover';
+
+/** How Valkey and Redis report that their own pause ended before the target had taken over. */
+const UNPAUSED_TOO_SOON = /may have succeeded with lost writes|Write pause timeout during slot handoff/;
+
+/** A migration may have lost acknowledged writes. */
+export class WritesAtRisk extends Failure {
+  constructor(source: string, why: string) {
+    super(
+      text(
+        'Writes to the migrated slots may be lost, because {0} started accepting writes again before the target node had taken over the slots',
+        source,
+      ),
+      {
+        why,
+        next: text(
+          'Stop the programs that write to these slots until the target node responds, and check whether their latest writes were kept.',
+        ),
+        remedies: ['showLog'],
+      },
+    );
+  }
+}
+
+/** The atomic migrations that a node takes part in, or has. @throws NoRoute, NoReply */
+export async function listJobs(connection: NodeConnection, side: 'EXPORT' | 'IMPORT'): Promise<SlotJob[]> {
+  // A server knows one of these at most, and its error counts as an empty list.
+  const [tasks, jobs] = await connection.batch(
+    [
+      ['CLUSTER', 'MIGRATION', 'STATUS', 'ALL'],
+      ['CLUSTER', 'GETSLOTMIGRATIONS'],
+    ],
+    ANSWER_MS,
+  );
+  return [...migrationTasks(tasks), ...slotJobs(jobs, side)];
+}
+
+/**
+ * Watches the last step of an atomic migration. The source pauses writes and lets the target take over. If it does not
+ * hear of that in time, or is told to cancel, it accepts writes again, and drops them when the target continues
+ * (cluster_migrateslots.c, cluster_asm.c). So writes stay paused until it is certain who owns the slots.
+ */
+export class HandoverGuard {
+  readonly #nodes: MigrationNodes;
+  readonly #source: MigrationNode;
+  readonly #parts: readonly CountedMove[];
+  readonly #records: HoldRecords;
+  readonly #remark: (remark: Text) => void;
+  /** Names of jobs that are not ours, or that ended while writes were paused. */
+  readonly #harmless = new Set<string>();
+  readonly #seenAt = new Map<string, number>();
+  /** How often writes were held back for a handover. Replies from before that are out of date. */
+  holds = 0;
+
+  /** @param parts all from one source */
+  constructor(
+    nodes: MigrationNodes,
+    parts: readonly CountedMove[],
+    records: HoldRecords,
+    remark: (remark: Text) => void,
+  ) {
+    this.#records = records;
+    this.#nodes = nodes;
+    this.#source = nodes.of(parts[0]?.from ?? '');
+    this.#parts = parts;
+    this.#remark = remark;
+  }
+
+  /** Call it before the migration starts. @throws NoRoute, NoReply */
+  async begin(): Promise<void> {
+    for (const { name } of await listJobs(this.#source.control, 'EXPORT')) this.#harmless.add(name);
+  }
+
+  /** Call it often. It returns once no handover is stalled. @throws WritesAtRisk, Failure */
+  async check(): Promise<void> {
+    const now = performance.now();
+    const stalled = (await this.#ownJobs()).filter(({ name, isHandingOver }) => {
+      if (isHandingOver && !this.#seenAt.has(name)) this.#seenAt.set(name, now);
+      return isHandingOver && now - (this.#seenAt.get(name) ?? now) >= STALLED_MS;
+    });
+    if (stalled.length > 0) await this.interrupt(() => this.#ownJobs());
+  }
+
+  /**
+   * Pauses writes, and keeps them paused until the handovers that had begun are decided.
+   * @param act may cancel jobs; returns the source's jobs from just before that
+   * @throws WritesAtRisk, Failure
+   */
+  async interrupt(act: () => Promise<readonly SlotJob[]>): Promise<void> {
+    const held: HeldReplica[] = [];
+    try {
+      await withHandoverPaused(this.#source, async (isUnbroken) => {
+        const begun = (await act()).filter(({ isHandingOver }) => isHandingOver);
+        if (begun.length === 0) return;
+        this.holds++;
+        await this.#awaitOutcome(begun, held);
+        if (!isUnbroken())
+          throw new WritesAtRisk(this.#source.name, 'the pause could not be renewed in time');
+        // Redis says so itself if its pause has ended.
+        if (!this.#source.replicatesSlots) await this.#ownJobs();
+        for (const { name } of begun) this.#harmless.add(name);
+      });
+    } finally {
+      for (const replica of held) await this.#release(replica);
+    }
+  }
+
+  /** @throws WritesAtRisk if the source has resumed writes too soon */
+  async #ownJobs(): Promise<SlotJob[]> {
+    // A source that does not respond accepts no writes either.
+    const all = (await unlessSilent(listJobs(this.#source.control, 'EXPORT'))) ?? [];
+    const jobs = all.filter(({ name }) => !this.#harmless.has(name));
+    for (const { how } of jobs)
+      if (how.state === 'failed' && UNPAUSED_TOO_SOON.test(how.why))
+        throw new WritesAtRisk(this.#source.name, how.why);
+    return jobs;
+  }
+
+  async #awaitOutcome(jobs: readonly SlotJob[], held: HeldReplica[]): Promise<void> {
+    const end = performance.now() + HOLD_MS;
+    const parts = this.#parts.flatMap((part) => {
+      const target = this.#nodes.of(part.to);
+      const job = jobs.find((one) => one.target === target.clusterId);
+      return job ? [{ target, job, slot: part.slots[0]?.slot ?? 0 }] : [];
+    });
+    for (const { target } of parts) await this.#holdBackReplicas(target, held);
+    for (const { target, job, slot } of parts) {
+      while (!(await unlessSilent(this.#isDecided(target, job, slot)))) {
+        this.#remark(
+          text(
+            'Writes on {0} were paused while it waited for {1} to take over',
+            this.#source.name,
+            target.name,
+          ),
+        );
+        if (performance.now() > end)
+          throw new WritesAtRisk(this.#source.name, `${target.name} did not take over within ${HOLD_MS} ms`);
+        await sleep(50);
+      }
+    }
+  }
+
+  async #isDecided(target: MigrationNode, job: SlotJob, slot: number): Promise<boolean> {
+    if (this.#nodes.isStopped(target.id)) return true;
+    const there = (await listJobs(target.control, 'IMPORT')).find(({ name }) => name === job.name);
+    if (await ownsAny(target, [slot], ANSWER_MS)) return !(await ownsAny(this.#source, [slot], ANSWER_MS));
+    return there?.how.state !== 'running';
+  }
+
+  /**
+   * A replica that replaces a frozen target discards the import. The target can still take over when it wakes up, and
+   * the source then deletes the only copy of the keys.
+   */
+  async #holdBackReplicas(target: MigrationNode, held: HeldReplica[]): Promise<void> {
+    for (const node of this.#nodes.replicasOf(target.id)) {
+      try {
+        const setting = fieldsOf(await node.control.run(['CONFIG', 'GET', NO_FAILOVER], STALLED_MS * 2));
+        if (setting?.get(NO_FAILOVER) !== 'no') continue;
+        held.push({ node, target });
+        await node.control.run(['CONFIG', 'SET', NO_FAILOVER, 'yes'], STALLED_MS * 2);
+        await this.#records.add(node.id);
+      } catch (error) {
+        this.#remark(
+          text('{0} could not be kept from replacing {1}: {2}', node.name, target.name, errorMessage(error)),
+        );
+      }
+    }
+  }
+
+  /** A master that responds again stays marked as failed for a while, and its replica would still replace it. */
+  async #release({ node, target }: HeldReplica): Promise<void> {
+    const isMarked = async (): Promise<boolean> =>
+      parseClusterNodes(String(await node.control.run(['CLUSTER', 'NODES'], ANSWER_MS))).peers.some(
+        ({ id, flags, linkConnected }) => id === target.clusterId && flags.includes('fail') && linkConnected,
+      );
+    const responds = () => unlessSilent(target.control.batch([['PING']], STALLED_MS));
+    const end = performance.now() + HOLD_MS;
+    try {
+      try {
+        while (performance.now() < end && (await isMarked()) && (await responds())) await sleep(100);
+      } finally {
+        await node.control.run(['CONFIG', 'SET', NO_FAILOVER, 'no'], ANSWER_MS);
+        await this.#records.remove(node.id);
+      }
+    } catch (error) {
+      const command = `CONFIG SET ${NO_FAILOVER} no`;
+      this.#remark(
+        text('{0} cannot be promoted until you send it {1}: {2}', node.name, command, errorMessage(error)),
+      );
+    }
+  }
+}
+
+const PAUSE_TIMEOUT = 'cluster-slot-migration-write-pause-timeout';
+
+/**
+ * Keeps writes paused on a source that is handing slots over. Redis gets a longer timeout for its own pause: CLIENT PAUSE
+ * would cancel its task, and make it crash when the target takes over (seen on 8.6.3).
+ * @throws Failure
+ */
+async function withHandoverPaused(
+  source: MigrationNode,
+  act: (isUnbroken: () => boolean) => Promise<void>,
+): Promise<void> {
+  if (source.replicatesSlots) return withWritesPaused(source, act);
+  const config = (...words: string[]) =>
+    source.control.run(['CONFIG', ...words], ANSWER_MS).catch((error: unknown) => {
+      throw explained(text('Writes could not be paused on {0}', source.name), error);
+    });
+  const usual = fieldsOf(await config('GET', PAUSE_TIMEOUT))?.get(PAUSE_TIMEOUT) ?? '';
+  await config('SET', PAUSE_TIMEOUT, String(Number(usual) + 2 * HOLD_MS));
+  try {
+    await act(() => true);
+  } finally {
+    await config('SET', PAUSE_TIMEOUT, usual);
+  }
+}
+
+interface HeldReplica {
+  readonly node: MigrationNode;
+  readonly target: MigrationNode;
+}
+
+function unlessSilent<T>(reply: Promise<T>): Promise<T | undefined> {
+  return reply.catch((error: unknown) => {
+    if (error instanceof NoReply || error instanceof NoRoute) return undefined;
+    throw error;
+  });
+}

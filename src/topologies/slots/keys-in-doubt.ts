@@ -1,0 +1,135 @@
+import { getOrCreate } from '../../core/model/util/cache';
+import { ServerError } from '../../core/redis/reply';
+import type { MigrationNode } from './migration-node';
+
+/** The server reads whole values to compute their digests. In ms. */
+const TAKEN_BACK_MS = 20_000;
+
+/** A key that was to be sent, with a digest of its value at that time. */
+interface SentKey {
+  readonly key: Buffer;
+  readonly digest: Buffer;
+}
+
+/**
+ * Keys that a target may or may not have: the source sent them, but the target did not reply in time and may still read
+ * them later. Until then the source serves them, so a client may delete or change a key, and the late arrival would
+ * undo that.
+ *
+ * Only valid during one migration, while it holds the lock. Afterwards another window may move the same keys, and the
+ * copy on the target is then the only one.
+ */
+export class KeysInDoubt {
+  readonly #keys = new Map<string, readonly SentKey[]>();
+  readonly #settling = new Map<string, Promise<void>>();
+  readonly #proveLock: () => Promise<void>;
+
+  constructor(proveLock: () => Promise<void>) {
+    this.#proveLock = proveLock;
+  }
+
+  /** Records the keys that a source has kept, from its reply to {@link askWhatIsLeft}. */
+  note(slot: number, target: MigrationNode, reply: unknown): void {
+    const words: Buffer[] = Array.isArray(reply) ? reply : [];
+    if (words.length === 0) return;
+    const sent = words.flatMap((key, i) => (i % 2 === 0 ? [{ key, digest: words[i + 1] ?? key }] : []));
+    const place = placeOf(slot, target);
+    this.#keys.set(place, [...(this.#keys.get(place) ?? []), ...sent]);
+  }
+
+  /** The keys that a target may still receive. */
+  get keys(): Buffer[] {
+    return [...this.#keys.values()].flat().map(({ key }) => key);
+  }
+
+  /**
+   * Makes sure that a target has none of a slot's keys in doubt and will not receive them late, as if they had never
+   * been sent. Values that a client has since written to the target are left alone. Must run before anything else
+   * happens to the slot.
+   *
+   * Calls at the same time share one run: a second one might delete keys that the first caller has sent again by then,
+   * when the target has the only copy.
+   * @throws NoRoute, NoReply while the target does not respond: the keys stay in doubt; ServerError, LockLost, Failure
+   */
+  async settle(slot: number, source: MigrationNode, target: MigrationNode): Promise<void> {
+    const place = placeOf(slot, target);
+    for (let keys = this.#keys.get(place); keys; keys = this.#keys.get(place)) {
+      await getOrCreate(this.#settling, place, () =>
+        this.#takeBack(place, keys, source, target).finally(() => this.#settling.delete(place)),
+      );
+    }
+  }
+
+  async #takeBack(
+    place: string,
+    keys: readonly SentKey[],
+    source: MigrationNode,
+    { control }: MigrationNode,
+  ): Promise<void> {
+    // Once the target has replied to this, connections that were waiting to be accepted are in its client list.
+    await control.run(['PING']);
+    for (const id of sendersIn(String(await control.run(['CLIENT', 'LIST'])), source))
+      await control.run(['CLIENT', 'KILL', 'ID', id]);
+    await this.#proveLock();
+    const replies = await control.batchBytes(
+      [['ASKING'], ['EVAL', TAKE_BACK, '0', ...keys.flatMap(({ key, digest }) => [key, digest])]],
+      TAKEN_BACK_MS,
+    );
+    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    // Others may have been noted in the meantime.
+    const since = this.#keys.get(place)?.slice(keys.length) ?? [];
+    if (since.length > 0) this.#keys.set(place, since);
+    else this.#keys.delete(place);
+  }
+}
+
+/** Includes the target, because a returned slot is sent the other way. */
+const placeOf = (slot: number, { clusterId }: MigrationNode): string => `${slot} ${clusterId}`;
+
+/**
+ * Lua function. Sets and hashes are sorted first, because two servers may list their elements in different orders.
+ * False: no such key.
+ */
+const DIGEST = `local function digest(key)
+  local type = redis.pcall('TYPE', key).ok
+  if not type or type == 'none' then return false end
+  if type ~= 'set' and type ~= 'hash' then return redis.sha1hex(redis.call('DUMP', key)) end
+  local parts, members = {}, redis.call(type == 'set' and 'SMEMBERS' or 'HGETALL', key)
+  local step = type == 'set' and 1 or 2
+  for i = 1, #members, step do parts[#parts + 1] = table.concat(members, '\\0', i, i + step - 1) end
+  table.sort(parts)
+  return redis.sha1hex(table.concat(parts, '\\0'))
+end
+`;
+
+/**
+ * Sent in one batch with the MIGRATE of the same keys, so that the server executes no other client's commands in
+ * between. After a successful MIGRATE none of the keys is left, and checking the last few is enough.
+ */
+const LEFT = `${DIGEST}local left = {}
+for i = #ARGV, 1, -1 do
+  local found = digest(ARGV[i])
+  if found then left[#left + 1] = ARGV[i] left[#left + 1] = found end
+  if #left == 0 and #ARGV - i > 8 then return left end
+end
+return left`;
+
+/** The command that reports which keys a MIGRATE has left at their source. The server may forbid scripts. */
+export const askWhatIsLeft = (keys: readonly Buffer[]): (string | Buffer)[] => ['EVAL', LEFT, '0', ...keys];
+
+const TAKE_BACK = `${DIGEST}for i = 1, #ARGV, 2 do
+  if digest(ARGV[i]) == ARGV[i + 1] then redis.call('DEL', ARGV[i]) end
+end`;
+
+/**
+ * Ids of the connections over which a source sends keys, from a target's CLIENT LIST. One that has just been accepted
+ * has not run a command yet. Servers of the built-in engine connect from 127.0.0.1.
+ */
+function sendersIn(list: string, { address }: MigrationNode): string[] {
+  const from = address.startsWith('127.') ? '127.0.0.1' : address;
+  return list.split('\n').flatMap((line) => {
+    const [, id, host] = /^id=(\d+) addr=(.*):\d+ /.exec(line) ?? [];
+    const isSender = /\bcmd=(restore-asking|auth|select|NULL)\b/.test(line);
+    return id && isSender && host === from ? [id] : [];
+  });
+}

@@ -1,0 +1,109 @@
+import { throwIfCancelled } from '../../core/model/failure';
+import { SLOT_COUNT } from '../../core/model/slot-ranges';
+import { keySlotOfBytes } from '../../core/model/slots/key-slot';
+import type { NodeConnection } from '../../core/redis/connection';
+import { type BytesReply, ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import { readMemory } from '../nodes/read-memory';
+import { type CountedMove, keysIn, type MigrationNode } from './migration-node';
+
+/** Elements that are measured per collection. Measuring all would block the server for large ones. */
+const SAMPLES = '100';
+
+/** What a server allocates after its start even without keys, mostly latency histograms. In bytes. */
+const IDLE_BYTES = 2 ** 20;
+
+/** The allocator rounds sizes up by at most this factor. Overhead beyond it is taken to be the same for each key. */
+const ROUNDING = 1.25;
+
+/**
+ * The bytes that each slot takes on a node, in all databases. Every key is measured, because a sample misses a single
+ * large one. What MEMORY USAGE leaves out, such as expiry tables and search indexes, is shared among the keys. If
+ * that command is forbidden, all keys count as equally large.
+ * @param onProgress gets the number of keys measured so far
+ * @throws NoRoute, NoReply, ServerError, Cancelled
+ */
+export async function measureSlots(
+  { control }: MigrationNode,
+  signal: AbortSignal,
+  onProgress: (keys: number) => void,
+): Promise<number[]> {
+  const bytes = new Array<number>(SLOT_COUNT).fill(0);
+  const counts = new Array<number>(SLOT_COUNT).fill(0);
+  const keyspace = String(await control.run(['INFO', 'keyspace'], timeLimits.slowReply));
+  let measured = 0;
+  for (const [, database = '0'] of keyspace.matchAll(/^db(\d+):/gm)) {
+    const send = async (commands: (string | Buffer)[][]): Promise<(BytesReply | ServerError)[]> =>
+      (
+        await control.batchBytes([['SELECT', database], ...commands, ['SELECT', '0']], timeLimits.slowReply)
+      ).slice(1);
+    let cursor = '0';
+    do {
+      throwIfCancelled(signal);
+      const [page] = await send([['SCAN', cursor, 'COUNT', '500']]);
+      if (page instanceof ServerError) throw page;
+      const [next, keys] = page as [Buffer, Buffer[]];
+      // Without ASKING, keys in a slot that the node is importing are redirected.
+      const sizes = await send(
+        keys.flatMap((key) => [['ASKING'], ['MEMORY', 'USAGE', key, 'SAMPLES', SAMPLES]]),
+      );
+      for (const [i, key] of keys.entries()) {
+        const slot = keySlotOfBytes(key);
+        const size = sizes[2 * i + 1];
+        counts[slot] = (counts[slot] ?? 0) + 1;
+        bytes[slot] = (bytes[slot] ?? 0) + (typeof size === 'number' ? size : 1);
+      }
+      measured += keys.length;
+      onProgress(measured);
+      cursor = String(next);
+    } while (cursor !== '0');
+  }
+  const total = bytes.reduce((sum, size) => sum + size, 0);
+  const { data } = await readMemory(control);
+  const actual = Math.max(total, data - IDLE_BYTES);
+  const factor = Math.min(ROUNDING, actual / Math.max(1, total));
+  const perKey = (actual - total * factor) / Math.max(1, measured);
+  return bytes.map((size, slot) => size * factor + perKey * (counts[slot] ?? 0));
+}
+
+/** An estimate is made while the user fills in a form, so it measures about this many keys at most. */
+const MAX_MEASURED = 1000;
+
+/**
+ * The bytes that the keys of some slots take: measured if they are few, and otherwise estimated from a sample.
+ * @param allKeys how many keys the node has
+ * @throws NoRoute, NoReply, ServerError
+ */
+export async function estimateBytes(
+  control: NodeConnection,
+  move: CountedMove,
+  allKeys: number,
+): Promise<number> {
+  const count = keysIn([move]);
+  if (count === 0) return 0;
+  const used = move.slots.filter(({ keys }) => keys > 0);
+  const chosen = used.filter((_, i) => i % Math.ceil(used.length / MAX_MEASURED) === 0);
+  const lists = await control.batchBytes(
+    chosen.map(({ slot, keys }) => [
+      'CLUSTER',
+      'GETKEYSINSLOT',
+      `${slot}`,
+      `${Math.ceil((keys * MAX_MEASURED) / count)}`,
+    ]),
+    timeLimits.slowReply,
+  );
+  const keys = lists.flat().filter((key) => Buffer.isBuffer(key));
+  const replies = await control.batchBytes(
+    keys.map((key) => ['MEMORY', 'USAGE', key]),
+    timeLimits.slowReply,
+  );
+  const sizes = replies.filter((size) => typeof size === 'number');
+  const measured = sizes.reduce((sum, size) => sum + size, 0);
+  if (sizes.length >= count) return measured;
+  // A sample misses single large keys, and is empty if the command is forbidden.
+  const { data } = await readMemory(control);
+  const share = count / Math.max(count, allKeys);
+  return sizes.length === 0
+    ? data * share
+    : Math.max((measured / sizes.length) * count, (data - IDLE_BYTES) * share);
+}

@@ -1,0 +1,327 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { MigrationControl, Migrations } from '../../core/activity/running-migrations';
+import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import { configSignature } from '../../core/model/parse/cluster-nodes';
+import type { Login } from '../../core/model/secrets';
+import { rangesOf } from '../../core/model/slot-ranges';
+import type {
+  MigrationProgress,
+  MigrationResult,
+  MoveMethod,
+} from '../../core/model/slots/migration-progress';
+import type { Move } from '../../core/model/slots/move';
+import { openSlots } from '../../core/model/slots/slot-owners';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { mastersOf } from '../../core/model/topology';
+import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
+import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
+import { explained } from '../nodes/node-handle';
+import { clusterHoldRecords, type HoldRecords } from '../start-stop/holds';
+import { WritesAtRisk } from './handover-guard';
+import { KeyLedger, KeysMissing } from './key-ledger';
+import { KeysInDoubt } from './keys-in-doubt';
+import { lostLock, withOpenSlots } from './lost-lock';
+import { printableKey } from './migrate-keys';
+import { MigrationNodes } from './migration-node';
+import { MigrationRoom } from './migration-room';
+import { unconfirmedMove } from './plans/check-migration';
+import { movesOfSlots } from './plans/moves';
+
+/** How often progress is reported, in ms. */
+const TELL_MS = 250;
+
+/** Within a few pings every node knows a slot's new owner. In ms. */
+const AGREE_MS = 10_000;
+
+export interface MigrationContext {
+  readonly topology: TopologySnapshot;
+  readonly nodes: MigrationNodes;
+  readonly counter: MigrationCounter;
+  readonly control: MigrationControl;
+  readonly doubts: KeysInDoubt;
+  readonly ledger: KeyLedger;
+  readonly holdRecords: HoldRecords;
+  readonly login: Login | undefined;
+  readonly room: MigrationRoom;
+  readonly acceptLoss: boolean;
+  readonly step: OperationContext['step'];
+}
+
+interface MigrationSize {
+  readonly method: MoveMethod;
+  readonly slots: number;
+  readonly keys: number;
+}
+
+/**
+ * Runs a migration of a topology, one at a time. Progress is reported four times a second, and its own connections are
+ * closed at the end. Returns once the new owners, the keys and the evictions have been read back.
+ * @param act moves the slots; returns the longest time that it blocked a source, in ms, or undefined if the servers
+ *   moved them by themselves
+ * @throws Failure, which says how many slots are still open
+ */
+export function migrate(
+  monitor: NodeControl,
+  migrations: Migrations,
+  topology: TopologySnapshot,
+  size: MigrationSize,
+  operation: OperationContext,
+  act: (migration: MigrationContext) => Promise<number | undefined>,
+): Promise<MigrationResult> {
+  return migrations.run(topology.id, operation, async (control, tell) => {
+    const counter = new MigrationCounter(size.method, size.slots, size.keys, monitor.now);
+    const nodes = new MigrationNodes(monitor, topology, control.proveLock);
+    const room = new MigrationRoom(monitor, topology, nodes, { ...operation, signal: control.signal });
+    const doubts = new KeysInDoubt(control.proveLock);
+    let isConfirmed = false;
+    const telling = setInterval(() => tell(counter.progress(control)), TELL_MS);
+    tell(counter.progress(control));
+    try {
+      const login = await monitor.credentials.loginOf(topology.id, 'admin');
+      const ledger = new KeyLedger();
+      const acceptLoss = operation.acceptLoss === true;
+      const longestMs = await act({
+        topology,
+        nodes,
+        counter,
+        control,
+        doubts,
+        ledger,
+        holdRecords: clusterHoldRecords(monitor, topology),
+        login,
+        room,
+        acceptLoss,
+        step: (what) => operation.step(what),
+      }).catch((error: unknown) => {
+        // A canceled migration returns what it has done.
+        if (error instanceof Cancelled) return undefined;
+        throw error;
+      });
+      const outcome = control.signal.aborted && counter.slotsDone < size.slots ? 'cancelled' : 'done';
+      const slotsOpen = await confirmOwners(monitor, topology.id, counter, outcome);
+      await ledger.confirmAll();
+      isConfirmed = true;
+      const losses = await confirmRoom(room, counter);
+      const result = counter.result(outcome, longestMs);
+      return { ...result, slotsOpen, losses, remarks: [...losses, ...result.remarks] };
+    } catch (error) {
+      const evictions = isConfirmed ? [] : await room.evictionsSoFar();
+      const warnings = [...evictions, ...lateKeys(doubts)];
+      const lost = await lostLock(error, control.proveLock, monitor.log);
+      throw lost
+        ? await withOpenSlots(lost, monitor, topology.id, warnings)
+        : unfinished(error, counter.openSlots, warnings);
+    } finally {
+      clearInterval(telling);
+      tell(counter.progress(control));
+      nodes.close();
+      await monitor.askAll(topology.id);
+    }
+  });
+}
+
+/** Nothing can stop a frozen target from reading what was sent to it, and only this migration knows which keys. */
+function lateKeys({ keys }: KeysInDoubt): Text[] {
+  const [first] = keys;
+  if (!first) return [];
+  return [
+    text(
+      'The target may still receive {0} keys, such as {1}. If a client deletes one of them before the migration is finished or undone, it reappears.',
+      keys.length,
+      printableKey(first),
+    ),
+  ];
+}
+
+/** Adds warnings and the number of open slots to a failure. */
+function unfinished(error: unknown, open: number, warnings: readonly Text[]): unknown {
+  if (open === 0 && warnings.length === 0) return explained(text('The slots could not be moved'), error);
+  const failure = error instanceof Failure ? error : undefined;
+  const left = open > 0 ? [text('{0} slots are still open: finish or undo the migration.', open)] : [];
+  const remedies = failure?.remedies ?? ['showLog'];
+  // After a loss, somebody has to look before more slots move.
+  const isLoss = error instanceof KeysMissing || error instanceof WritesAtRisk;
+  return new Failure(failure?.what ?? text('The slots could not be moved'), {
+    why: failure ? failure.why : errorMessage(error),
+    next: joinTexts([...warnings, ...(failure?.next ? [failure.next] : []), ...left], ' '),
+    remedies: open > 0 && !isLoss ? [...new Set(['retry' as const, ...remedies])] : remedies,
+    cause: error,
+  });
+}
+
+/**
+ * Reads back that the targets own the moved slots, and waits until all responding nodes agree. Other nodes that lag
+ * behind only add a remark: they send clients to the source, which sends them on.
+ * @returns how many slots the masters report as open
+ * @throws Failure
+ */
+async function confirmOwners(
+  monitor: TopologyReader,
+  topologyId: string,
+  counter: MigrationCounter,
+  outcome: MigrationResult['outcome'],
+): Promise<number> {
+  for (const end = performance.now() + AGREE_MS; ; await sleep(50)) {
+    const topology = await awaitSlowNodes(monitor, topologyId);
+    const masters = mastersOf(topology);
+    const open = openSlots({ ...topology, nodes: masters }).length;
+    const problem =
+      outcome === 'done' && open > 0
+        ? text('{0} slots are still open: finish or undo the migration.', open)
+        : unconfirmedMove(topology, counter.moved);
+    const views = new Set(
+      topology.nodes.flatMap(({ answer }) =>
+        answer.kind === 'data' && answer.cluster ? [configSignature(answer.cluster)] : [],
+      ),
+    );
+    if (!problem && views.size <= 1) return open;
+    if (performance.now() < end) continue;
+    if (problem)
+      throw new Failure(text('The nodes do not confirm the migration: {0}', problem), {
+        remedies: ['retry', 'openDashboard', 'showLog'],
+      });
+    counter.remark(text('Not all nodes agree about slot ownership yet'));
+    return open;
+  }
+}
+
+/** @returns the losses to report. @throws Failure for those that the user has not accepted */
+async function confirmRoom(room: MigrationRoom, counter: MigrationCounter): Promise<Text[]> {
+  const { reports, unexpected } = await room.losses().catch((error: unknown) => {
+    throw explained(
+      text('The slots were moved, but it could not be checked whether keys were evicted'),
+      error,
+    );
+  });
+  if (!unexpected) return reports;
+  throw new Failure(
+    text(
+      '{0} slots were moved, but memory ran out meanwhile. {1}',
+      counter.slotsDone,
+      joinTexts(reports, ' ') ?? '',
+    ),
+    {
+      next: text('Raise maxmemory, or move some of the slots back.'),
+      remedies: ['openDashboard'],
+    },
+  );
+}
+
+/** Period over which rates are averaged, in ms. */
+const WINDOW_MS = 3000;
+
+/** More remarks would be noise. */
+const MAX_REMARKS = 20;
+
+/** Progress of a migration: what is done, which slots are in progress, and remarks for the user. */
+export class MigrationCounter {
+  method: MoveMethod;
+  slotsDone = 0;
+  keysDone = 0;
+  readonly #slotsTotal: number;
+  #keysTotal: number;
+  readonly #now: () => number;
+  readonly #startedAt: number;
+  readonly #remarks: Text[] = [];
+  readonly #open = new Map<string, { from: string; to: string; slots: Set<number> }>();
+  /** The last move of each slot that has changed its owner. */
+  readonly #moved = new Map<number, Pick<Move, 'from' | 'to'>>();
+  readonly #samples: { at: number; keys: number }[] = [];
+
+  constructor(method: MoveMethod, slotsTotal: number, keysTotal: number, now: () => number) {
+    this.method = method;
+    this.#slotsTotal = slotsTotal;
+    this.#keysTotal = keysTotal;
+    this.#now = now;
+    this.#startedAt = now();
+  }
+
+  /** Adds a remark for the user, unless it was made before. */
+  remark(remark: Text): void {
+    const known = this.#remarks.some((r) => r.key === remark.key && String(r.args) === String(remark.args));
+    if (!known && this.#remarks.length < MAX_REMARKS) this.#remarks.push(remark);
+  }
+
+  begin(from: string, to: string, slots: readonly number[]): void {
+    const key = `${from} ${to}`;
+    const way = this.#open.get(key) ?? { from, to, slots: new Set() };
+    for (const slot of slots) way.slots.add(slot);
+    this.#open.set(key, way);
+  }
+
+  /** Slots that are no longer in progress. @param moved whether the target owns them now */
+  end(from: string, to: string, slots: readonly number[], moved: boolean): void {
+    const way = this.#open.get(`${from} ${to}`);
+    for (const slot of slots) way?.slots.delete(slot);
+    if (!moved) return;
+    this.slotsDone += slots.length;
+    for (const slot of slots) this.#moved.set(slot, { from, to });
+  }
+
+  get moved(): Move[] {
+    return movesOfSlots([...this.#moved].map(([slot, ends]) => ({ ...ends, slot })));
+  }
+
+  /** Number of slots in progress. */
+  get openSlots(): number {
+    return [...this.#open.values()].reduce((sum, { slots }) => sum + slots.size, 0);
+  }
+
+  progress(throttle: Pick<MigrationControl, 'paused' | 'signal'>): MigrationProgress {
+    const state = throttle.signal.aborted ? 'cancelling' : throttle.paused ? 'paused' : 'running';
+    const keysPerSecond = this.#rate(state === 'paused');
+    this.#keysTotal = Math.max(this.#keysTotal, this.keysDone);
+    return {
+      state,
+      method: this.method,
+      slotsDone: this.slotsDone,
+      slotsTotal: this.#slotsTotal,
+      keysDone: this.keysDone,
+      keysTotal: this.#keysTotal,
+      keysPerSecond,
+      remainingMs: this.#remaining(),
+      startedAt: this.#startedAt,
+      current: this.#current(),
+      remarks: [...this.#remarks],
+    };
+  }
+
+  result(outcome: MigrationResult['outcome'], longestCallMs: number | undefined): MigrationResult {
+    return {
+      outcome,
+      slotsMoved: this.slotsDone,
+      keysMoved: this.keysDone,
+      tookMs: this.#now() - this.#startedAt,
+      method: this.method,
+      longestCallMs,
+      remarks: [...this.#remarks],
+    };
+  }
+
+  #current(): Move[] {
+    return [...this.#open.values()]
+      .filter(({ slots }) => slots.size > 0)
+      .map(({ from, to, slots }) => ({ from, to, slots: rangesOf(slots) }));
+  }
+
+  #rate(paused: boolean): number {
+    const at = this.#now();
+    this.#samples.push({ at, keys: this.keysDone });
+    while ((this.#samples[0]?.at ?? at) < at - WINDOW_MS) this.#samples.shift();
+    const [first] = this.#samples;
+    if (paused || !first || at === first.at) return 0;
+    return Math.round(((this.keysDone - first.keys) * 1000) / (at - first.at));
+  }
+
+  /** Estimated from the rate of keys, in ms; undefined while it is unknown or no keys are moving. */
+  #remaining(): number | undefined {
+    const [first] = this.#samples;
+    const last = this.#samples.at(-1);
+    const passed = first && last ? last.at - first.at : 0;
+    const keys = last && first ? last.keys - first.keys : 0;
+    if (passed < 500 || keys <= 0) return undefined;
+    return Math.round(((this.#keysTotal - this.keysDone) * passed) / keys);
+  }
+}

@@ -1,0 +1,310 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
+import { eachSlot } from '../../core/model/slot-ranges';
+import type { Move } from '../../core/model/slots/move';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { hostOf, masterOf, observedRole, ownSlots, selfPeer } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
+import { NodeConnection } from '../../core/redis/connection';
+import type { Target } from '../../core/redis/dial';
+import { countSlotKeys, type DatabaseCounts, sumOf } from '../../core/redis/queries/query-evidence';
+import { ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import type { Server } from '../compare-data/keyspace';
+import { settleAll } from '../nodes/wait';
+import { ControlConnection } from './control-connection';
+import { type CountedSlot, SWIFT } from './plans/migration-method';
+
+/**
+ * Connections for calls that move keys: as many as the fastest pace uses, since the server executes them one at a time
+ * anyway.
+ */
+const LANES = SWIFT.lanes;
+
+/**
+ * Valkey only answers SETSLOT once its replicas have it (measured: 2 ms each), but many connections can wait at once.
+ */
+const REPLICATED_CONTROLS = 24;
+
+/** A master that sends or receives slots, with connections of its own, because moving keys blocks them. */
+export interface MigrationNode {
+  /** Snapshot id. */
+  readonly id: string;
+  readonly name: string;
+  readonly clusterId: string;
+  /** Where other cluster nodes reach it. */
+  readonly address: string;
+  readonly port: number;
+  /** Whether it runs Valkey 8 or later; see {@link replicatesSlots}. */
+  readonly replicatesSlots: boolean;
+  /** Whether it owned slots when the migration began. */
+  readonly hadSlots: boolean;
+  /** For a further connection. */
+  readonly routes: Target;
+  /** For calls that move keys, one at a time per connection. */
+  readonly lanes: readonly NodeConnection[];
+  /** For everything else. */
+  readonly controls: readonly NodeConnection[];
+  readonly control: NodeConnection;
+  /** Through the engine, so that the server sees a local client; undefined when that is not possible. */
+  readonly inside: NodeConnection | undefined;
+  /** Awaited before the state of a slot is changed on it. @throws LockLost, Failure */
+  readonly proveLock: () => Promise<void>;
+}
+
+export const serverOf = ({ name, control }: MigrationNode): Server => ({ name, connection: control });
+
+/** The part of a {@link MigrationNode} that is known before connecting. */
+type MigrationAddress = Pick<
+  MigrationNode,
+  'id' | 'name' | 'clusterId' | 'address' | 'port' | 'hadSlots' | 'proveLock'
+>;
+
+/** Connections to a node, opened on first use. */
+function migrationNodeAt(address: MigrationAddress, target: Target, replicatedSlots: boolean): MigrationNode {
+  const newControl = () => new ControlConnection(target, address.proveLock);
+  const control = newControl();
+  return {
+    ...address,
+    replicatesSlots: replicatedSlots,
+    routes: target,
+    lanes: Array.from({ length: LANES }, () => new NodeConnection(target)),
+    control,
+    controls: replicatedSlots ? Array.from({ length: REPLICATED_CONTROLS }, newControl) : [control],
+    inside: target.tunnel && new NodeConnection({ ...target, published: undefined, address: undefined }),
+  };
+}
+
+/** The masters taking part in a migration. Each is set up once, and all are closed at the end. */
+export class MigrationNodes {
+  readonly #byId = new Map<string, MigrationNode>();
+  readonly #monitor: ServerAccess;
+  readonly #proveLock: () => Promise<void>;
+  #topology: TopologySnapshot;
+
+  constructor(
+    monitor: ServerAccess,
+    topology: TopologySnapshot,
+    proveLock: () => Promise<void> = async () => {},
+  ) {
+    this.#proveLock = proveLock;
+    this.#monitor = monitor;
+    this.#topology = topology;
+  }
+
+  /** Sets up further nodes from a newer snapshot, in which more of them may respond. */
+  update(topology: TopologySnapshot): void {
+    this.#topology = topology;
+  }
+
+  /** @throws Failure when the node is gone or does not respond as a cluster node */
+  of(nodeId: string): MigrationNode {
+    const known = this.#byId.get(nodeId);
+    if (known) return known;
+    const node = this.#topology.nodes.find((n) => n.id === nodeId);
+    const target = this.#monitor.targetTo(nodeId);
+    const self = node && selfPeer(node);
+    if (!node || !target) throw new Failure(text('Node {0} no longer exists.', node?.name ?? nodeId));
+    if (!self) throw new Failure(text('{0} is not responding', node.name));
+    const place = {
+      id: nodeId,
+      name: node.name,
+      clusterId: self.id,
+      address: hostOf(node) ?? self.ip,
+      port: node.port,
+      hadSlots: ownSlots(node).length > 0,
+      proveLock: this.#proveLock,
+    };
+    const migrationNode = migrationNodeAt(place, target, replicatesSlots(node));
+    this.#byId.set(nodeId, migrationNode);
+    return migrationNode;
+  }
+
+  /** The replicas of a master that respond. */
+  replicasOf(masterId: string): MigrationNode[] {
+    const topology = this.#topology;
+    return topology.nodes
+      .filter((node) => observedRole(node) === 'replica' && masterOf(node, topology)?.id === masterId)
+      .map(({ id }) => this.of(id));
+  }
+
+  /** Whether a node's process has ended, according to the engine. One that is silent may only be frozen or cut off. */
+  isStopped(nodeId: string): boolean {
+    const node = this.#monitor.store.get(this.#topology.id)?.nodes.find(({ id }) => id === nodeId);
+    return !node || node.container?.state === 'exited' || node.container?.state === 'dead';
+  }
+
+  close(): void {
+    for (const { lanes, controls, control, inside } of this.#byId.values())
+      for (const connection of [...lanes, ...controls, control, inside]) connection?.close();
+  }
+}
+
+/** Since Valkey 8, SETSLOT is replicated before it is executed (valkey#445). */
+export function replicatesSlots({ answer }: NodeSnapshot): boolean {
+  return (
+    answer.kind === 'data' &&
+    answer.server.product === 'valkey' &&
+    Number.parseInt(answer.server.version, 10) >= 8
+  );
+}
+
+/** How often to retry when a replica is slow or restarting. */
+const TRIES = 5;
+
+const BETWEEN_MS = 300;
+
+/** The state to set for a slot; `peer` is a cluster node id. */
+export type SlotState =
+  | { readonly state: 'importing' | 'migrating' | 'node'; readonly peer: string }
+  | { readonly state: 'stable' };
+
+/**
+ * Sets the state of slots on a node. Where that waits for replicas, several connections do it in parallel.
+ * @param onWait called when replicas do not follow in time and it is tried again
+ * @throws Failure with the node and the slot it rejected; LockLost
+ */
+export async function setSlots(
+  node: MigrationNode,
+  slots: readonly number[],
+  state: SlotState,
+  onWait: (node: MigrationNode) => void = () => {},
+): Promise<void> {
+  const { controls } = node;
+  await settleAll(
+    controls.map(async (connection, i) => {
+      const mine = slots.filter((_, n) => n % controls.length === i);
+      if (mine.length > 0) await tell(node, connection, mine, state, onWait);
+    }),
+  );
+}
+
+async function tell(
+  node: MigrationNode,
+  connection: MigrationNode['control'],
+  slots: readonly number[],
+  state: SlotState,
+  onWait: (node: MigrationNode) => void,
+): Promise<void> {
+  const unanswered = (error: unknown): never => {
+    throw new Failure(text('The owner of slots {1} could not be set on {0}', node.name, slots.join(', ')), {
+      why: errorMessage(error),
+      remedies: ['showLog'],
+      cause: error,
+    });
+  };
+  let left = slots;
+  for (let attempt = 1; ; attempt++) {
+    // While this process stood still, another may have closed these slots. Connect first, so that nothing is waited for
+    // between the proof and the commands.
+    await connection.connect(timeLimits.stalledReply).catch(unanswered);
+    await node.proveLock();
+    const commands = left.map((slot) => command(slot, state));
+    const replies = await connection.batch(commands, timeLimits.stalledReply).catch(unanswered);
+    const refused = replies.flatMap((r, i) =>
+      r instanceof ServerError && !gaveItsLast(node, state, r) ? [{ error: r, slot: left[i] ?? 0 }] : [],
+    );
+    const [first] = refused;
+    if (!first) return;
+    const passing = refused.every(({ error }) => error.code === 'NOREPLICAS');
+    if (!passing || attempt === TRIES) {
+      throw new Failure(text('{0} rejected the new state of slot {1}', node.name, first.slot), {
+        why: first.error.message,
+        next: passing
+          ? text(
+              'One of its replicas did not acknowledge the change. Unpause or restart that replica, then try again.',
+            )
+          : undefined,
+        remedies: ['showLog'],
+      });
+    }
+    onWait(node);
+    await sleep(BETWEEN_MS);
+    left = refused.map(({ slot }) => slot);
+  }
+}
+
+/**
+ * Whether a refusal can be ignored because the node already knows the new owner. A master that has lost its last slot
+ * becomes a replica of the new owner as soon as it hears of it (cluster-allow-replica-migration), possibly before our
+ * command arrives or while the command waits for replicas. It then loads the new owner's data.
+ */
+function gaveItsLast(node: MigrationNode, state: SlotState, refusal: ServerError): boolean {
+  return (
+    state.state === 'node' &&
+    state.peer !== node.clusterId &&
+    /SETSLOT only with masters|^(UNBLOCKED|LOADING) /.test(refusal.message)
+  );
+}
+
+function command(slot: number, state: SlotState): string[] {
+  const peer = state.state === 'stable' ? [] : [state.peer];
+  return ['CLUSTER', 'SETSLOT', String(slot), state.state.toUpperCase(), ...peer];
+}
+
+/** Whether a node believes that it owns one of the slots. @throws NoRoute, NoReply, ServerError */
+export async function ownsAny(
+  { control, clusterId }: MigrationNode,
+  slots: readonly number[],
+  timeoutMs = timeLimits.stalledReply,
+): Promise<boolean> {
+  const { peers } = parseClusterNodes(String(await control.run(['CLUSTER', 'NODES'], timeoutMs)));
+  const own = peers.find((peer) => peer.id === clusterId)?.slots ?? [];
+  return own.some(([first, last]) => slots.some((slot) => first <= slot && slot <= last));
+}
+
+/** Number of keys that a node has in each slot, whether it owns the slot or not. @throws Failure naming the node */
+export const countKeys = async (
+  node: Pick<MigrationNode, 'name' | 'control'>,
+  slots: readonly number[],
+): Promise<number[]> => sumOf(await countByDatabase(node, slots));
+
+/** Like {@link countKeys}, for each database that has keys. @throws Failure naming the node */
+export async function countByDatabase(
+  site: Pick<MigrationNode, 'name' | 'control'>,
+  slots: readonly number[],
+): Promise<DatabaseCounts> {
+  try {
+    return await countSlotKeys(site.control, slots, timeLimits.slowReply);
+  } catch (error) {
+    throw new Failure(text('{0} did not return key counts', site.name), {
+      why: errorMessage(error),
+      remedies: ['retry', 'showLog'],
+      cause: error,
+    });
+  }
+}
+
+/** A move with the number of keys its owner counts in each slot. */
+export interface CountedMove {
+  readonly from: string;
+  readonly to: string;
+  readonly slots: readonly CountedSlot[];
+}
+
+/** Asks the owners for their key counts. @throws Failure naming the node that did not respond */
+export function countMoves(
+  moves: readonly Move[],
+  owner: (nodeId: string) => Promise<{ readonly name: string; readonly control: NodeConnection }>,
+): Promise<CountedMove[]> {
+  return Promise.all(
+    moves.map(async ({ from, to, slots }) => {
+      const all = [...eachSlot(slots)];
+      const counts = await countKeys(await owner(from), all);
+      return { from, to, slots: all.map((slot, i) => ({ slot, keys: counts[i] ?? 0 })) };
+    }),
+  );
+}
+
+export const keysIn = (moves: readonly CountedMove[]): number =>
+  moves.reduce((sum, { slots }) => sum + slots.reduce((n, { keys }) => n + keys, 0), 0);
+
+/** For {@link countMoves}, before a migration has connections of its own. */
+export const monitoredOwners =
+  (monitor: ServerAccess, { nodes }: TopologySnapshot) =>
+  async (id: string) => ({
+    name: nodes.find((node) => node.id === id)?.name ?? id,
+    control: await monitor.connectionTo(id),
+  });

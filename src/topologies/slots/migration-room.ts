@@ -1,0 +1,170 @@
+import { inspectContainer } from '../../core/docker/containers/containers';
+import { errorMessage } from '../../core/model/failure';
+import { formatCount } from '../../core/model/format';
+import { refuseLoss } from '../../core/model/loss';
+import {
+  containerRoomProblem,
+  evictionReport,
+  fullReport,
+  importOverhead,
+  isFullCache,
+  type Memory,
+  roomProblem,
+} from '../../core/model/memory-limits';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { hasContainer, masterOf } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import { memoryAfterEviction, readMemory } from '../nodes/read-memory';
+import { settleAll } from '../nodes/wait';
+import { measureSlots } from './measure-slots';
+import { type CountedMove, keysIn, type MigrationNodes } from './migration-node';
+
+/** How often the progress of measuring is reported, in ms. */
+const REPORT_MS = 1000;
+
+/** Checks that targets have room before keys move, and finds out afterwards whether any node evicted keys. */
+export class MigrationRoom {
+  readonly #monitor: NodeControl;
+  readonly #topology: TopologySnapshot;
+  readonly #nodes: MigrationNodes;
+  readonly #operation: OperationContext;
+  /** The first reading of each node, by id. */
+  readonly #before = new Map<string, Memory>();
+  readonly #targets = new Set<string>();
+  /** The targets on which evictions are expected. */
+  readonly #caches = new Set<string>();
+
+  constructor(
+    monitor: NodeControl,
+    topology: TopologySnapshot,
+    nodes: MigrationNodes,
+    operation: OperationContext,
+  ) {
+    this.#monitor = monitor;
+    this.#topology = topology;
+    this.#nodes = nodes;
+    this.#operation = operation;
+  }
+
+  /**
+   * @param otherLosses named in a refusal too, because accepting it would cover them
+   * @throws LossRefused with the numbers; Failure, Cancelled, and connection errors
+   */
+  async demand(
+    moves: readonly CountedMove[],
+    acceptLoss = this.#operation.acceptLoss,
+    otherLosses: readonly Text[] = [],
+  ): Promise<void> {
+    const withKeys = moves.filter((move) => keysIn([move]) > 0);
+    const ends = new Set(withKeys.flatMap(({ from, to }) => [from, to]));
+    const memories = new Map(
+      await settleAll([...ends].map(async (id) => [id, await this.#read(id)] as const)),
+    );
+    const sizes = new Map<string, readonly number[]>();
+    const losses: Text[] = [];
+    for (const [id, memory] of memories) {
+      const incoming = withKeys.filter(({ to }) => to === id);
+      if (incoming.length === 0 || acceptLoss) continue;
+      const sources = incoming.flatMap(({ from }) => memories.get(from) ?? []);
+      if (isFullCache(memory, sources)) this.#caches.add(id);
+      const problemWith = await this.#limitsOf(id, memory);
+      const overhead = importOverhead(memory, sources);
+      // Measuring takes time, and is needless if all that the sources hold would fit.
+      const atMost = sources.reduce((sum, { used }) => sum + used, overhead);
+      const problem = problemWith(atMost) && problemWith(overhead + (await this.#measure(incoming, sizes)));
+      if (problem) losses.push(problem);
+    }
+    if (losses.length > 0) losses.push(...otherLosses);
+    refuseLoss({ acceptLoss }, losses, text('Raise the memory limit, delete keys, or move fewer slots.'));
+    for (const { to } of withKeys) this.#targets.add(to);
+  }
+
+  /** Whether {@link demand} found a target to be part of a full cache, which makes room by itself. */
+  isCache(id: string): boolean {
+    return this.#caches.has(id);
+  }
+
+  /**
+   * What memory limits have cost since {@link demand}.
+   * @returns `unexpected` if a target is full, or evicted keys and is no cache, and the user had not accepted that
+   * @throws NoRoute, NoReply, ServerError
+   */
+  async losses(): Promise<{ reports: Text[]; unexpected: boolean }> {
+    const reports: Text[] = [];
+    let unexpected = false;
+    for (const [id, before] of this.#before) {
+      const isTarget = this.#targets.has(id);
+      if (!isTarget && before.limit === 0) continue;
+      const { name, control } = this.#nodes.of(id);
+      const after = await memoryAfterEviction(control);
+      const evicted = evictionReport(name, before, after);
+      if (evicted) reports.push(evicted);
+      const full = isTarget ? fullReport(name, after) : undefined;
+      if (full) reports.push(full);
+      const isLoss = full ?? (isTarget && !this.#caches.has(id) && evicted);
+      if (isLoss && !this.#operation.acceptLoss) unexpected = true;
+    }
+    return { reports, unexpected };
+  }
+
+  /** The evictions on targets of a migration that has failed, as far as they still respond. */
+  async evictionsSoFar(): Promise<Text[]> {
+    const limited = [...this.#before].filter(([id, { limit }]) => this.#targets.has(id) && limit > 0);
+    const reports = await settleAll(
+      limited.map(([id, before]) => {
+        const { name, control } = this.#nodes.of(id);
+        return memoryAfterEviction(control).then(
+          (after) => evictionReport(name, before, after),
+          (error: unknown) => text('Evictions on {0} could not be checked ({1}).', name, errorMessage(error)),
+        );
+      }),
+    );
+    return reports.filter((report) => report !== undefined);
+  }
+
+  async #read(id: string): Promise<Memory> {
+    const memory = await readMemory(this.#nodes.of(id).control);
+    if (!this.#before.has(id)) this.#before.set(id, memory);
+    return memory;
+  }
+
+  /** Replicas ignore maxmemory, but not the limits of their containers. */
+  async #limitsOf(id: string, memory: Memory): Promise<(bytes: number) => Text | undefined> {
+    const engine = await this.#monitor.connect();
+    const shard = this.#topology.nodes.filter((n) => n.id === id || masterOf(n, this.#topology)?.id === id);
+    const containers = await settleAll(
+      shard.filter(hasContainer).map(async ({ name, container }) => ({
+        name,
+        limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
+      })),
+    );
+    const inContainers = (bytes: number): Text | undefined =>
+      containers.map(({ name, limit }) => containerRoomProblem(name, memory, bytes, limit)).find(Boolean);
+    // A cache grows no further than its maxmemory.
+    if (this.#caches.has(id))
+      return (bytes) => inContainers(Math.min(bytes, Math.max(0, memory.limit - memory.used)));
+    return (bytes) => inContainers(bytes) ?? roomProblem(this.#nodes.of(id).name, memory, bytes);
+  }
+
+  /** @param sizes the slots of the sources that have been measured, which this adds to */
+  async #measure(moves: readonly CountedMove[], sizes: Map<string, readonly number[]>): Promise<number> {
+    let bytes = 0;
+    let reportAt = performance.now() + REPORT_MS;
+    for (const { from, slots } of moves) {
+      const source = this.#nodes.of(from);
+      const report = (keys: number): void => {
+        if (performance.now() < reportAt) return;
+        reportAt = performance.now() + REPORT_MS;
+        this.#operation.step(
+          text('Checking for enough memory: measured {0} keys on {1}', formatCount(keys), source.name),
+        );
+      };
+      const measured = sizes.get(from) ?? (await measureSlots(source, this.#operation.signal, report));
+      sizes.set(from, measured);
+      for (const { slot } of slots) bytes += measured[slot] ?? 0;
+    }
+    return bytes;
+  }
+}

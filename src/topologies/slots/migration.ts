@@ -1,0 +1,190 @@
+import type { Application } from '../../core/application';
+import { assertPossible } from '../../core/model/conditions';
+import { Cancelled, errorMessage, Failure, withCause } from '../../core/model/failure';
+import { formatBytes, formatCount } from '../../core/model/format';
+import { closing, moving } from '../../core/model/health/effects';
+import { LossRefused } from '../../core/model/loss';
+import type { OperationContext } from '../../core/model/operation-context';
+import { countSlots, formatSlots } from '../../core/model/slot-ranges';
+import {
+  type MigrationEnd,
+  type MigrationResult,
+  type MoveMethod,
+  migrationEnd,
+} from '../../core/model/slots/migration-progress';
+import type { Move } from '../../core/model/slots/move';
+import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { findNodeByName } from '../../core/model/topology';
+import type { Proposal } from '../proposal';
+import { runOperation } from '../run-operation';
+import { checkMoves } from './check-moves';
+import { finishMigration, undoMigration } from './close-migration';
+import { estimateMigration } from './estimate';
+import { moveSlots } from './move-slots';
+import { areWorthKeeping } from './plans/move-back';
+import { type NamedMigrationRequest, planMoves, resolveRequest } from './plans/plan-migration';
+
+/** Moves slots of a cluster while clients keep working. @throws Failure, Cancelled */
+export const migrateSlots = (
+  app: Application,
+  topology: TopologySnapshot,
+  moves: readonly Move[],
+  method: MoveMethod | undefined,
+  operation: OperationContext,
+): Promise<MigrationResult> =>
+  run(app, topology, text('Moving slots in {0}', topology.name), moving(moves), operation, (own) =>
+    moveSlots(
+      app.monitor,
+      app.migrations,
+      topology.id,
+      moves,
+      { budgetMs: app.blockBudgetMs(), ...(method && { method }) },
+      own,
+    ),
+  );
+
+/** Moves every open slot on to its target. @throws Failure, Cancelled */
+export const finishOpenMigration = (
+  app: Application,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+): Promise<MigrationResult> =>
+  run(
+    app,
+    topology,
+    text('Finishing the migration in {0}', topology.name),
+    closing(topology),
+    operation,
+    (own) => finishMigration(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
+  );
+
+/** Moves every open slot back to its source. @throws Failure, Cancelled */
+export const undoOpenMigration = (
+  app: Application,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+): Promise<MigrationResult> =>
+  run(
+    app,
+    topology,
+    text('Undoing the migration in {0}', topology.name),
+    closing(topology),
+    operation,
+    (own) => undoMigration(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
+  );
+
+/** Runs a migration and reports its outcome to the dashboard and the timeline. @throws what `act` throws */
+function run(
+  app: Application,
+  topology: TopologySnapshot,
+  doing: Text,
+  effects: Effects,
+  operation: OperationContext,
+  act: (operation: OperationContext) => Promise<MigrationResult>,
+): Promise<MigrationResult> {
+  const { monitor, migrations, timeline } = app;
+  const hasSucceeded = ({ outcome }: MigrationResult): boolean => outcome === 'done';
+  return runOperation(app, topology, { doing, effects, hasSucceeded }, operation, async (own) => {
+    const endEntry = timeline.begin(topology.id, { what: doing, nodes: [], gathers: [], topic: 'slots' });
+    const conclude = (end: Omit<MigrationEnd, 'at'>, moves: readonly Move[] = []) => {
+      const severity = end.outcome === 'done' ? 'good' : end.outcome === 'failed' ? 'error' : 'info';
+      migrations.conclude(topology.id, { at: monitor.now(), ...end });
+      endEntry({ severity, what: end.what, ...(areWorthKeeping(moves) && { moves }) });
+    };
+    try {
+      const result = await app.features.observePrograms(app, topology, doing, own, () => act(own), {
+        slotsMove: true,
+      });
+      const { outcome, remarks } = result;
+      conclude({ outcome, what: migrationEnd(result, topology.nodes), remarks }, result.moves);
+      for (const what of result.losses ?? [])
+        timeline.note(topology.id, { severity: 'warning', what, nodes: [] });
+      return result;
+    } catch (error) {
+      conclude({ ...broken(error), remarks: [] });
+      throw error;
+    }
+  });
+}
+
+function broken(error: unknown): Pick<MigrationEnd, 'outcome' | 'what'> {
+  if (error instanceof Cancelled)
+    return { outcome: 'cancelled', what: text('The slot migration was canceled.') };
+  if (error instanceof LossRefused)
+    return { outcome: 'cancelled', what: text('The slot migration was refused: {0}', error.what) };
+  const why = error instanceof Failure ? inOneLine(error) : errorMessage(error);
+  return { outcome: 'failed', what: text('The slot migration failed: {0}', why) };
+}
+
+const inOneLine = (failure: Failure): Text =>
+  failure.next ? text('{0}. {1}', withCause(failure), failure.next) : withCause(failure);
+
+export interface Resharded extends Omit<MigrationResult, 'method'> {
+  /** Undefined if there was nothing to move. */
+  readonly method?: MoveMethod;
+  readonly summary: Text;
+}
+
+export interface ReshardProposal extends Proposal<Resharded> {
+  /** What the move would cost. Finding out takes time, so it is not among the remarks. @throws Failure */
+  estimate(): Promise<Text[]>;
+}
+
+/** Plans which slots move where. There are no lines if nothing has to move. @throws Failure */
+export function proposeReshard(
+  app: Application,
+  topology: TopologySnapshot,
+  request: NamedMigrationRequest,
+): ReshardProposal {
+  assertPossible(topology, 'moveSlots');
+  const plan = planMoves(topology, resolveRequest(topology, request));
+  if (plan.kind === 'cannot')
+    throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, plan.why));
+  if (plan.kind === 'nothing') {
+    const nothing = { slotsMoved: 0, keysMoved: 0, tookMs: 0, longestCallMs: undefined, remarks: [] };
+    return {
+      title: text('Move slots in {0}?', topology.name),
+      remarks: [plan.why],
+      lines: [],
+      estimate: async () => [],
+      run: async () => ({ outcome: 'done', ...nothing, summary: text('Nothing was moved. {0}', plan.why) }),
+    };
+  }
+  return proposeMoves(app, topology, plan.moves);
+}
+
+/**
+ * The same for moves that the user has chosen.
+ * @param options `shownRanges`: how many ranges of slots a line names
+ */
+export function proposeMoves(
+  app: Application,
+  topology: TopologySnapshot,
+  moves: readonly Move[],
+  { method, shownRanges }: { readonly method?: MoveMethod; readonly shownRanges?: number } = {},
+): ReshardProposal {
+  const name = (id: string): string => findNodeByName(topology, id).name;
+  return {
+    title: text('Move slots in {0}?', topology.name),
+    remarks: [],
+    lines: moves.map(({ from, to, slots }) =>
+      text(
+        '{0} slots from {1} to {2}: {3}',
+        countSlots(slots),
+        name(from),
+        name(to),
+        formatSlots(slots, shownRanges),
+      ),
+    ),
+    async estimate() {
+      const { keys, bytes } = await estimateMigration(app.monitor, topology.id, moves);
+      return [text('{0} keys ({1})', formatCount(keys), formatBytes(bytes))];
+    },
+    check: (operation) => checkMoves(app.monitor, topology, moves, operation),
+    async run(operation) {
+      const result = await migrateSlots(app, topology, moves, method, operation);
+      return { ...result, summary: migrationEnd(result) };
+    },
+  };
+}

@@ -1,0 +1,118 @@
+import type { Migrations } from '../../core/activity/running-migrations';
+import { Failure } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import { countSlots } from '../../core/model/slot-ranges';
+import type { MigrationResult, MoveMethod } from '../../core/model/slots/migration-progress';
+import type { Move } from '../../core/model/slots/move';
+import { text } from '../../core/model/text';
+import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
+import type { NodeControl } from '../../core/monitor/roles';
+import { searchFaults } from '../nodes/search-faults';
+import { assertAcceptWrites } from './accepts-writes';
+import { moveAtomically } from './atomic';
+import { awaitIndexes, planForMoves } from './carry-beside-keys';
+import { prepareMoves } from './check-moves';
+import { moveKeyByKey, type SlotTransfer } from './key-by-key';
+import { type MigrationContext, migrate } from './migrate';
+import { CircuitBreaker } from './migrate-keys';
+import { type CountedMove, countMoves, keysIn, monitoredOwners } from './migration-node';
+import { movesProblem } from './plans/moves';
+import type { CarryingPlan } from './plans/plan-carrying';
+import { safeMethod } from './safe-method';
+
+/** Default limit for how long one call may block a source, in ms. */
+export const DEFAULT_BUDGET_MS = 20;
+
+interface MoveOptions {
+  /** Default: atomic if all nodes involved support it. Atomic migration is avoided where it can drop keys. */
+  readonly method?: MoveMethod;
+  /** The longest that a call that moves keys may block a source, in ms. */
+  readonly budgetMs?: number;
+}
+
+/**
+ * Moves slots between masters while clients continue. On cancellation, slots in progress are completed: each slot has
+ * then either moved completely or stayed where it was, and none is open.
+ * @throws Failure when the moves do not fit the cluster (nothing was changed), or naming the node that did not respond
+ *   as expected; slots left open can be finished or undone
+ */
+export async function moveSlots(
+  monitor: NodeControl,
+  migrations: Migrations,
+  topologyId: string,
+  moves: readonly Move[],
+  options: MoveOptions,
+  operation: OperationContext,
+): Promise<MigrationResult> {
+  const topology = await awaitSlowNodes(monitor, topologyId, operation.signal);
+  const problem = movesProblem(topology, moves);
+  if (problem)
+    throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, problem), {
+      next: text('Nothing was changed.'),
+    });
+  const counted = await countMoves(moves, monitoredOwners(monitor, topology));
+  const { method, why, isForced } = await safeMethod(monitor, topology, moves, counted, options.method);
+  const slots = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
+  const budgetMs = options.budgetMs ?? DEFAULT_BUDGET_MS;
+  operation.step(text('Moving {0} slots of {1}', slots, topology.name));
+  let moved: readonly Move[] = [];
+  const result = await migrate(
+    monitor,
+    migrations,
+    topology,
+    { method, slots, keys: keysIn(counted) },
+    operation,
+    async (migration) => {
+      if (isForced) migration.counter.remark(why);
+      const carrying = await planForMoves(migration.nodes, moves, method);
+      await prepareMoves(migration, counted, carrying);
+      const left = method === 'atomic' ? await moveWithIndexes(migration, counted, carrying) : counted;
+      const longestMs = left.length > 0 ? await checkAndMoveKeys(migration, left, budgetMs) : undefined;
+      moved = migration.counter.moved;
+      return longestMs;
+    },
+  );
+  const faults = await searchFaults(monitor, monitor.store.get(topologyId) ?? topology);
+  return { ...result, moves: moved, remarks: [...result.remarks, ...faults] };
+}
+
+/** @returns the moves that are left to be made key by key. @throws LossRefused, Failure, Cancelled */
+async function moveWithIndexes(
+  migration: MigrationContext,
+  moves: readonly CountedMove[],
+  { deliveries }: CarryingPlan,
+): Promise<CountedMove[]> {
+  const { nodes, counter, control, step } = migration;
+  const left = await moveAtomically(migration, moves);
+  for (const delivery of deliveries)
+    if (counter.moved.some(({ from, to }) => from === delivery.from.id && to === delivery.to.id))
+      await awaitIndexes(nodes, delivery, { signal: control.signal, step });
+  // A migration that the servers have aborted may not have brought the indexes.
+  await prepareMoves(migration, [], await planForMoves(nodes, left, 'keyByKey'));
+  return left;
+}
+
+/** @returns the longest time that a source was blocked, in ms. @throws Failure, Cancelled */
+async function checkAndMoveKeys(
+  migration: MigrationContext,
+  moves: readonly CountedMove[],
+  budgetMs: number,
+): Promise<number> {
+  await assertAcceptWrites(migration.nodes, moves, 'keyByKey');
+  migration.counter.method = 'keyByKey';
+  return moveKeyByKey(slotTransfers(migration, moves), { ...migration, budgetMs });
+}
+
+/** Adds the connections to counted moves. @throws Failure when a node no longer responds */
+export const slotTransfers = (
+  { nodes }: Pick<MigrationContext, 'nodes'>,
+  moves: readonly CountedMove[],
+  kind: SlotTransfer['kind'] = 'new',
+): SlotTransfer[] =>
+  moves.map(({ from, to, slots }) => ({
+    source: nodes.of(from),
+    target: nodes.of(to),
+    breaker: new CircuitBreaker(),
+    slots,
+    kind,
+  }));

@@ -1,0 +1,190 @@
+import { slotsInBoth } from '../../../core/model/slot-ranges';
+import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import {
+  epochOf,
+  hostOf,
+  masterOf,
+  mastersOf,
+  observedRole,
+  ownSlots,
+  peersOf,
+  selfPeer,
+} from '../../../core/model/topology';
+import { userAction } from '../../../core/model/user-actions';
+import { getOrCreate } from '../../../core/model/util/cache';
+
+/** A master that reports an open slot, and which node it names as the other end. */
+interface OpenEnd {
+  /** Snapshot id. */
+  readonly node: string;
+  /** Snapshot id of the master that is now at the other end; undefined if no responding node knows it. */
+  readonly peer: string | undefined;
+  /** Cluster id of the other end, as reported by the master. */
+  readonly peerId: string;
+}
+
+/** A slot whose migration started but did not finish, as reported by the nodes. */
+interface UnfinishedSlot {
+  readonly slot: number;
+  /** Snapshot id of the master that serves it: among those that claim it, the one with the highest config epoch. */
+  readonly owner: string | undefined;
+  readonly migrating: readonly OpenEnd[];
+  readonly importing: readonly OpenEnd[];
+  /**
+   * Snapshot ids of masters that do not report the slot as open although one of their replicas does. Valkey informs
+   * replicas first, so an interruption in between leaves only them with the open slot (valkey#1664).
+   */
+  readonly echoes: readonly string[];
+}
+
+/** All slots that any node reports as open, in ascending order. Misses those known only to nodes that do not answer. */
+export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
+  const masters = mastersOf(snapshot);
+  const found = new Map<number, { migrating: OpenEnd[]; importing: OpenEnd[]; echoes: string[] }>();
+  const endsOf = (slot: number) => {
+    return getOrCreate(found, slot, () => ({ migrating: [], importing: [], echoes: [] }));
+  };
+  for (const master of masters) {
+    for (const { slot, kind, peerId } of viewOf(master)?.open ?? [])
+      endsOf(slot)[kind].push({ node: master.id, peer: masterById(snapshot, peerId)?.id, peerId });
+  }
+  for (const replica of snapshot.nodes.filter((n) => observedRole(n) === 'replica')) {
+    const master = masterOf(replica, snapshot);
+    const view = master && viewOf(master);
+    if (!view) continue;
+    const known = new Set(view.open.map(({ slot }) => slot));
+    for (const { slot } of viewOf(replica)?.open ?? [])
+      if (!known.has(slot)) endsOf(slot).echoes.push(master.id);
+  }
+  return [...found]
+    .sort(([a], [b]) => a - b)
+    .map(([slot, ends]) => ({ slot, owner: ownerOf(slot, masters)?.id, ...ends }));
+}
+
+/**
+ * Masters that import slots but have not heard yet that they were replaced: another master claims slots of theirs with
+ * a higher epoch. A restarted master reads its open slots from nodes.conf. It is about to become a replica, which would
+ * discard any keys sent to it.
+ */
+export function replacedImporters(snapshot: TopologySnapshot): NodeSnapshot[] {
+  const masters = mastersOf(snapshot);
+  const replaces = (other: NodeSnapshot, node: NodeSnapshot) =>
+    epochOf(other) > epochOf(node) && slotsInBoth(ownSlots(other), ownSlots(node)).length > 0;
+  return masters
+    .filter((node) => viewOf(node)?.open.some(({ kind }) => kind === 'importing'))
+    .filter((node) => masters.some((other) => replaces(other, node)));
+}
+
+/** The master behind a cluster id: the node itself or, after a failover, the master that it now follows. */
+function masterById(snapshot: TopologySnapshot, clusterId: string): NodeSnapshot | undefined {
+  const itself = snapshot.nodes.find((n) => viewOf(n)?.myId === clusterId);
+  if (itself && observedRole(itself) === 'master') return itself;
+  const masterId = itself ? selfPeer(itself)?.masterId : successorOf(snapshot, clusterId);
+  return snapshot.nodes.find((n) => viewOf(n)?.myId === masterId && observedRole(n) === 'master');
+}
+
+/** For a node that does not answer: the master that others say it follows, or the one that took over its shard. */
+function successorOf(snapshot: TopologySnapshot, clusterId: string): string | undefined {
+  for (const node of snapshot.nodes) {
+    const masterId = viewOf(node)?.peers.find((p) => p.id === clusterId)?.masterId;
+    if (masterId !== undefined) return masterId;
+  }
+  // Until the lost master returns, no node lists it as a replica of its successor. The shard they were created for
+  // tells.
+  const lost = snapshot.nodes.find((n) => n.answer.kind !== 'data' && wasAt(snapshot, n, clusterId));
+  const heir = snapshot.nodes.find(
+    (n) => lost && n.shard === lost.shard && n !== lost && observedRole(n) === 'master',
+  );
+  return heir && viewOf(heir)?.myId;
+}
+
+function wasAt(snapshot: TopologySnapshot, node: NodeSnapshot, clusterId: string): boolean {
+  return snapshot.nodes.some((n) =>
+    viewOf(n)?.peers.some((p) => p.id === clusterId && p.port === node.port && p.ip === hostOf(node)),
+  );
+}
+
+function ownerOf(slot: number, masters: readonly NodeSnapshot[]): NodeSnapshot | undefined {
+  const claims = (n: NodeSnapshot) => selfPeer(n)?.slots.some(([a, b]) => a <= slot && slot <= b);
+  return masters.filter(claims).sort((a, b) => epochOf(b) - epochOf(a))[0];
+}
+
+const viewOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
+  answer.kind === 'data' ? answer.cluster : undefined;
+
+/**
+ * How an open slot gets closed.
+ *
+ * - `forward`: the remaining keys move to the target, which becomes the owner.
+ * - `settle`: the owner is certain, and both ends drop the open state.
+ * - `stuck`: not possible until something else changes.
+ */
+export type Closing =
+  | { readonly kind: 'forward'; readonly slot: number; readonly from: string; readonly to: string }
+  | { readonly kind: 'settle'; readonly slot: number; readonly owner: string; readonly ends: readonly End[] }
+  | { readonly kind: 'stuck'; readonly slot: number; readonly why: Text; readonly next: Text };
+
+interface End {
+  /** Snapshot id. */
+  readonly node: string;
+  readonly kind: 'migrating' | 'importing';
+}
+
+/**
+ * Plans how to finish an interrupted slot migration.
+ *
+ * The owner is determined by what masters claim, not by which node migrates. After a failover, the promoted master owns
+ * the slot but may not know that it is open (on servers that do not replicate SETSLOT), while the importing node still
+ * holds some of its keys.
+ */
+export function planClosing(snapshot: TopologySnapshot, open: UnfinishedSlot): Closing {
+  const { slot, owner, migrating, importing, echoes } = open;
+  if (owner === undefined) return stuck(slot, text('no responding master owns slot {0}', slot));
+  const ends: End[] = [
+    ...migrating.map(({ node }) => ({ node, kind: 'migrating' as const })),
+    ...importing.map(({ node }) => ({ node, kind: 'importing' as const })),
+    // Closing a slot on a master also closes it on its replicas.
+    ...echoes.map((node) => ({ node, kind: 'importing' as const })),
+  ];
+  const wanted = migrating.find((e) => e.node === owner);
+  const receivers = importing.filter((e) => e.node !== owner).map((e) => e.node);
+  const to = receivers.length > 0 ? receiver(receivers, wanted?.peer) : wanted?.peer;
+  if (to !== undefined && to !== owner) {
+    const others = receivers.filter((id) => id !== to);
+    return others.length === 0
+      ? { kind: 'forward', slot, from: owner, to }
+      : stuck(
+          slot,
+          text('{0} and {1} both import slot {2}', nameOf(snapshot, to), names(snapshot, others), slot),
+          text(
+            'Use {0} on the finding about these slots. The repair moves all their keys to one master.',
+            userAction('repair'),
+          ),
+        );
+  }
+  if (wanted && to === undefined && isThere(snapshot, wanted.peerId))
+    return stuck(slot, text('the node that is importing slot {0} is not responding', slot));
+  return { kind: 'settle', slot, owner, ends };
+}
+
+const stuck = (
+  slot: number,
+  why: Text,
+  next = text('Start the stopped nodes or promote their replicas, then try again.'),
+): Closing => ({ kind: 'stuck', slot, why, next });
+
+const receiver = (receivers: readonly string[], wanted: string | undefined) =>
+  receivers.find((id) => id === wanted) ?? receivers[0];
+
+/** Whether a cluster id belongs to a node that still has a container. A removed node holds no keys. */
+function isThere(snapshot: TopologySnapshot, clusterId: string): boolean {
+  const place = snapshot.nodes.flatMap(peersOf).find((p) => p.id === clusterId);
+  return snapshot.nodes.some((n) => n.port === place?.port && hostOf(n) === place.ip);
+}
+
+const nameOf = (snapshot: TopologySnapshot, id: string) =>
+  snapshot.nodes.find((n) => n.id === id)?.name ?? id;
+
+const names = (snapshot: TopologySnapshot, ids: readonly string[]) =>
+  ids.map((id) => nameOf(snapshot, id)).join(', ');

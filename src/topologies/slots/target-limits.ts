@@ -1,0 +1,140 @@
+import { Failure } from '../../core/model/failure';
+import { formatBytes } from '../../core/model/format';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import { formatSlots, rangesOf } from '../../core/model/slot-ranges';
+import { text } from '../../core/model/text';
+import { type BytesReply, ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import { readMemory } from '../nodes/read-memory';
+import { printableKey } from './migrate-keys';
+import type { MigrationNode } from './migration-node';
+import type { CountedSlot } from './plans/migration-method';
+
+/** Limits that a target reports, beyond which it rejects keys. */
+export interface TargetLimits {
+  /** Largest serialized value in bytes (proto-max-bulk-len). */
+  readonly valueBytes: number;
+  /** Memory limit in bytes; infinite if there is none, or if the user has accepted that keys are evicted. */
+  readonly memoryBytes: number;
+  /** Modules that are loaded on the source but not on the target. */
+  readonly lackingModules: readonly string[];
+}
+
+/** Keys of a slot, as listed for a move. */
+export interface Listed {
+  readonly keys: readonly Buffer[];
+  /** Keys that take more memory than the given limit, with their size; not included in `keys`. */
+  readonly big: readonly { readonly key: Buffer; readonly bytes: number }[];
+  /** Average memory of `keys` in bytes; 0: unknown. */
+  readonly averageBytes: number;
+}
+
+/**
+ * Reads the limits of a target. A setting it does not report counts as no limit; the target will then reject the key
+ * itself.
+ */
+export async function readLimits(
+  source: MigrationNode,
+  target: MigrationNode,
+  mayEvict: boolean,
+): Promise<TargetLimits> {
+  const [[theirs], [value, its], memory] = await Promise.all([
+    source.control.batch([['MODULE', 'LIST']], timeLimits.slowReply),
+    target.control.batch(
+      [
+        ['CONFIG', 'GET', 'proto-max-bulk-len'],
+        ['MODULE', 'LIST'],
+      ],
+      timeLimits.slowReply,
+    ),
+    readMemory(target.control),
+  ]);
+  const setting = (reply: unknown, name: string) => fieldsOf(reply)?.get(name);
+  const limit = (bytes: string | number | undefined) => Number(bytes) || Number.POSITIVE_INFINITY;
+  const present = modulesIn(its);
+  return {
+    valueBytes: limit(setting(value, 'proto-max-bulk-len')),
+    memoryBytes: limit(mayEvict && memory.policy !== 'noeviction' ? undefined : memory.limit),
+    lackingModules: modulesIn(theirs).filter((name) => !present.includes(name)),
+  };
+}
+
+const modulesIn = (reply: unknown): string[] =>
+  Array.isArray(reply) ? reply.flatMap((module) => fieldsOf(module)?.get('name') ?? []) : [];
+
+/**
+ * The name of a module's type has exactly this many characters (RedisModule_CreateDataType). No built-in type has, and
+ * servers keep getting new ones, such as `array` and `bitmap`.
+ */
+const MODULE_TYPE_LENGTH = 9;
+
+/**
+ * Checks whether the target would reject any of the keys that are about to move.
+ * @param lists the keys of each slot
+ * @throws Failure with the key, or the slots there is no room for, and the reason; nothing was changed
+ */
+export async function refuseUnmovable(
+  { source, target }: { readonly source: MigrationNode; readonly target: MigrationNode },
+  { valueBytes, memoryBytes, lackingModules }: TargetLimits,
+  slots: readonly CountedSlot[],
+  lists: readonly Listed[],
+): Promise<void> {
+  const refuse = (key: Buffer, why: string) =>
+    new Failure(text('Key {0} of {1} cannot be moved to {2}', printableKey(key), source.name, target.name), {
+      why,
+      remedies: ['showLog'],
+    });
+  for (const { key, bytes } of lists.flatMap((list) => list.big)) {
+    // The serialized value may be smaller, because it is compressed.
+    const sent = bytes > valueBytes ? await dumpBytes(source, key) : 0;
+    if (sent > valueBytes)
+      throw refuse(key, `it takes ${sent} bytes, and proto-max-bulk-len of ${target.name} is ${valueBytes}`);
+  }
+  if (Number.isFinite(memoryBytes)) {
+    const needed = slots.reduce((sum, { keys }, i) => sum + bytesOf(lists[i], keys), 0);
+    // Clients may have filled the target since the migration began.
+    const { used } = await readMemory(target.control);
+    if (needed > 0 && used + needed > memoryBytes)
+      throw new Failure(
+        text(
+          '{0} does not have enough memory for slots {1}',
+          target.name,
+          formatSlots(rangesOf(slots.map((s) => s.slot))),
+        ),
+        {
+          why: `their keys take ${formatBytes(Math.ceil(needed))}, ${formatBytes(used)} are used, and maxmemory is ${formatBytes(memoryBytes)}`,
+          next: text('Raise the memory limit, delete keys, or move fewer slots.'),
+          remedies: ['showLog'],
+        },
+      );
+  }
+  if (lackingModules.length === 0) return;
+  const keys = lists.flatMap((list) => [...list.keys, ...list.big.map((big) => big.key)]);
+  const types = await source.control.batchBytes(
+    keys.map((key) => ['TYPE', key]),
+    timeLimits.slowReply,
+  );
+  for (const [i, key] of keys.entries()) {
+    const type = String(types[i]);
+    if (types[i] instanceof ServerError || type.length === MODULE_TYPE_LENGTH)
+      throw refuse(
+        key,
+        `its type is ${type}, and ${target.name} lacks modules: ${lackingModules.join(', ')}`,
+      );
+  }
+}
+
+/** Estimates the memory of all keys of a slot from those listed, in bytes. */
+function bytesOf(list: Listed | undefined, keys: number): number {
+  if (!list) return 0;
+  const big = list.big.reduce((sum, { bytes }) => sum + bytes, 0);
+  return big + list.averageBytes * Math.max(0, keys - list.big.length);
+}
+
+async function dumpBytes(source: MigrationNode, key: Buffer): Promise<number> {
+  const [length]: (BytesReply | ServerError | undefined)[] = await source.control.batchBytes(
+    [['EVAL', "return #redis.call('DUMP', ARGV[1])", '0', key]],
+    timeLimits.slowReply,
+  );
+  return Number(length) || 0;
+}

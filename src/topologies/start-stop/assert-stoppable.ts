@@ -1,0 +1,74 @@
+import { errorMessage, Failure } from '../../core/model/failure';
+import { refuseLoss } from '../../core/model/loss';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { observedRole } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import type { NodeControl } from '../../core/monitor/roles';
+import { ServerError } from '../../core/redis/reply';
+import { isServerTrouble } from '../nodes/node-handle';
+import { persistenceOf } from '../nodes/persistence';
+import { lossOfStrandedKeys } from '../nodes/stranded-keys';
+import { settleAll } from '../nodes/wait';
+import { QuietServer } from './quiet-server';
+
+/** A node as it replied a moment ago. */
+export interface Server {
+  readonly node: NodeSnapshot;
+  readonly topology: TopologySnapshot;
+}
+
+/**
+ * Refuses what no precaution can make safe, before the first of several servers is stopped.
+ * @throws LossRefused, Failure
+ */
+export async function assertStoppable(
+  monitor: NodeControl,
+  servers: readonly Server[],
+  operation: OperationContext,
+): Promise<void> {
+  const losses = await settleAll(
+    servers.map(async (server) => {
+      try {
+        await assertCanExit(monitor, server);
+        return await lossOfStrandedKeys(monitor, server.node, 'start');
+      } catch (error) {
+        // A server that does not respond must still be stoppable.
+        if (!isServerTrouble(error)) throw error;
+        monitor.log.warn(`${server.node.name} could not be checked before its stop: ${errorMessage(error)}`);
+        return [];
+      }
+    }),
+  );
+  refuseLoss(
+    operation,
+    losses.flat(),
+    text('Use {0} first, which moves them to their owners.', userAction('repair')),
+  );
+}
+
+/** A server that is configured to save does not exit until it has. */
+async function assertCanExit(monitor: NodeControl, { node, topology }: Server): Promise<void> {
+  if (node.answer.kind !== 'data' || node.answer.server.failedSave !== 'rdb_last_bgsave_status') return;
+  if ((await persistenceOf(monitor, { node, topology })) !== 'rdb') return;
+  const server = new QuietServer(monitor, node, false);
+  try {
+    await server.save();
+  } catch (error) {
+    if (!(error instanceof ServerError)) throw error;
+    throw new Failure(text('{0} was not stopped, because it cannot save its data', node.name), {
+      why: `rdb_last_bgsave_status:err, and SAVE replied ${error.message}`,
+      next:
+        observedRole(node) === 'master'
+          ? text(
+              'Fix the cause, which its log shows. Or use {0} to make a replica master, and then kill the node.',
+              userAction('failover'),
+            )
+          : text('Fix the cause, which its log shows. Or kill the node, if its master has all the data.'),
+      remedies: ['showLog'],
+    });
+  } finally {
+    server.close();
+  }
+}

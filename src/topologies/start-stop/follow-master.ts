@@ -1,0 +1,125 @@
+/** Makes a node that comes back a replica of the present master. As a second master, it would accept writes and discard them. */
+
+import { hasRunNoWrite, isUnchanged, versionOf } from '../../core/model/copies/running-copy';
+import type { OperationContext } from '../../core/model/operation-context';
+import { parseInfo } from '../../core/model/parse/info';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { isAbsent, masterOf, rootMaster } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import { backUpNode } from '../backup/create-backup';
+import {
+  DROP_CLIENTS,
+  FOLLOW_NOBODY,
+  nodeRef,
+  pauseCommands,
+  RELEASE,
+  REWRITE,
+  replicaOfCommand,
+} from '../failover/failover-plan';
+import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
+import { StepLog } from '../failover/switch-roles';
+import { explained } from '../nodes/node-handle';
+import { type Info, readInfo } from '../nodes/node-state';
+import { readSettings } from '../nodes/server-settings';
+import type { Server } from './assert-stoppable';
+import { withReply } from './newest-copy/absent-nodes';
+import { examine, hasBeenMaster } from './newest-copy/read-member';
+import { placeOf } from './roles-at-start';
+
+/** What to send to a node as soon as it responds. It is repeated while the node loads its data, and may return a warning. */
+export type AfterStart = readonly [nodeId: string, act: () => Promise<Text | undefined>];
+
+interface Follower extends Server {
+  /** For a node that is paused or cut off: the reply by which its data was judged. */
+  readonly judged?: Info | undefined;
+  /** Its data has to be backed up, which is possible only once it runs. */
+  readonly needsBackup?: boolean;
+}
+
+/** @returns nothing if its configuration file now says so @throws Failure */
+export async function follow(
+  monitor: NodeControl,
+  { node, topology, judged, needsBackup = false }: Follower,
+  master: NodeSnapshot,
+  operation: OperationContext,
+): Promise<AfterStart[]> {
+  // The files of discovered topologies are the user's.
+  const savesRole = topology.origin === 'created';
+  if (savesRole && !isAbsent(node)) {
+    const steps = new StepLog(operation, monitor.log);
+    const { untold } = await rejoinAsReplicas(monitor, topology, [nodeRef(node)], nodeRef(master), steps);
+    if (untold.length === 0) return [];
+  }
+  const place = placeOf(await monitor.query(topology.id), master);
+  const demote = async (): Promise<Text | undefined> => {
+    const connection = await monitor.connectionTo(node.id);
+    // Unlike REPLICAOF, a pause is accepted while the server loads its data, so it then begins before the first write.
+    const [, reply] = await connection.batch([...pauseCommands('pause'), ['INFO', 'all']]);
+    await connection.run(['PING']);
+    const info = parseInfo(String(reply));
+    const hasNewWrites = judged
+      ? versionOf(info) !== versionOf(judged)
+      : !(typeof reply === 'string' && (isUnchanged(info) || hasRunNoWrite(info)));
+    const isAtRisk = needsBackup || (info.get('role') === 'master' && hasNewWrites);
+    const said = isAtRisk ? await keepData(monitor, { node, topology }, master, operation) : undefined;
+    await lendLogin(monitor, master, node);
+    await connection.run(replicaOfCommand(place));
+    await connection.batch([DROP_CLIENTS, RELEASE, ...(savesRole ? [REWRITE] : [])]);
+    return said;
+  };
+  return [[node.id, demote]];
+}
+
+/** A pause of writes could expire during the backup, so the node is a replica of nobody meanwhile. */
+async function keepData(
+  monitor: NodeControl,
+  { node, topology }: Server,
+  master: NodeSnapshot,
+  operation: OperationContext,
+): Promise<Text> {
+  const connection = await monitor.connectionTo(node.id);
+  await connection.run(FOLLOW_NOBODY);
+  await connection.batch([DROP_CLIENTS, RELEASE]);
+  const asked = withReply(node, await readInfo(monitor, node, 'all'));
+  const { name } = await backUpNode(monitor, topology, asked, operation);
+  return text(
+    '{0} {1}',
+    text('{0} may have writes that {1} lacks.', node.name, master.name),
+    text('The previous data of {0} is in the backup “{1}”.', node.name, name),
+  );
+}
+
+/** A node that was set up only as a master has no login for its successor. */
+async function lendLogin(monitor: NodeControl, from: NodeSnapshot, to: NodeSnapshot): Promise<void> {
+  if (monitor.store.findNode(from.id)?.node.container?.state !== 'running') return;
+  const connection = await monitor.connectionTo(to.id);
+  const { config: own } = await readSettings(connection);
+  const { config: its } = await readSettings(await monitor.connectionTo(from.id));
+  const user = its?.get('masteruser');
+  const password = its?.get(user ? 'masterauth' : 'requirepass');
+  if (own?.get('masterauth') !== '' || !password) return;
+  if (user) await connection.run(['CONFIG', 'SET', 'masteruser', user]);
+  await connection.run(['CONFIG', 'SET', 'masterauth', password]);
+}
+
+/** A replica that was absent during a failover still follows the old master, which is a replica itself now. @throws Failure */
+export async function leaveOldMaster(
+  monitor: NodeControl,
+  now: TopologySnapshot,
+  node: NodeSnapshot,
+  operation: OperationContext,
+): Promise<void> {
+  const source = masterOf(node, now);
+  const master = rootMaster(node, now);
+  if (!source || !master || source === master || !hasBeenMaster(await examine(monitor, now, source))) return;
+  operation.step(text('{0} follows {1}', node.name, master.name));
+  try {
+    await lendLogin(monitor, master, node);
+    const connection = await monitor.connectionTo(node.id);
+    await connection.run(replicaOfCommand(placeOf(now, master)));
+    if (now.origin === 'created') await connection.run(REWRITE);
+  } catch (error) {
+    throw explained(text('{0} was started, but its role could not be set', node.name), error);
+  }
+}

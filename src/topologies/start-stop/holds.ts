@@ -1,0 +1,147 @@
+/**
+ * Keeps sentinels or a cluster from a failover that would lose data. Each changed setting is recorded first, so that
+ * `status` shows it and a later operation sets it back if this process dies.
+ */
+
+import { editFile } from '../../core/docker/containers/start-server';
+import type { Engine } from '../../core/docker/engine';
+import {
+  readTakeDownRecords,
+  removeTakeDownRecord,
+  writeTakeDownRecord,
+} from '../../core/docker/records/take-down-records';
+import { lastOf } from '../../core/model/config/directives';
+import { withSetting } from '../../core/model/config/edit';
+import { holdsIn, setCommand } from '../../core/model/copies/take-down-record';
+import { errorMessage } from '../../core/model/failure';
+import { HELD, type Hold } from '../../core/model/observed/hold';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { containerOf, observedRole } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import { readStartup } from '../../core/startup/read-startup';
+import { isServerTrouble } from '../nodes/node-handle';
+import { presentValue } from '../nodes/node-state';
+import { settleAll } from '../nodes/wait';
+
+/** Sentinels choose a replica by replies that are at most this old (sentinel.c, sentinelSendPeriodicCommands). ms */
+export const NOTICED_MS = 1500;
+
+/** Whether anything but the user promotes replicas in a topology. */
+export const failsOverByItself = ({ shape }: TopologySnapshot): boolean => shape !== 'replication';
+
+/** The setting with which a replica is not promoted. */
+const promotionSetting = ({ shape }: TopologySnapshot): Hold['setting'] =>
+  shape === 'cluster' ? 'cluster-replica-no-failover' : 'replica-priority';
+
+/**
+ * Keeps a running replica from being promoted.
+ * @returns why that is not possible; undefined if it worked, or was not needed
+ * @throws Failure
+ */
+export const holdReplica = (
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+): Promise<string | undefined> => hold(monitor, topology, node, { setting: promotionSetting(topology) });
+
+/**
+ * Makes the sentinels wait for a master that is about to come back. If they promoted a replica just as it returns, it
+ * would accept writes until they demote it, 8 s or more later, and these would be lost.
+ * @returns whether too few sentinels are left that could begin a failover
+ * @throws Failure
+ */
+export async function postponeFailover(monitor: NodeControl, topology: TopologySnapshot): Promise<boolean> {
+  const watching = topology.nodes.flatMap((node) =>
+    node.answer.kind === 'sentinel' ? node.answer.views.slice(0, 1).map((view) => ({ node, view })) : [],
+  );
+  const setting = 'down-after-milliseconds';
+  const obstacles = await settleAll(
+    watching.map(async ({ node, view: { masterName, downAfterMs } }) =>
+      downAfterMs > Number(HELD[setting])
+        ? undefined
+        : hold(monitor, topology, node, { setting, masterName }),
+    ),
+  );
+  const known = Math.max(0, ...watching.map(({ view }) => view.otherSentinels.length + 1));
+  const others = known - obstacles.filter((why) => why === undefined).length;
+  return watching.length > 0 && watching.every(({ view }) => others < view.quorum);
+}
+
+async function hold(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  what: Pick<Hold, 'setting' | 'masterName'>,
+): Promise<string | undefined> {
+  try {
+    const connection = await monitor.connectionTo(node.id);
+    const value = await presentValue(connection, what);
+    // Either the user has set it, or an earlier hold has the value to go back to.
+    if (value === HELD[what.setting]) return undefined;
+    const record: Hold = { kind: 'hold', topology: topology.id, node: node.id, ...what, value };
+    await writeTakeDownRecord(await monitor.connect(), topology, record);
+    await connection.run(setCommand(record, HELD[what.setting]));
+    return undefined;
+  } catch (error) {
+    if (!isServerTrouble(error)) throw error;
+    monitor.log.warn(`${node.name}: ${what.setting} could not be changed: ${errorMessage(error)}`);
+    return errorMessage(error);
+  }
+}
+
+/**
+ * Makes a stopped replica start as one that is not promoted. The files of discovered topologies are the user's, so their
+ * replicas can only be held once they run.
+ * @throws Failure
+ */
+export async function holdAtStart(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+): Promise<void> {
+  if (topology.origin !== 'created' || observedRole(node)) return;
+  const engine = await monitor.connect();
+  const { id } = containerOf(node);
+  const { configFile, directives } = await readStartup(engine, id);
+  const setting = promotionSetting(topology);
+  const [value = setting === 'replica-priority' ? '100' : 'no'] = lastOf(setting, directives) ?? [];
+  if (configFile === undefined || value === HELD[setting]) return;
+  // The value of an earlier hold may have been set at run time, and so be newer than that in the file.
+  if (!holdsIn(await readTakeDownRecords(engine, topology.id)).some((one) => one.node === node.id))
+    await writeTakeDownRecord(engine, topology, {
+      kind: 'hold',
+      topology: topology.id,
+      node: node.id,
+      setting,
+      value,
+    });
+  const edit = (conf: string): string => withSetting(conf, { name: setting, value: HELD[setting] });
+  await editFile(engine, id, configFile, edit, undefined);
+}
+
+/** For an operation that holds cluster replicas back by itself, so that `status` shows them if its process dies. */
+export interface HoldRecords {
+  /** Neither rejects: the hold matters more than its record. */
+  add(nodeId: string): Promise<void>;
+  remove(nodeId: string): Promise<void>;
+}
+
+export function clusterHoldRecords(monitor: NodeControl, topology: TopologySnapshot): HoldRecords {
+  const change = (act: (engine: Engine, record: Hold) => Promise<void>) => (node: string) =>
+    monitor
+      .connect()
+      .then((engine) =>
+        act(engine, {
+          kind: 'hold',
+          topology: topology.id,
+          node,
+          setting: 'cluster-replica-no-failover',
+          value: 'no',
+        }),
+      )
+      .catch((error: unknown) => monitor.log.warn(`the record of a held replica: ${errorMessage(error)}`));
+  return {
+    add: change((engine, record) => writeTakeDownRecord(engine, topology, record)),
+    remove: change(removeTakeDownRecord),
+  };
+}

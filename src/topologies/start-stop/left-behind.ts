@@ -1,0 +1,70 @@
+/** Ends what earlier operations have done to hold off a failover, and could not undo themselves. */
+
+import type { Application } from '../../core/application';
+import { readSentinelPauses } from '../../core/docker/records/sentinel-pauses';
+import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
+import { TopologyBusy } from '../../core/locks/topology-locks';
+import { holdsIn } from '../../core/model/copies/take-down-record';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import type { Remark } from '../nodes/remark';
+import { runOperation } from '../run-operation';
+import { releaseHolds } from './release-holds';
+import { resumeSentinels } from './resume-sentinels';
+
+/**
+ * Ends a pause of sentinels that an interrupted operation has left. It locks the topology only if there is one.
+ * @param wanted ids of nodes that are about to be woken. If given, only a pause of one of those is ended
+ * @throws LossRefused, Failure, Cancelled
+ */
+export async function resumeLeftSentinels(
+  app: Application,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+  wanted?: readonly string[],
+): Promise<Remark[]> {
+  const pauses = await readSentinelPauses(await app.monitor.connect(), topology);
+  const isConcerned = topology.nodes.some(
+    ({ id, container }) =>
+      (wanted?.includes(id) ?? true) &&
+      pauses.some(({ sentinels }) => sentinels.includes(container?.id ?? '')),
+  );
+  if (!isConcerned) return [];
+  const doing = text('Unpausing the sentinels of {0}', topology.name);
+  try {
+    return await runOperation(app, topology, { doing }, operation, (own) =>
+      resumeSentinels(app.monitor, topology.id, own, wanted),
+    );
+  } catch (error) {
+    // Scripts start nodes side by side. The operation that is at work ends its own pause.
+    if (error instanceof TopologyBusy && !wanted) return [];
+    throw error;
+  }
+}
+
+/**
+ * Releases the replicas that were held back for a master which somebody else has started since.
+ * @returns remarks on those that stay held
+ * @throws Failure, Cancelled
+ */
+export async function releaseLeftHolds(
+  app: Application,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+): Promise<Remark[]> {
+  if (holdsIn(await readTakeDownRecords(await app.monitor.connect(), topology.id)).length === 0) return [];
+  const doing = text('Allowing failovers in {0} again', topology.name);
+  try {
+    return await runOperation(app, topology, { doing }, operation, (own) =>
+      releaseHolds(app.monitor, topology.id, own, { waitMs: ACCEPTED_MS }),
+    );
+  } catch (error) {
+    // The holds are those of the operation that is at work.
+    if (error instanceof TopologyBusy) return [];
+    throw error;
+  }
+}
+
+/** By then sentinels and cluster nodes have noticed that a master is back. In ms. */
+const ACCEPTED_MS = 3000;

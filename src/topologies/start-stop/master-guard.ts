@@ -1,0 +1,299 @@
+import { inspectContainer } from '../../core/docker/containers/containers';
+import { writeTakeDownRecord } from '../../core/docker/records/take-down-records';
+import { errorMessage } from '../../core/model/failure';
+import { formatCount } from '../../core/model/format';
+import { refuseLoss } from '../../core/model/loss';
+import type { NodeRef } from '../../core/model/node-ref';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { mayHaveMoreThanKeys } from '../../core/model/parse/beside-keys';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { containerOf, isUp, observedRole, sentinelsMaster } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import { ServerError } from '../../core/redis/reply';
+import { rest } from '../../core/wait';
+import { DROP_CLIENTS, replicaOfCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
+import { newMasterRef } from '../failover/master-address';
+import { failingOver } from '../failover/plan-failover';
+import { explained } from '../nodes/node-handle';
+import type { Info } from '../nodes/node-state';
+import { reportingWait } from '../nodes/report-wait';
+import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import type { LastState } from './confirm-data';
+import { recordConsent } from './consent';
+import { FAILED_OVER_MS } from './elections';
+import { failsOverByItself, holdReplica, NOTICED_MS, postponeFailover } from './holds';
+import { failsToAppend, keysIn, positionIn } from './master-data';
+import { type Plan, stepsOf } from './newest-copy/decision';
+import { shardsOf } from './newest-copy/find-shards';
+import { ShardReader } from './newest-copy/shard-reader';
+import type { Policy } from './policy';
+import { QuietServer } from './quiet-server';
+import { startupOf } from './roles-at-start';
+import { detectionMs, knowsOpenSlots } from './succession';
+
+/** How long replicas may take to catch up while clients write, in ms: if the master comes back, and if one has to replace it. */
+const NEAR_MS = 2000;
+
+const SYNCED_MS = 20_000;
+
+/** The same while writes are paused. */
+const CAUGHT_UP_MS = 1000;
+
+/** Sentinels that wait this long do not notice a pause that is no longer renewed, ms. */
+const PATIENT_MS = WRITE_PAUSE_MS * 1.5;
+
+/** Sees to it that no write of one master is lost while it is down. See take-down.ts for the order of the steps. */
+export class MasterGuard {
+  readonly #server: QuietServer;
+  readonly #replicas: readonly NodeSnapshot[];
+  /** Ids of the replicas that cannot be promoted. */
+  readonly #held = new Set<string>();
+  readonly #reader: ShardReader;
+  #keepsData = false;
+  #isPostponed = false;
+  #plan: Plan = { steps: [], losses: [] };
+  #last: LastState | undefined;
+
+  constructor(
+    private readonly monitor: NodeControl,
+    private readonly topology: TopologySnapshot,
+    readonly node: NodeSnapshot,
+    private readonly policy: Policy,
+    private readonly operation: OperationContext,
+  ) {
+    this.#server = new QuietServer(monitor, node, policy.saves === true);
+    const [shard = { nodes: [node], named: undefined }] = shardsOf(topology, [node.id]);
+    this.#reader = new ShardReader(monitor, topology, shard, operation);
+    this.#replicas = shard.nodes.filter((one) => observedRole(one) !== 'master');
+  }
+
+  /** What it had when it stopped; undefined if it keeps nothing, or has not stopped. */
+  get last(): LastState | undefined {
+    return this.#last;
+  }
+
+  /** Whether a replica is held back while another one is going to take over. */
+  get awaitsFailover(): boolean {
+    return this.#held.size > 0 && this.#successors().length > 0;
+  }
+
+  /** For a master that stays down: says so if no failover will follow although it has replicas. */
+  get withoutSuccessor(): Text | undefined {
+    const staying = this.#replicas.filter((replica) => this.#staysUp(replica));
+    const isAnyLeft = this.topology.nodes.some((one) => isUp(one) && this.#staysUp(one));
+    const isStuck = failsOverByItself(this.topology) && staying.length > 0 && isAnyLeft;
+    // Those that respond are held back, which the result says.
+    if (!isStuck || this.#successors().length > 0 || staying.some(observedRole)) return undefined;
+    return text('No replica of {0} is responding, so no failover follows', this.node.name);
+  }
+
+  /** Leaves it with paused writes, and with no replica that could be promoted without them. @throws Failure, Cancelled */
+  async prepare(): Promise<void> {
+    const { monitor, topology, node, policy, operation } = this;
+    this.#keepsData = policy.saves || (await this.#reader.keepsData(node));
+    const info = await this.#server.info();
+    // If this process died, impatient sentinels would replace the paused master, which would then accept writes again.
+    const areImpatient = (detectionMs(topology) ?? Number.POSITIVE_INFINITY) < PATIENT_MS;
+    const postpones = (policy.comesBack || areImpatient) && !policy.isFault;
+    if (postpones && topology.shape === 'sentinel' && this.#replicas.some(isUp)) {
+      await operation.proveLock?.();
+      this.#isPostponed = (await postponeFailover(monitor, topology)) && policy.comesBack;
+    }
+    // Sentinels take a paused master for down, so the first round comes before the pause.
+    await this.#holdLagging(NEAR_MS, false);
+    for (;;) {
+      await this.#pause();
+      if (!(await this.#holdLagging(CAUGHT_UP_MS, true))) break;
+    }
+    if (info.get('aof_enabled') === '1' && !failsToAppend(info)) await this.#server.makeLoadable();
+    if (policy.saves) await this.#save();
+  }
+
+  /** The last step before it is stopped. @throws Failure, Cancelled */
+  async beforeStop(): Promise<void> {
+    const wasPaused = this.#server.isPaused;
+    let info = await this.#server.info();
+    // If this process stood still, the pause may have expired.
+    if (this.policy.saves && info.get('rdb_changes_since_last_save') !== '0') {
+      await this.#save();
+      info = await this.#server.info();
+    }
+    await this.#refuseLossOfMemory(info, wasPaused);
+    await this.#record(info);
+    const masters = this.#reader.shard.nodes.filter((one) => observedRole(one) === 'master');
+    const rivals = masters.map(({ id }) => id).filter((id) => id !== this.node.id);
+    if (this.#keepsData) this.#last = { info, wasPaused: false, complete: this.#nodesTo('trust'), rivals };
+  }
+
+  /** Call as soon as it has stopped. */
+  stopped(): void {
+    this.#last &&= { ...this.#last, wasPaused: this.#server.isPaused };
+    this.#server.close();
+  }
+
+  /** For a master that was not stopped after all. If it has been replaced meanwhile, it must accept no more writes. */
+  async resume(): Promise<void> {
+    const successor = await this.#successor().catch((error: unknown) => {
+      this.monitor.log.warn(`the successor of ${this.node.name}: ${errorMessage(error)}`);
+      return undefined;
+    });
+    await this.#server.resume(successor ? [replicaOfCommand(successor), DROP_CLIENTS] : []);
+    this.#server.close();
+  }
+
+  /** For a process that has lost the lock, and may change nothing more. The pause expires by itself. */
+  abandon(): void {
+    this.#server.close();
+  }
+
+  async #successor(): Promise<NodeRef | undefined> {
+    const { monitor, topology, node } = this;
+    if (topology.shape !== 'sentinel' || !this.#server.isPaused) return undefined;
+    const look = async (): Promise<TopologySnapshot | NotYet> => {
+      const now = await monitor.query(topology.id);
+      const isChosen = (sentinelsMaster(now)?.id ?? node.id) !== node.id;
+      const busy = isChosen ? undefined : failingOver(now);
+      return busy === undefined ? now : new NotYet(`${busy} is failing over`);
+    };
+    const options = { signal: NEVER, step: this.operation.step, timeoutMs: FAILED_OVER_MS, everyMs: 200 };
+    const now = await waitUntil(text('Waiting for the sentinels to finish their failover'), look, options);
+    const master = sentinelsMaster(now);
+    return master && master.id !== node.id ? newMasterRef(now, master) : undefined;
+  }
+
+  /** The replicas that could replace it without a loss. */
+  #successors(): NodeSnapshot[] {
+    return this.#nodesTo('trust').filter((replica) => this.#staysUp(replica) && this.#knowsSlots(replica));
+  }
+
+  #staysUp({ id }: NodeSnapshot): boolean {
+    return !this.policy.alsoDown?.includes(id);
+  }
+
+  #knowsSlots(replica: NodeSnapshot): boolean {
+    return knowsOpenSlots(replica, this.node);
+  }
+
+  /** @returns whether writes were resumed, because the sentinels needed time to notice a hold */
+  async #holdLagging(waitMs: number, isPaused: boolean): Promise<boolean> {
+    const { topology, node, policy, operation } = this;
+    await this.#decide(waitMs, isPaused);
+    const isNeeded = !policy.comesBack && this.#nodesTo('trust').length === 0;
+    if (isNeeded && !isPaused && this.#replicas.some((one) => this.#staysUp(one) && isUp(one))) {
+      operation.step(text('Waiting for a replica of {0} to catch up', node.name));
+      await this.#decide(SYNCED_MS, false);
+    }
+    const unfit = this.#nodesTo('hold').filter(({ id }) => !this.#held.has(id));
+    if (unfit.length === 0) return false;
+    await operation.proveLock?.();
+    const losses = await settleAll(unfit.map((replica) => this.#hold(replica)));
+    refuseLoss(operation, losses.flat(), text('Let that replica catch up, or stop it, and then try again.'));
+    if (topology.shape !== 'sentinel' || this.#isPostponed) return false;
+    await this.#server.resume();
+    await rest(NOTICED_MS, operation.signal);
+    return true;
+  }
+
+  async #decide(catchUpMs: number, isPaused: boolean): Promise<void> {
+    const { alsoDown: nodes = [this.node.id], comesBack, saves } = this.policy;
+    const action = {
+      kind: 'stop',
+      nodes,
+      comesBack,
+      acceptsLoss: this.operation.acceptLoss === true,
+    } as const;
+    const options = { catchUpMs, saves, isUrgent: isPaused };
+    this.#plan = await this.#reader.plan(action, options).finally(() => this.#reader.close());
+  }
+
+  #nodesTo(kind: 'trust' | 'hold' | 'giveUp'): NodeSnapshot[] {
+    return stepsOf(this.#plan.steps, kind).map(({ node }) => this.#reader.node(node));
+  }
+
+  /** @returns the loss that is possible because it cannot be held */
+  async #hold(replica: NodeSnapshot): Promise<Text[]> {
+    const { monitor, topology, node, operation } = this;
+    this.#held.add(replica.id);
+    operation.step(text('Holding back {0}, which lacks data that its master has', replica.name));
+    const obstacle = await holdReplica(monitor, topology, replica);
+    if (obstacle === undefined || this.#isPostponed || !this.#staysUp(replica)) return [];
+    return [
+      text(
+        '{0} lacks data that {1} has, and cannot be kept from replacing it ({2}). That data would then be lost.',
+        replica.name,
+        node.name,
+        obstacle,
+      ),
+    ];
+  }
+
+  /** A server that may not be paused still waits for its replicas when it shuts down, from Redis 7 on. */
+  async #pause(): Promise<void> {
+    await this.#server.pause().catch((error: unknown) => {
+      if (this.policy.saves || !(error instanceof ServerError)) throw error;
+      this.monitor.log.warn(`${this.node.name} is stopped without a pause of writes: ${error.message}`);
+    });
+  }
+
+  #save(): Promise<void> {
+    const saving = text('{0} is saving its data', this.node.name);
+    return reportingWait(this.operation.step, saving, () => this.#server.save()).catch((error: unknown) => {
+      throw explained(text('{0} could not save its data', this.node.name), error);
+    });
+  }
+
+  /** Checked while writes are paused, because a client may have written since the user was asked. */
+  async #refuseLossOfMemory(info: Info, wasPaused: boolean): Promise<void> {
+    const { node, policy, operation } = this;
+    const keys = keysIn(info);
+    if (this.#keepsData || policy.mayLoseData?.includes(node.id)) return;
+    if (!wasPaused) await this.#decide(CAUGHT_UP_MS, true);
+    if (!this.#plan.losses.some((loss) => loss.node === node.id)) return;
+    const loss = text(
+      '{0} keeps no data on disk, and no replica has all of its writes, so data would be lost (keys: {1}).',
+      node.name,
+      formatCount(keys),
+    );
+    refuseLoss(operation, [loss], text('It is still running. Back up its data, or let a replica catch up.'));
+  }
+
+  /** Keeps what neither its files nor its log will show. */
+  async #record(info: Info): Promise<void> {
+    const { monitor, topology, node, operation } = this;
+    const givenUp = this.#nodesTo('giveUp');
+    for (const one of givenUp) await recordConsent(monitor, topology, one);
+    const isUnsaved = failsToAppend(info);
+    const complete = this.#nodesTo('trust').filter((one) => this.#knowsSlots(one));
+    const canKeepWrites =
+      this.#successors().length > 0 || (this.#keepsData && (this.policy.comesBack || !operation.acceptLoss));
+    const hasWrites =
+      keysIn(info) > 0 || mayHaveMoreThanKeys(info) || info.get('rdb_changes_since_last_save') !== '0';
+    const failoverCouldLoseWrites = failsOverByItself(topology) && canKeepWrites && hasWrites;
+    // The files of a stopped replica show what it has, but not that slots are open.
+    const lagging = failoverCouldLoseWrites
+      ? this.#replicas.filter((one) => !complete.includes(one) && (isUp(one) || !this.#knowsSlots(one)))
+      : [];
+    if (lagging.length === 0 && !isUnsaved && !(await this.#startsAsReplica())) return;
+    const engine = await monitor.connect();
+    const { State } = await inspectContainer(engine, containerOf(node).id, operation.signal);
+    await writeTakeDownRecord(engine, topology, {
+      kind: 'stop',
+      topology: topology.id,
+      node: node.id,
+      startedAt: State.StartedAt,
+      position: positionIn(info),
+      complete: complete.map(({ id }) => id),
+      lagging: lagging.map(({ id }) => id),
+      hasOpenSlots: this.#replicas.some((replica) => !this.#knowsSlots(replica)),
+      isUnsaved,
+    });
+  }
+
+  /** Our own nodes save their roles. */
+  async #startsAsReplica(): Promise<boolean> {
+    const { origin, shape } = this.topology;
+    if (origin === 'created' || shape === 'cluster' || !this.#keepsData) return false;
+    return (await startupOf(this.monitor, this.node)).mayFollow !== undefined;
+  }
+}

@@ -1,0 +1,78 @@
+import { inspectContainer } from '../../../core/docker/containers/containers';
+import { readStopRecords, writeStopRecord } from '../../../core/docker/records/stop-records';
+import { listFiles } from '../../../core/model/copies/examined-copy';
+import { recordAbout, recordOfStop } from '../../../core/model/copies/stop-record';
+import { errorMessage, Failure } from '../../../core/model/failure';
+import { parseInfo } from '../../../core/model/parse/info';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { containerOf, dataNodes, observedRole, serversBeside } from '../../../core/model/topology';
+import type { NodeControl } from '../../../core/monitor/roles';
+import { readStartup } from '../../../core/startup/read-startup';
+import { timeLimits } from '../../../core/time-limits';
+import { pauseCommands } from '../../failover/failover-plan';
+import { isServerTrouble } from '../../nodes/node-handle';
+import type { Info } from '../../nodes/node-state';
+import { findDataFiles } from './data-files';
+
+/**
+ * Stops or kills a node by calling `end`, and records where its data lies in its replication stream. A record that cannot be
+ * taken only costs a later start a comparison or a backup, so the node is stopped all the same.
+ * @throws what `end` throws
+ */
+export async function withStopRecord(
+  monitor: NodeControl,
+  { node, topology }: { readonly node: NodeSnapshot; readonly topology: TopologySnapshot },
+  how: 'stop' | 'kill',
+  end: () => Promise<void>,
+): Promise<void> {
+  const warnUnrecorded = (error: unknown): undefined => {
+    if (!(error instanceof Failure) && !isServerTrouble(error)) throw error;
+    monitor.log.warn(`the position of ${node.name} was not recorded: ${errorMessage(error)}`);
+  };
+  const isOfUse =
+    node.answer.kind === 'data' &&
+    node.container?.state === 'running' &&
+    dataNodes(topology).length > 1 &&
+    serversBeside(node, topology.nodes).length === 0;
+  const info = isOfUse ? await lastReply(monitor, node, how).catch(warnUnrecorded) : undefined;
+  await end();
+  if (info) await recordStop(monitor, topology, node, info, how === 'kill').catch(warnUnrecorded);
+}
+
+async function lastReply(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  how: 'stop' | 'kill',
+): Promise<Info | undefined> {
+  // The pause keeps this reply true. What a file gains after it proves no offset, because a script can write to the file alone
+  // (redis.set_repl). A master that is stopped has been paused already.
+  const isMaster = observedRole(node) === 'master';
+  const pause = (how === 'kill') === isMaster ? pauseCommands('pause') : [];
+  const connection = await monitor.connectionTo(node.id);
+  const reply = (await connection.batch([...pause, ['INFO', 'all']], timeLimits.poll)).at(-1);
+  if (reply instanceof Error) throw reply;
+  return parseInfo(String(reply));
+}
+
+async function recordStop(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  info: Info,
+  isKilled: boolean,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const { id: container } = containerOf(node);
+  const found = await findDataFiles(engine, container, await readStartup(engine, container));
+  const parts = info.get('aof_enabled') === '1' ? (found?.parts ?? []) : [];
+  const earlier = recordAbout(await readStopRecords(engine), node.id, container);
+  const recorded = recordOfStop({ info, parts, isKilled, earlier });
+  const { StartedAt: startedAt } = (await inspectContainer(engine, container)).State;
+  await writeStopRecord(engine, topology, {
+    node: node.id,
+    container,
+    startedAt,
+    files: listFiles(found),
+    ...recorded,
+  });
+}

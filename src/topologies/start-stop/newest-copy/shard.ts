@@ -1,0 +1,65 @@
+/** What can be observed of a master and its replicas. Nodes are given by id, and times in ms since 1970. */
+
+import type { Copy, Position } from '../../../core/model/copies/copy';
+import type { Shape } from '../../../core/model/spec';
+
+export interface Member {
+  readonly id: string;
+  /** `silent`: its container is running or paused, but the server does not tell what it has. */
+  readonly state: 'running' | 'silent' | 'stopped';
+  readonly copy: Copy;
+  /** The node that it replicates, or will when it starts. Undefined for a master. It may be outside the shard. */
+  readonly follows: string | undefined;
+  readonly isLinked?: boolean;
+  /** It is copying its master right now, whatever we do. */
+  readonly isCatchingUp?: boolean;
+  /** For a node that is to be stopped or restarted. */
+  readonly afterStop?: { readonly keepsData: boolean; readonly follows: string | undefined } | undefined;
+  /** For a stopped node: when it exited, if it was a master then. */
+  readonly masterUntil?: number | undefined;
+  /** For a stopped node. `unknown`: its container was created again. */
+  readonly exit?: 'clean' | 'crash' | 'unknown' | undefined;
+  /** For a master that we have killed: how far it had got a moment before. */
+  readonly killedAt?: Position | undefined;
+  /** For a stopped node. Without one, its command alone gives it its role. */
+  readonly hasConfigFile?: boolean;
+  /** For a stopped replica: the node that it will follow is one that used to be the master, so no chain is intended. */
+  readonly followsOldMaster?: boolean;
+  /** The user has agreed to lose what only this stopped node has. */
+  readonly isGivenUp?: boolean;
+  /** Whatever its copy shows, it cannot replace its master: it does not know of open slots, or was frozen at the stop. */
+  readonly isUnfit?: boolean;
+}
+
+export interface Shard {
+  readonly shape: Shape;
+  readonly members: readonly Member[];
+  /** The master according to the sentinels or the cluster, whether it runs or not. */
+  readonly named: string | undefined;
+  /** Whether sentinels or other masters are running, which could elect a replica. */
+  readonly isWatched: boolean;
+  /** Whether its nodes start in the roles that they last had, as ours do. */
+  readonly savesRoles: boolean;
+  /** The answers to earlier questions, by {@link keyOf}. */
+  readonly answers: ReadonlyMap<string, Comparison>;
+}
+
+/** False also if a comparison was not possible. `alike`: no difference was found, but some data cannot be compared. */
+export type Comparison = boolean | 'alike';
+
+/** A fact that is too expensive to read unless a decision depends on it. */
+export type Question =
+  | { readonly about: 'details' | 'count'; readonly node: string }
+  /** `equal`: whether two nodes have the same contents. The hints: whether one has the last commands or all keys of another. */
+  | { readonly about: 'equal' | 'commands' | 'keys'; readonly node: string; readonly of: string };
+
+export const keyOf = (question: Question): string =>
+  `${question.about} ${question.node} ${'of' in question ? question.of : ''}`;
+
+export const mayHaveData = ({ copy }: Member): boolean =>
+  copy.content === 'data' || copy.content === 'unknown';
+
+export const isServing = ({ state, follows }: Member): boolean =>
+  state === 'running' && follows === undefined;
+
+export const electsReplicas = ({ shape }: Pick<Shard, 'shape'>): boolean => shape !== 'replication';

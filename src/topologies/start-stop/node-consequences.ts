@@ -1,0 +1,78 @@
+import { namesOf } from '../../core/model/node-names';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { containerOf } from '../../core/model/topology';
+import type { EngineMonitor } from '../../core/monitor/engine-monitor';
+import { deletedByStopping, type StopOptions } from './lifecycle';
+import { lossByRestarting, lossByStopping } from './newest-copy/before-stop';
+import type { NodeActionName } from './node-actions';
+
+/** What an action on nodes does that the user may not expect. */
+export interface Consequences extends StopOptions {
+  readonly warnings: readonly Text[];
+}
+
+/** Finds out whether an action would delete data, or affect servers that were not chosen. @throws Failure */
+export async function consequencesOf(
+  monitor: EngineMonitor,
+  action: NodeActionName,
+  nodes: readonly NodeSnapshot[],
+): Promise<Consequences> {
+  const shared = (describe: DescribeShared): Text[] => sharedContainerWarnings(monitor, nodes, describe);
+  switch (action) {
+    case 'stop': {
+      const others = shared((...names) => text('Stopping {0} stops all servers in it: {1}', ...names));
+      const deleted = await deletedByStopping(monitor, nodes);
+      const { warnings, nodeIds } = await lossByStopping(monitor, nodes);
+      return { warnings: [...deleted, ...warnings, ...others], mayLoseData: nodeIds };
+    }
+    case 'restart': {
+      const others = shared((...names) => text('Restarting {0} restarts all servers in it: {1}', ...names));
+      const { warnings, nodeIds } = await lossByRestarting(monitor, nodes);
+      return { warnings: [...warnings, ...others], mayLoseData: nodeIds };
+    }
+    case 'kill': {
+      // That their memory is lost is what the user wants.
+      const others = shared((...names) => text('Killing {0} kills all servers in it: {1}', ...names));
+      return { warnings: [...(await deletedByStopping(monitor, nodes)), ...others] };
+    }
+    case 'pause':
+      return { warnings: shared((...names) => text('Pausing {0} pauses all servers in it: {1}', ...names)) };
+    case 'start':
+    case 'unpause':
+      return { warnings: [] };
+  }
+}
+
+/** Describes the effect on all servers of a container, which are listed. */
+type DescribeShared = (container: string, servers: string) => Text;
+
+/** One warning for each container of these nodes that also holds other servers. */
+export function sharedContainerWarnings(
+  { store }: EngineMonitor,
+  nodes: readonly NodeSnapshot[],
+  describe: DescribeShared,
+): Text[] {
+  const all = store.topologies.flatMap((topology) => topology.nodes);
+  return sharedContainers(nodes, all).map((servers) =>
+    describe(containerOf(servers[0]).name, namesOf(servers)),
+  );
+}
+
+/**
+ * The servers of each container that holds both a chosen server and one that was not chosen. A sentinel that monitors
+ * two topologies appears in both, so servers are compared by container and port.
+ */
+function sharedContainers(
+  chosen: readonly NodeSnapshot[],
+  all: readonly NodeSnapshot[],
+): readonly (readonly [NodeSnapshot, ...NodeSnapshot[]])[] {
+  const isAmong = (nodes: readonly NodeSnapshot[], one: NodeSnapshot) =>
+    nodes.some((n) => n.container?.id === one.container?.id && n.port === one.port);
+  return [...new Set(chosen.flatMap(({ container }) => container?.id ?? []))].flatMap((id) => {
+    const servers: NodeSnapshot[] = [];
+    for (const node of all) if (node.container?.id === id && !isAmong(servers, node)) servers.push(node);
+    const [first, ...others] = servers;
+    return first && servers.some((server) => !isAmong(chosen, server)) ? [[first, ...others] as const] : [];
+  });
+}

@@ -1,0 +1,137 @@
+import { restrictsLoading } from '../../core/model/config/acl';
+import { errorMessage } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
+import { parseInfo } from '../../core/model/parse/info';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import type { ServerAccess } from '../../core/monitor/roles';
+import type { NodeConnection } from '../../core/redis/connection';
+import { ServerError } from '../../core/redis/reply';
+import { poll } from '../../core/wait';
+import { compactAppendOnlyFile } from '../backup/snapshots/data-files';
+import { pauseCommands, type RedisCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
+import { ownConnection } from '../nodes/node-handle';
+import type { Info } from '../nodes/node-state';
+import { pauseWrites, type WritePause } from '../nodes/pause-writes';
+import { readSettings } from '../nodes/server-settings';
+import { pauseForStop, STOPPED_MS } from './master-data';
+
+/** The server writes its whole data set while clients wait. In ms. */
+const SAVED_MS = 120_000;
+
+const ALREADY = /Background save already in progress/;
+
+const RENEW_MS = WRITE_PAUSE_MS / 4;
+
+/** A server that is about to stop. If it is a master, its writes are paused, so that what it reports stays true. */
+export class QuietServer {
+  readonly #connection: NodeConnection;
+  readonly #log: Log;
+  /** How long a pause lasts unless it is renewed, ms. */
+  readonly #pauseMs: number;
+  #pauseCommands: readonly RedisCommand[] = [];
+  #pause: WritePause | undefined;
+  #renewal: NodeJS.Timeout | undefined;
+  /** When the pause may expire (performance.now(), ms). */
+  #until = 0;
+  #hasLapsed = false;
+
+  /**
+   * @param saves whether it will be told to save, after which no write may follow. Otherwise the pause is short, so that
+   *   it ends soon if this process dies
+   */
+  constructor(
+    monitor: ServerAccess,
+    readonly node: NodeSnapshot,
+    saves: boolean,
+  ) {
+    this.#connection = ownConnection(monitor, node);
+    this.#log = monitor.log;
+    this.#pauseMs = saves ? STOPPED_MS : WRITE_PAUSE_MS;
+  }
+
+  /** Whether no write can have been accepted since the last {@link info}. */
+  get isPaused(): boolean {
+    return this.#pause !== undefined && !this.#hasLapsed && performance.now() < this.#until;
+  }
+
+  /** Does nothing on a replica. @throws Failure, NoRoute, NoReply, ServerError */
+  async pause(): Promise<void> {
+    const how = pauseForStop(this.node);
+    if (!how) return;
+    await this.#connection.run(['PING']);
+    const server = { name: this.node.name, connection: this.#connection };
+    this.#pause = await pauseWrites(server, how, this.#log, this.#pauseMs, REPLY_MS);
+    this.#until = this.#pause.until;
+    this.#pauseCommands = pauseCommands(how, this.#pauseMs);
+    if (this.#pauseMs === WRITE_PAUSE_MS && how === 'pause')
+      this.#renewal = setInterval(() => this.#renew(), RENEW_MS);
+  }
+
+  /** Renews the pause too. @throws NoRoute, NoReply, ServerError */
+  async info(): Promise<Info> {
+    const sentAt = performance.now();
+    const replies = await this.#connection.batch([...this.#pauseCommands, ['INFO']]);
+    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    this.#until = Math.max(this.#until, sentAt + this.#pauseMs);
+    this.#hasLapsed = false;
+    return parseInfo(String(replies.at(-1)));
+  }
+
+  /**
+   * Makes it write a snapshot. That may take longer than a pause lasts, so the pause is renewed in the same batch, before
+   * the server reads other clients.
+   * @throws NoRoute, NoReply, ServerError
+   */
+  async save(): Promise<void> {
+    const save = async (): Promise<ServerError | undefined> =>
+      (await this.#connection.batch([['SAVE'], ...this.#pauseCommands], SAVED_MS)).find(
+        (reply) => reply instanceof ServerError,
+      );
+    // A background save that is already running lacks the latest writes, so try again after it.
+    const isFinal = (refusal: ServerError | undefined): boolean => !refusal || !ALREADY.test(refusal.message);
+    const refused = await poll(save, isFinal, { timeoutMs: SAVED_MS, everyMs: 50 });
+    if (refused) throw refused;
+  }
+
+  /**
+   * Rewrites its append-only file if it would skip the transactions in it at its next start (create/acl.ts).
+   * @throws Failure, NoRoute, NoReply, ServerError
+   */
+  async makeLoadable(): Promise<void> {
+    const connection = this.#connection;
+    const rules = (await readSettings(connection)).users?.get('default');
+    if (rules && restrictsLoading(rules))
+      await compactAppendOnlyFile({ name: this.node.name, connection }, this.#pauseCommands);
+  }
+
+  /** Lets clients write again. Never throws. @param first what to send before that */
+  async resume(first: readonly RedisCommand[] = []): Promise<void> {
+    clearInterval(this.#renewal);
+    const pause = this.#pause;
+    this.#pause = undefined;
+    this.#pauseCommands = [];
+    if (first.length > 0)
+      await this.#connection
+        .batch(first)
+        .catch((error: unknown) => this.#log.warn(`${this.node.name}: ${errorMessage(error)}`));
+    await pause?.release();
+  }
+
+  /** Call once it has stopped: its next process must not be paused. */
+  close(): void {
+    clearInterval(this.#renewal);
+    this.#connection.close();
+  }
+
+  #renew(): void {
+    const sentAt = performance.now();
+    this.#hasLapsed ||= sentAt > this.#until;
+    this.#until = sentAt + this.#pauseMs;
+    // A server that does not reply is saving or has exited, and accepts no writes either.
+    this.#connection
+      .batch(this.#pauseCommands)
+      .catch((error: unknown) => this.#log.debug(`pausing ${this.node.name}: ${errorMessage(error)}`));
+  }
+}
+
+const REPLY_MS = 3000;

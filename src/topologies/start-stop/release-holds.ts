@@ -1,0 +1,211 @@
+import { inspectContainer } from '../../core/docker/containers/containers';
+import { ignoreNotFound } from '../../core/docker/engine-errors';
+import { readTakeDownRecords, removeTakeDownRecord } from '../../core/docker/records/take-down-records';
+import { lastOf } from '../../core/model/config/directives';
+import {
+  holdsIn,
+  type StoppedMaster,
+  setCommand,
+  stoppedMastersIn,
+} from '../../core/model/copies/take-down-record';
+import { errorMessage } from '../../core/model/failure';
+import { someNames } from '../../core/model/node-names';
+import { HELD, type Hold } from '../../core/model/observed/hold';
+import type { OperationContext } from '../../core/model/operation-context';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { isPaused, isUp, masterOf, observedRole, sentinelsMaster } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import type { NodeControl } from '../../core/monitor/roles';
+import { readStartup } from '../../core/startup/read-startup';
+import { rest } from '../../core/wait';
+import { REWRITE } from '../failover/failover-plan';
+import { isServerTrouble } from '../nodes/node-handle';
+import { presentValue, provesToHave } from '../nodes/node-state';
+import type { Remark } from '../nodes/remark';
+import { reportingWait } from '../nodes/report-wait';
+import { settleAll } from '../nodes/wait';
+import { trustedMasterOf } from './succession';
+
+interface ReleaseOptions {
+  /** How long to wait for a master to be back or replaced, in ms. By default, it is only checked once. */
+  readonly waitMs?: number;
+  /** Ids of stopped masters whose last writes the user has given up. */
+  readonly replaced?: readonly string[];
+  /** Ids of replicas that were held only for the moment of a start, and lack nothing. */
+  readonly complete?: readonly string[];
+}
+
+/**
+ * Sets back what holds.ts has changed, wherever no failover can lose data any longer, whichever process changed it. The
+ * caller has the topology's lock. If it is canceled, it only stops waiting.
+ * @returns remarks on the running nodes that stay held
+ * @throws Failure
+ */
+export async function releaseHolds(
+  monitor: NodeControl,
+  topologyId: string,
+  operation: OperationContext,
+  { waitMs = 0, replaced = [], complete = [] }: ReleaseOptions = {},
+): Promise<Remark[]> {
+  const engine = await monitor.connect();
+  const containers = monitor.store.get(topologyId)?.nodes.flatMap(({ container }) => container?.id ?? []);
+  let isReported = false;
+  for (const end = performance.now() + waitMs; ; await rest(200)) {
+    const records = await readTakeDownRecords(engine, topologyId, containers);
+    if (records.length === 0) return [];
+    const topology = await monitor.query(topologyId, { relist: true });
+    const stops = stoppedMastersIn(records);
+    await operation.proveLock?.();
+    const left = await settleAll(
+      holdsIn(records).map(async (hold): Promise<Remark[]> => {
+        const node = topology.nodes.find(({ id }) => id === hold.node);
+        if (node ? !isUp(node) : topology.missing?.nodes.some(({ id }) => id === hold.node)) return [];
+        const stop = stops.find(({ lagging }) => lagging.includes(hold.node));
+        const isSafe = async (one: NodeSnapshot): Promise<boolean> =>
+          complete.includes(one.id) || mayBePromoted(monitor, topology, one, stop);
+        const remark = node && (await release(monitor, topology, node, hold, isSafe, operation));
+        if (!remark) await removeTakeDownRecord(engine, hold);
+        return remark ? [remark] : [];
+      }),
+    );
+    for (const stop of stops)
+      if (replaced.includes(stop.node) || isOver(stop, topology)) await removeTakeDownRecord(engine, stop);
+    for (const consent of records.filter((one) => one.kind === 'consent')) {
+      const node = [...topology.nodes, ...(topology.missing?.nodes ?? [])].find(
+        ({ id, container }) => id === consent.node || (container && container.id === consent.container),
+      );
+      if (!node || isUp(node)) await removeTakeDownRecord(engine, consent);
+    }
+    if (left.flat().length === 0 || performance.now() >= end || operation.signal.aborted) return left.flat();
+    const held = topology.nodes.filter(({ id }) => left.flat().some(({ node }) => node === id));
+    if (!isReported) operation.step(text('Waiting until {0} may be promoted again', someNames(held)));
+    isReported = true;
+  }
+}
+
+/** {@link releaseHolds} for an operation whose own failure is the one to report. `status` shows what stays held. */
+export async function releaseAfterFailure(
+  monitor: NodeControl,
+  topologyId: string,
+  operation: OperationContext,
+): Promise<Remark[]> {
+  try {
+    return await releaseHolds(monitor, topologyId, operation);
+  } catch (error) {
+    monitor.log.warn(`what holds off a failover was not set back: ${errorMessage(error)}`);
+    return [];
+  }
+}
+
+/** Whether a stopped master is back or gone, or has been replaced by a replica that had all its writes. */
+function isOver({ node: id, complete }: StoppedMaster, topology: TopologySnapshot): boolean {
+  const node = [...topology.nodes, ...(topology.missing?.nodes ?? [])].find((one) => one.id === id);
+  if (!node || observedRole(node)) return true;
+  return topology.nodes.some((one) => complete.includes(one.id) && observedRole(one) === 'master');
+}
+
+/**
+ * @param isSafe tells whether a replica may be promoted again
+ * @returns a remark if the node stays held
+ */
+async function release(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  hold: Hold,
+  isSafe: (replica: NodeSnapshot) => Promise<boolean>,
+  operation: OperationContext,
+): Promise<Remark | undefined> {
+  const setting = `${hold.setting} ${HELD[hold.setting]}`;
+  try {
+    const connection = await monitor.connectionTo(node.id);
+    if ((await presentValue(connection, hold)) !== HELD[hold.setting]) return undefined;
+    if (hold.masterName !== undefined) {
+      // With its own timeout, a sentinel that has not yet heard from a master that is back would take it for down at once.
+      if (sentinelsMaster(topology) && !hasPromoted(node))
+        await awaitReconnection(monitor, node, hold.masterName, operation);
+    } else if (!(await isSafe(node))) return { node: node.id, what: staysHeld(node, setting, topology) };
+    await connection.run(setCommand(hold, hold.value));
+    if (hold.masterName === undefined && (await isInFile(monitor, node, hold))) await connection.run(REWRITE);
+    return undefined;
+  } catch (error) {
+    if (!isServerTrouble(error)) throw error;
+    const what = text(
+      '{0} still has the setting {1}, which holds off a failover ({2}). Use {3} to set it back.',
+      node.name,
+      setting,
+      errorMessage(error),
+      userAction('repair'),
+    );
+    return { node: node.id, what };
+  }
+}
+
+/** Until its failover ends, such a sentinel watches the old master, which may never answer. */
+const hasPromoted = ({ answer }: NodeSnapshot): boolean =>
+  answer.kind === 'sentinel' &&
+  (answer.views[0]?.replicas.some(({ flags }) => flags.includes('promoted')) ?? false);
+
+function staysHeld(replica: NodeSnapshot, setting: string, topology: TopologySnapshot): Text {
+  const master = masterOf(replica, topology);
+  return text(
+    '{0} lacks data that its master has, so it is not promoted ({1}) until that master is back or replaced. To keep that data, use {2}. To promote it and lose that data, use {3}.',
+    replica.name,
+    setting,
+    userAction(master && isPaused(master) ? 'unpauseNode' : 'startAll'),
+    userAction('failover'),
+  );
+}
+
+async function mayBePromoted(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  replica: NodeSnapshot,
+  stop: StoppedMaster | undefined,
+): Promise<boolean> {
+  if (trustedMasterOf(replica, topology)) return true;
+  const container = topology.nodes.find(({ id }) => id === stop?.node)?.container;
+  if (!stop || stop.hasOpenSlots || !container) return false;
+  // If Docker has started that master since, it may have accepted further writes.
+  const found = await inspectContainer(await monitor.connect(), container.id).catch(ignoreNotFound);
+  return found?.State.StartedAt === stop.startedAt && provesToHave(monitor, replica, stop.position);
+}
+
+/** Sentinels that give a replica another master make it rewrite its file, which then has our value. */
+async function isInFile(
+  monitor: NodeControl,
+  { container }: NodeSnapshot,
+  { setting }: Hold,
+): Promise<boolean> {
+  const startup = container && (await readStartup(await monitor.connect(), container.id));
+  return startup?.configFile !== undefined && lastOf(setting, startup.directives)?.[0] === HELD[setting];
+}
+
+/** A sentinel tries to reconnect once a second, but gives up an attempt at an unused address only after 15 s. ms */
+const RECONNECTED_MS = 18_000;
+
+/** It keeps a silent connection for half of down-after-milliseconds, so our hold makes it try again later. ms */
+const HELD_RECONNECTED_MS = Number(HELD['down-after-milliseconds']) / 2 + 5000;
+
+/** Waits, for a while, until a sentinel's ping to its master was answered. @throws Failure, and connection errors */
+export async function awaitReconnection(
+  monitor: NodeControl,
+  sentinel: NodeSnapshot,
+  masterName: string,
+  { step, signal }: OperationContext,
+): Promise<void> {
+  await reportingWait(step, text('Waiting for {0} to reconnect to its master', sentinel.name), async () => {
+    const connection = await monitor.connectionTo(sentinel.id);
+    for (const start = performance.now(); ; await rest(25)) {
+      const master = fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName]));
+      if (master?.get('last-ping-sent') === '0' && !master.get('flags')?.includes('disconnected')) return;
+      if (performance.now() - start < RECONNECTED_MS) continue;
+      const isHeld = master?.get('down-after-milliseconds') === HELD['down-after-milliseconds'];
+      const silentMs = Number(master?.get('last-ping-reply'));
+      const willRetry = isHeld && silentMs >= RECONNECTED_MS && silentMs < HELD_RECONNECTED_MS;
+      if (!willRetry || signal.aborted) return;
+    }
+  });
+}

@@ -1,0 +1,164 @@
+/**
+ * A sentinel that enters TILT mode during a failover goes on with it 30 seconds later, even if the master is back by then
+ * (sentinel.c, sentinelFailoverWaitStart). That master then accepts writes for ten more seconds, and they are lost.
+ *
+ * This is checked after the start, because a sentinel that hangs in DNS lookups of the stopped master cannot be asked before.
+ */
+
+import { isWaitingForDns } from '../../core/docker/networks/name-lookups';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { isBeingDemoted } from '../../core/model/health/node-health';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import {
+  containerOf,
+  dataNodes,
+  findNodeByName,
+  isUp,
+  nodeAt,
+  observedRole,
+  onlyMaster,
+} from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import { MAX_LOOKUP_MS } from '../../core/redis/lookup-stalls';
+import { isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
+import { isServerTrouble } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+
+/**
+ * Cancels such failovers, if the master or a paused sentinel has just come back.
+ * @returns a remark for each failover that was canceled, or may still go on
+ * @throws Failure, Cancelled
+ */
+export async function cancelSuspendedFailovers(
+  monitor: NodeControl,
+  before: TopologySnapshot,
+  startedIds: readonly string[],
+  operation: OperationContext,
+): Promise<Remark[]> {
+  const topology = await monitor.query(before.id);
+  // No failover outlasts a restart of its sentinel.
+  const sentinelIds = before.nodes
+    .filter((node) => node.intended === 'sentinel' && isUp(node))
+    .map(({ id }) => id);
+  const running = sentinelIds.some((id) => startedIds.includes(id)) ? onlyMaster(topology) : undefined;
+  const masterIds = running ? [running.id] : startedIds;
+  const masters = possibleMasters(topology, masterIds);
+  const [started] = masters;
+  if (!started) return [];
+  const check = async (sentinel: NodeSnapshot): Promise<Text | undefined> => {
+    try {
+      const view = await failoverOf(monitor, before.id, sentinel, masterIds, operation);
+      if (!view) return undefined;
+      const act = (own: OperationContext): Promise<Text> => cancel(monitor, sentinel, view, own);
+      return await (operation.withLock ? operation.withLock(act) : act(operation));
+    } catch (error) {
+      if (error instanceof LockLost || !(error instanceof Failure || isServerTrouble(error))) throw error;
+      return mayGoOn(sentinel, errorMessage(error));
+    }
+  };
+  const suspects = topology.nodes.filter((node) => sentinelIds.includes(node.id) && mayHaveSuspended(node));
+  const said = await settleAll(suspects.map(check));
+  for (const master of masters)
+    if (startedIds.includes(master.id) && isBeingReplaced(master, topology))
+      said.push(
+        text(
+          '{0} is back as a master, but the sentinels are replacing it. If they demote it, the writes that it has accepted since the promotion are lost.',
+          master.name,
+        ),
+      );
+  return said.flatMap((what) => (what ? { node: started.id, what, isAboutData: true } : []));
+}
+
+/** A failover that is not suspended moves too fast to be canceled safely. */
+const isBeingReplaced = (master: NodeSnapshot, topology: TopologySnapshot): boolean =>
+  isBeingDemoted(master, topology) ||
+  (observedRole(master) === 'master' &&
+    topology.nodes
+      .flatMap(({ answer }) => (answer.kind === 'sentinel' && !answer.tilt ? answer.views : []))
+      .some((view) => isFailingOver(view) && nodeAt(topology, view.masterIp, view.masterPort) === master));
+
+/** A node that has only just started has not told its role yet. */
+const possibleMasters = (topology: TopologySnapshot, masterIds: readonly string[]): NodeSnapshot[] =>
+  dataNodes(topology).filter(
+    (node) =>
+      masterIds.includes(node.id) && node.container?.state === 'running' && observedRole(node) !== 'replica',
+  );
+
+/** False also if waiting cannot help, as with a sentinel that is paused or rejects our login. */
+function mayHaveSuspended({ container, answer }: NodeSnapshot): boolean {
+  if (container?.state !== 'running' || container.machineIsAway) return false;
+  if (answer.kind === 'unreachable') return answer.reason === 'timeout' || answer.reason === 'route';
+  if (answer.kind !== 'sentinel') return answer.kind === 'pending';
+  // A discovered sentinel that answers for the first time has no views until the next listing.
+  return answer.tilt && (answer.views.length === 0 || answer.views.some(isFailingOver));
+}
+
+const isFailingOver = ({ failoverState }: SentinelView): boolean => failoverState !== undefined;
+
+/**
+ * Waits until a sentinel either has no failover, or has heard from the master that it is about to replace. After a reset,
+ * only that master can tell it of the replicas again.
+ * @throws Failure, Cancelled
+ */
+function failoverOf(
+  monitor: NodeControl,
+  topologyId: string,
+  { id, name }: NodeSnapshot,
+  masterIds: readonly string[],
+  { signal, step }: OperationContext,
+): Promise<SentinelView | undefined> {
+  let isSilentWithoutLookup = false;
+  const look = async (): Promise<SentinelView | NotYet | undefined> => {
+    const now = await monitor.query(topologyId, { relist: true });
+    if (possibleMasters(now, masterIds).length === 0) return undefined;
+    const sentinel = findNodeByName(now, id);
+    const { answer } = sentinel;
+    const failovers = answer.kind === 'sentinel' ? answer.views.filter(isFailingOver) : [];
+    if (failovers.length === 0 && !mayHaveSuspended(sentinel)) return undefined;
+    if (answer.kind === 'unreachable') {
+      // It was asked once more, because a lookup could have ended just before we looked for one.
+      if (isSilentWithoutLookup) throw new Failure(text('{0} is not responding', name));
+      isSilentWithoutLookup = !(await isWaitingForDns(await monitor.connect(), containerOf(sentinel).id));
+    }
+    if (answer.kind !== 'sentinel') return new NotYet(`${name} does not answer`);
+    const master = onlyMaster(now)?.answer;
+    if (master?.kind !== 'data') return new NotYet('there is not exactly one master');
+    return (
+      failovers.find(({ masterRunId }) => masterRunId === master.server.runId) ??
+      new NotYet(`${name} has not reached the master`)
+    );
+  };
+  const options = { signal, step, timeoutMs: MAX_LOOKUP_MS, everyMs: 500 };
+  return waitUntil(text('Waiting for {0} to reconnect to its master', name), look, options);
+}
+
+/** @throws Failure, and connection errors */
+async function cancel(
+  monitor: NodeControl,
+  sentinel: NodeSnapshot,
+  { masterName }: SentinelView,
+  operation: OperationContext,
+): Promise<Text> {
+  const connection = await monitor.connectionTo(sentinel.id);
+  await operation.proveLock?.();
+  // TILT mode may have ended while we waited for the lock.
+  const fields = fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName]));
+  const state = fields?.get('failover-state') ?? 'none';
+  if (!isBeforePromotion(state)) return mayGoOn(sentinel, `failover-state ${state}`);
+  await connection.run(resetCommand(masterName));
+  return text(
+    '{0} would have finished an earlier failover after TILT mode, which loses writes now that the master is back. That failover was canceled with SENTINEL RESET, so the sentinel discovers the running nodes again.',
+    sentinel.name,
+  );
+}
+
+const mayGoOn = ({ name }: NodeSnapshot, why: string): Text =>
+  text(
+    '{0} may still finish a failover, although the master is back ({1}). Writes can be lost until that sentinel has left TILT mode and there is only one master, so keep your programs from writing until then.',
+    name,
+    why,
+  );

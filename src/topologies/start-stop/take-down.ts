@@ -1,0 +1,139 @@
+import { errorMessage, throwIfCancelled } from '../../core/model/failure';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { observedRole } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import { explained, isServerTrouble } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { settleAll } from '../nodes/wait';
+import { assertStoppable, type Server } from './assert-stoppable';
+import { confirmData } from './confirm-data';
+import { MasterGuard } from './master-guard';
+import type { Policy } from './policy';
+import { QuietServer } from './quiet-server';
+import { releaseAfterFailure, releaseHolds } from './release-holds';
+
+/** What the caller does to the container. */
+interface Steps {
+  /** Stops it, and calls `beforeStop` right before that. If it throws, the server is taken to be running. */
+  stop(beforeStop: () => Promise<void>): Promise<void>;
+  /** Starts it again, if the policy says that it comes back. */
+  start?(): Promise<void>;
+}
+
+/** A cluster accepts a master that was marked as failed only after twice the node timeout. ms */
+const TRUSTED_MS = 40_000;
+
+/** If a server still runs this long after it was told to stop, it probably cannot, and its clients need not wait. ms */
+const STUCK_MS = 30_000;
+
+/**
+ * The one way to take the servers of a container down on purpose: for stop, restart, apply, repair and rebuild. For each
+ * master that responds:
+ *
+ * 1. If it comes back, the sentinels are told to wait for it.
+ * 2. Replicas that lack its writes or its open slots are kept from being promoted.
+ * 3. Its writes are paused, and the replicas are checked again. The user has to accept a loss that is left.
+ * 4. It is stopped, and perhaps started again.
+ * 5. If it is back, it or its successor has to prove that it has the data.
+ * 6. What steps 1 and 2 have changed is set back, as far as that is safe.
+ *
+ * @param nodes the servers in the container, as they replied a moment ago
+ * @param remarks gets what the result has to mention, also after a failure
+ * @returns whether a replica stays held back until another one has taken over
+ * @throws LossRefused, DataNotLoaded, Failure, Cancelled
+ */
+export async function takeDown(
+  monitor: NodeControl,
+  nodes: readonly Server[],
+  policy: Policy,
+  operation: OperationContext,
+  steps: Steps,
+  remarks: Remark[],
+): Promise<boolean> {
+  // Stopping several containers begins with this check of all their servers.
+  if (policy.comesBack) await assertStoppable(monitor, nodes, operation);
+  const guards = nodes
+    .filter(({ node }) => observedRole(node) === 'master')
+    .map(({ node, topology }) => ({
+      id: topology.id,
+      guard: new MasterGuard(monitor, topology, node, policy, operation),
+    }));
+  const topologies = new Set(guards.map(({ id }) => id));
+  let isStopped = false;
+  try {
+    for (const { guard } of guards) await guarded(guard, () => guard.prepare());
+    if (policy.saves) for (const { node } of nodes) await saveReplica(monitor, node);
+    await stopUnlessStuck();
+    isStopped = true;
+    for (const { guard } of guards) guard.stopped();
+    if (!steps.start) {
+      for (const { guard } of guards)
+        if (guard.withoutSuccessor) remarks.push({ node: guard.node.id, what: guard.withoutSuccessor });
+      return guards.some(({ guard }) => guard.awaitsFailover);
+    }
+    await steps.start();
+    for (const { id, guard } of guards) {
+      const what = guard.last && (await confirmData(monitor, id, guard.node, guard.last, operation));
+      if (what) remarks.push({ node: guard.node.id, what });
+    }
+  } catch (error) {
+    if (error instanceof LockLost) for (const { guard } of guards) guard.abandon();
+    else {
+      if (!isStopped) await settleAll(guards.map(({ guard }) => guard.resume()));
+      for (const id of topologies) remarks.push(...(await releaseAfterFailure(monitor, id, operation)));
+    }
+    throw error;
+  }
+  for (const id of topologies)
+    remarks.push(...(await releaseHolds(monitor, id, operation, { waitMs: TRUSTED_MS })));
+  return false;
+
+  async function stopUnlessStuck(): Promise<void> {
+    let timer: NodeJS.Timeout | undefined;
+    try {
+      await steps.stop(async () => {
+        // The look at the masters can save their data, which only the holder of the lock may do.
+        await operation.proveLock?.();
+        for (const { guard } of guards) await guarded(guard, () => guard.beforeStop());
+        await operation.proveLock?.();
+        throwIfCancelled(operation.signal);
+        if (!policy.saves)
+          timer = setTimeout(() => void settleAll(guards.map(({ guard }) => guard.resume())), STUCK_MS);
+      });
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** A server that has died or hangs meanwhile must still be stoppable, unless its data has to be saved first. */
+  async function guarded({ node }: MasterGuard, step: () => Promise<void>): Promise<void> {
+    try {
+      await step();
+    } catch (error) {
+      if (policy.saves || !isServerTrouble(error))
+        throw explained(text('{0} could not save its data', node.name), error);
+      monitor.log.warn(`${node.name} is stopped without a check of its replicas: ${errorMessage(error)}`);
+      const what = text(
+        '{0} did not respond, so whether its replicas have all of its writes was not checked',
+        node.name,
+      );
+      if (!remarks.some((one) => one.node === node.id && one.what.key === what.key))
+        remarks.push({ node: node.id, what });
+    }
+  }
+}
+
+/** @throws Failure */
+async function saveReplica(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
+  if (observedRole(node) !== 'replica') return;
+  const server = new QuietServer(monitor, node, true);
+  try {
+    await server.save();
+  } catch (error) {
+    throw explained(text('{0} could not save its data', node.name), error);
+  } finally {
+    server.close();
+  }
+}

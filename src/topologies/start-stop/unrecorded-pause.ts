@@ -1,0 +1,162 @@
+/** What a node needs before it wakes up if somebody else has paused it, so that nothing tells what its memory has. */
+
+import { inspectContainer, killContainer, unpauseContainer } from '../../core/docker/containers/containers';
+import { runningCopy } from '../../core/model/copies/examined-copy';
+import { hasReached } from '../../core/model/copies/proofs';
+import { refuseLoss } from '../../core/model/loss';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { containerOf, isAt, isPaused, observedRole, peersOf, serversBeside } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import { explained } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
+import { settleAll } from '../nodes/wait';
+import { confirmKilled } from '../verify/node-states';
+import type { Server } from './assert-stoppable';
+import { failsOverByItself } from './holds';
+import { endIsolation, isolate } from './isolation';
+import { freezeOf } from './newest-copy/absent-nodes';
+import { stopMasterFirst } from './newest-copy/describe-loss';
+import { findShards } from './newest-copy/find-shards';
+import { type Examined, examine, readFullInfo } from './newest-copy/read-member';
+import { QuietServer } from './quiet-server';
+
+/** A paused node, and the running master of its shard. */
+export interface Sleeper extends Server {
+  readonly master: NodeSnapshot;
+  readonly examined: Examined;
+}
+
+/**
+ * Finds the masters among these nodes that were replaced, and refuses to wake a replica that may have the last copy of the
+ * data. It changes nothing.
+ * @throws LossRefused, Failure
+ */
+export async function replacedWhilePaused(
+  monitor: NodeControl,
+  topologyId: string,
+  nodeIds: readonly string[],
+  operation: OperationContext,
+): Promise<Sleeper[]> {
+  const engine = await monitor.connect();
+  const paused = (monitor.store.get(topologyId)?.nodes ?? []).filter(
+    (node) => nodeIds.includes(node.id) && node.intended !== 'sentinel' && isPaused(node),
+  );
+  const records = await settleAll(paused.map((node) => freezeOf(engine, node)));
+  const unrecorded = paused.filter((_, i) => !records[i]).map(({ id }) => id);
+  if (unrecorded.length === 0) return [];
+  const topology = await monitor.query(topologyId);
+  const replaced: Sleeper[] = [];
+  for (const { nodes, named } of await findShards(monitor, topology)) {
+    const master = nodes.find((one) => observedRole(one) === 'master' && (named ?? one.id) === one.id);
+    for (const node of nodes.filter(({ id }) => unrecorded.includes(id))) {
+      if (!master || serversBeside(node, topology.nodes).length > 0) continue;
+      const sleeper = { node, topology, master, examined: await examine(monitor, topology, node) };
+      if (!wasMaster(sleeper)) await refuseOverwrite(monitor, sleeper, operation);
+      else if (failsOverByItself(topology) && named === master.id) replaced.push(sleeper);
+    }
+  }
+  return replaced;
+}
+
+/** The others remember its last role. Without them, its log or its configuration tells. */
+function wasMaster({ node, topology, examined: { history, startup } }: Sleeper): boolean {
+  const peer = peersIn(topology).find(({ ip, port }) => isAt(node, ip, port));
+  return peer ? peer.flags.includes('master') : (history?.isMaster ?? startup.mayFollow === undefined);
+}
+
+const peersIn = ({ nodes }: TopologySnapshot) => nodes.flatMap(peersOf);
+
+/** Say its master has restarted empty. A replica copies that within moments of waking up. @throws LossRefused, Failure */
+async function refuseOverwrite(
+  monitor: NodeControl,
+  { node, topology, master, examined }: Sleeper,
+  operation: OperationContext,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const startOf = async (one: NodeSnapshot): Promise<number> =>
+    Date.parse((await inspectContainer(engine, containerOf(one).id)).State.StartedAt);
+  const facts = master.answer.kind === 'data' ? master.answer.replication : undefined;
+  const isListed = facts?.replicas?.some(({ ip, port }) => isAt(node, ip, port));
+  if (isListed || (await startOf(master)) < (await startOf(node))) return;
+  const info = await readFullInfo(monitor, master).catch((error: unknown) => {
+    throw explained(text('{0} could not be checked', master.name), error);
+  });
+  const copy = runningCopy(info, { ...(await examine(monitor, topology, master)), stopRecord: undefined });
+  const links = [...copy.links, ...(examined.history?.links ?? [])];
+  const hasAllWrites = examined.history?.endsAt.some((end) => hasReached(copy, end, links));
+  if (hasAllWrites || (info.get('aof_enabled') === '1' && copy.content === 'data')) return;
+  if (examined.files?.kind === 'aof' && examined.files.content === 'blank') return;
+  refuseLoss(
+    operation,
+    [
+      text(
+        '{1} has restarted, and may have lost data that {0} still has. {0} would copy it.',
+        node.name,
+        master.name,
+      ),
+    ],
+    stopMasterFirst(node.name, master.name),
+  );
+}
+
+/**
+ * Ends a replaced master, so that it can be started as a replica. Awake, it would first acknowledge the writes that have
+ * waited in its sockets, and discard them later. Its files have its data afterwards.
+ * @returns no remark if it has to be unpaused after all, which the user has then accepted
+ * @throws LossRefused, Failure, Cancelled
+ */
+export async function endReplacedMaster(
+  monitor: NodeControl,
+  sleeper: Sleeper,
+  operation: OperationContext,
+): Promise<Remark[]> {
+  const { node, master, examined } = sleeper;
+  const engine = await monitor.connect();
+  const { id } = containerOf(node);
+  const replaced = text('{1} replaced {0} while it was paused.', node.name, master.name);
+  if ((await inspectContainer(engine, id)).HostConfig.AutoRemove) {
+    const loss = text(
+      'Once unpaused, it accepts the writes that are waiting for it, and then discards them.',
+    );
+    refuseLoss(
+      operation,
+      [replaced, loss],
+      text('Its container was started with --rm, so it cannot be restarted instead.'),
+    );
+    return [];
+  }
+  await operation.proveLock?.();
+  operation.step(text('Restarting {0} as a replica of {1}', node.name, master.name));
+  const hasWritesOnDisk = examined.files?.kind === 'aof';
+  if (!hasWritesOnDisk && (await isolate(engine, sleeper))) await saveInIsolation(monitor, node);
+  else if (!hasWritesOnDisk) {
+    const loss = text('It has to restart as a replica, which drops any writes that are only in its memory.');
+    refuseLoss(operation, [replaced, loss], text('It stays paused.'));
+  }
+  await killContainer(engine, id, 'SIGKILL');
+  await confirmKilled(monitor, [node.id], { ...operation, signal: NEVER });
+  await endIsolation(engine, [id]);
+  const restarted = text(
+    'It was restarted as a replica, because it would have accepted the writes that were waiting for it, and then discarded them. Settings that it had only in memory are gone.',
+  );
+  return [{ node: node.id, what: text('{0} {1}', replaced, restarted), isAboutData: true }];
+}
+
+/** It runs the writes that have waited, but its replies never leave the container. @throws Failure */
+async function saveInIsolation(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
+  await unpauseContainer(await monitor.connect(), containerOf(node).id);
+  await monitor.relist();
+  const server = new QuietServer(monitor, node, true);
+  try {
+    await server.save();
+  } catch (error) {
+    throw explained(
+      text('{0} could not save its data, so it stays cut off from its network', node.name),
+      error,
+    );
+  } finally {
+    server.close();
+  }
+}

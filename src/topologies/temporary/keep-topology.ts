@@ -1,0 +1,65 @@
+import type { Application } from '../../core/application';
+import type { Engine } from '../../core/docker/engine';
+import { readTemporary, removeMarks, removePin } from '../../core/docker/records/temporary-marks';
+import { type Lease, LeaseTaken } from '../../core/locks/lease';
+import { RUN_HOLDER, takeOverRunLease } from '../../core/locks/run-lease';
+import { existing } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { scaled } from '../../core/time-limits';
+import { NotYet, waitUntil } from '../nodes/wait';
+
+/** How long another process may take to remove the topology, or to make it an ordinary one, ms. */
+const MAX_WAIT_MS = 60_000;
+
+/**
+ * Makes a topology that a run has left behind an ordinary one, which no run empties or removes, and says so. Call it
+ * before anything that may put the user's data there. One that a run is using stays that run's, since its program may be
+ * the caller.
+ * @throws Failure, also if a run has just removed it; Cancelled
+ */
+export async function keepTopology(
+  { monitor, timeline, notify }: Pick<Application, 'monitor' | 'timeline' | 'notify'>,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+): Promise<void> {
+  if (!topology.temporary) return;
+  const { id, name } = topology;
+  const engine = await monitor.connect();
+  const { lease } = await waitUntil(text('Checking {0}', name), () => tryLease(engine, topology, operation), {
+    signal: operation.signal,
+    step: operation.step,
+    timeoutMs: scaled(MAX_WAIT_MS),
+  });
+  if (!lease) return;
+  try {
+    if ((await readTemporary(engine)).has(id)) {
+      const what = text('{0} is now a permanent topology, so later runs will not reuse or remove it', name);
+      await removeMarks(engine, id);
+      await removePin(engine, id);
+      await lease.prove();
+      (operation.onRemark ?? notify)(what);
+      timeline.note(id, { severity: 'info', what, nodes: [] });
+    }
+  } finally {
+    await lease.release();
+  }
+  await monitor.relist();
+  if (topology.nodes.length > 0) existing(monitor.store.get(id));
+}
+
+/** @returns no lease if a run has it */
+async function tryLease(
+  engine: Engine,
+  { id, name }: TopologySnapshot,
+  { signal, step }: OperationContext,
+): Promise<{ readonly lease?: Lease } | NotYet> {
+  const onWait = (): void => step(text('Checking whether a run still uses {0}', name));
+  try {
+    return { lease: await takeOverRunLease(engine, id, 'keep', { signal, onWait }) };
+  } catch (error) {
+    if (!(error instanceof LeaseTaken)) throw error;
+    return error.holder === RUN_HOLDER ? {} : new NotYet('another process is removing or keeping it');
+  }
+}

@@ -1,0 +1,79 @@
+import { maskValue } from '../../core/model/mask';
+import { parseInfo } from '../../core/model/parse/info';
+import { type Reply, ServerError } from '../../core/redis/reply';
+import { isData, type NodeHandle } from '../nodes/node-handle';
+
+/** How a server is set up: all that should be the same for every run. */
+export interface NodeSetup {
+  readonly settings: ReadonlyMap<string, string>;
+  /** The lines of ACL LIST. */
+  readonly users: readonly string[];
+  /** What is never put back: its process, role, modules, slots and peers. */
+  readonly identity: readonly unknown[];
+}
+
+export const listOf = (reply: unknown): Reply[] => (Array.isArray(reply) ? reply : []);
+
+/** Sorted, because servers answer in the order of a hash table. */
+const pairsOf = (reply: unknown): [string, string][] =>
+  listOf(reply)
+    .flatMap((name, i, all): [string, string][] => (i % 2 === 0 ? [[String(name), String(all[i + 1])]] : []))
+    .sort();
+
+/** Sends commands that must all succeed. @throws NoRoute, NoReply, ServerError */
+export async function runAll(
+  { connection }: NodeHandle,
+  commands: readonly (string | readonly string[])[],
+): Promise<Reply[]> {
+  const replies = await connection.batch(
+    commands.map((one) => (typeof one === 'string' ? one.split(' ') : one)),
+  );
+  return replies.map((reply) => {
+    if (reply instanceof ServerError) throw reply;
+    return reply;
+  });
+}
+
+const LASTING_INFO = [
+  'run_id',
+  'role',
+  'master_host',
+  'master_port',
+  'connected_slaves',
+  'sentinel_simulate_failure_flags',
+];
+
+const LASTING_OF_MASTER =
+  /^(?:name|ip|port|flags|quorum|config-epoch|down-after-milliseconds|failover-timeout|parallel-syncs|.*-script)$/;
+
+/** @throws NoRoute, NoReply; ServerError, also before Redis 7 */
+export async function readSetup(node: NodeHandle): Promise<NodeSetup> {
+  const own = isData(node)
+    ? ['CONFIG GET *', 'MODULE LIST']
+    : ['SENTINEL CONFIG GET *', 'SENTINEL DEBUG', 'SENTINEL MASTERS'];
+  const [said, users, settings, fixed, masters] = await runAll(node, ['INFO', 'ACL LIST', ...own]);
+  const info = parseInfo(String(said));
+  const [members = ''] = info.get('cluster_enabled') === '1' ? await runAll(node, ['CLUSTER NODES']) : [];
+  const lines = String(members).split('\n');
+  return {
+    settings: new Map(pairsOf(settings)),
+    users: listOf(users).map(String),
+    identity: [
+      LASTING_INFO.map((field) => info.get(field)),
+      isData(node) ? listOf(fixed).map(String).sort() : fixed,
+      listOf(masters).map((master) => pairsOf(master).filter(([field]) => LASTING_OF_MASTER.test(field))),
+      lines.map((line) => line.split(' ')[0]).sort(),
+      lines
+        .find((line) => line.includes('myself'))
+        ?.split(' ')
+        .slice(8),
+    ],
+  };
+}
+
+/** For a digest in a label, from which weak passwords could otherwise be guessed. */
+export const withoutSecrets = ({ settings, users, identity }: NodeSetup): unknown => [
+  [...settings].map(([name, value]) => [name, maskValue(name, value)]),
+  users.map((line) => line.replace(/ #[\da-f]{64}/g, ' #')),
+  identity,
+];

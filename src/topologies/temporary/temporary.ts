@@ -1,0 +1,23 @@
+import type { TemporaryState } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+
+/** How lists mark a topology that belongs to runs. */
+export function temporaryLabel(state: TemporaryState): Text {
+  switch (state) {
+    case 'inUse':
+      return text('in use by a run');
+    case 'reusable':
+      return text('left for reuse');
+    case 'abandoned':
+      return text('left by a run');
+  }
+}
+
+/** What will happen to its data. */
+export function temporaryWarning(state: TemporaryState): Text {
+  return state === 'inUse'
+    ? text('This topology’s data is deleted when the run ends.')
+    : text(
+        'The next run may delete this topology’s data. An operation that changes the topology makes it permanent.',
+      );
+}

@@ -1,0 +1,154 @@
+import { X509Certificate } from 'node:crypto';
+import { inspectContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { putFiles, readFile } from '../../core/docker/files/files';
+import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { Issuer } from '../../core/model/secrets';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { containerOf } from '../../core/model/topology';
+import type { NodeControl, Provisioner } from '../../core/monitor/roles';
+import { CA_KEY, NODE_CERTIFICATE, SOON_MS, tlsFiles } from '../create/tls';
+import { SERVER_GID, SERVER_UID } from '../servers/inspect-image';
+import { authority, reachedAt, renewed } from './authority';
+
+/**
+ * The certificate authority of an existing topology, for issuing certificates to its nodes. An authority that expires
+ * soon is renewed first, because the certificates it issues would expire with it.
+ * @param further names and addresses to include in certificates, in addition to those from the settings
+ * @throws Failure when no node has the authority's key any longer, or it is invalid; Cancelled
+ */
+export async function issuerOf(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  signal: AbortSignal,
+  further: readonly string[] = [],
+): Promise<Issuer> {
+  const engine = await monitor.connect();
+  const kept = await readAuthority(engine, topology, signal);
+  const outside = [...reachedAt(engine, monitor.containerSettings()), ...further];
+  try {
+    const certificate = await lasting(monitor, topology, kept, signal);
+    return authority(certificate, kept.key, monitor.now(), outside);
+  } catch (error) {
+    if (error instanceof Failure) throw error;
+    throw new Failure(text('The certificate authority of {0} cannot be used', topology.name), {
+      why: errorMessage(error),
+      next: text(
+        'Restore {0} and {1} in a node’s volume, or create the topology again.',
+        CA_CERTIFICATE,
+        CA_KEY,
+      ),
+      cause: error,
+    });
+  }
+}
+
+/**
+ * The authority's certificate. If it expires soon, it is renewed and stored next to its key, so that later operations
+ * find the new one.
+ */
+async function lasting(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  { certificate, key, containerId }: KeptAuthority,
+  signal: AbortSignal,
+): Promise<string> {
+  const now = monitor.now();
+  if (Date.parse(new X509Certificate(certificate).validTo) - now > SOON_MS) return certificate;
+  const content = renewed(certificate, key, now);
+  const file = { path: CA_CERTIFICATE, content, mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
+  await putFiles(await monitor.connect(), containerId, DATA_DIR, [file], { signal });
+  monitor.credentials.rememberAuthority(topology.id, content);
+  return content;
+}
+
+/** A topology's certificate authority as stored on a node, both parts in PEM. */
+interface KeptAuthority {
+  readonly certificate: string;
+  readonly key: string;
+  /** The container whose volume has the key. */
+  readonly containerId: string;
+}
+
+/**
+ * Reads the certificate authority from the node that stores its key; the node need not run.
+ * @throws Failure when no node has it any longer
+ */
+async function readAuthority(
+  engine: Engine,
+  topology: Pick<TopologySnapshot, 'name' | 'nodes'>,
+  signal?: AbortSignal,
+): Promise<KeptAuthority> {
+  for (const container of topology.nodes.map(containerOf)) {
+    const key = await readFile(engine, container.id, `${DATA_DIR}/${CA_KEY}`, signal);
+    const certificate =
+      key && (await readFile(engine, container.id, `${DATA_DIR}/${CA_CERTIFICATE}`, signal));
+    if (certificate)
+      return {
+        certificate: certificate.toString('utf8'),
+        key: key.toString('utf8'),
+        containerId: container.id,
+      };
+  }
+  throw new Failure(
+    text('The private key of the certificate authority of {0} is no longer on any node', topology.name),
+    {
+      next: text(
+        'The key is needed to issue certificates for new nodes. Restore {0} in a node’s volume, or create the topology again.',
+        `${DATA_DIR}/${CA_KEY}`,
+      ),
+    },
+  );
+}
+
+/**
+ * Copies the authority's key to another node, because the one that stores it may be removed. Does nothing if the other
+ * node already has it.
+ * @throws Failure
+ */
+export async function copyCaKey(
+  engine: Engine,
+  topology: TopologySnapshot,
+  heirContainerId: string,
+): Promise<void> {
+  const { key, containerId } = await readAuthority(engine, topology);
+  if (containerId === heirContainerId) return;
+  const file = { path: CA_KEY, content: key, mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
+  await putFiles(engine, heirContainerId, DATA_DIR, [file]);
+}
+
+/** An index that gives the node no copy of the authority's key. */
+const NO_INDEX = -1;
+
+/**
+ * Puts a new certificate for all of a container's addresses into the node's volume.
+ * @returns the certificate
+ * @throws Failure, Cancelled
+ */
+export async function issueCertificate(
+  monitor: Provisioner,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  operation: OperationContext,
+): Promise<string | undefined> {
+  const engine = await monitor.connect();
+  const { id, name: container, ip } = containerOf(node);
+  const { NetworkSettings } = await inspectContainer(engine, id);
+  const addresses = Object.values(NetworkSettings.Networks ?? {})
+    .flatMap((network) => [network?.IPAddress, network?.IPAMConfig?.IPv4Address])
+    .filter((address): address is string => Boolean(address));
+  const issuer = await issuerOf(monitor, topology, operation.signal, addresses);
+  const whom = { container, name: node.name, address: ip ?? addresses[0] ?? '127.0.0.1', index: NO_INDEX };
+  const files = tlsFiles(whom, issuer).map(({ name: path, content }) => ({
+    path,
+    content,
+    mode: 0o600,
+    uid: SERVER_UID,
+    gid: SERVER_GID,
+  }));
+  await putFiles(engine, id, DATA_DIR, files, { signal: operation.signal });
+  return files.find(({ path }) => path === NODE_CERTIFICATE)?.content;
+}

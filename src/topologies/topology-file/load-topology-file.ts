@@ -1,0 +1,32 @@
+import { createReadStream } from 'node:fs';
+import { resolve } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { stripComments } from 'jsonc-parser';
+import { URI } from 'vscode-uri';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { text } from '../../core/model/text';
+import { checkEncoding, decodeText } from '../../core/model/util/decode-text';
+import { fileMark } from './file-mark';
+import { checkFileSize, LARGEST_FILE_BYTES, type ParsedFile, parseTopologyFile } from './topology-file';
+
+export interface TopologyFile extends ParsedFile {
+  /** Identifies the file in the labels of its topology. */
+  readonly mark: string;
+}
+
+/** Reads a topology file from this machine's disk. @throws Failure */
+export async function loadTopologyFile(path: string): Promise<TopologyFile> {
+  const absolute = resolve(path);
+  const bytes = await readSmallFile(path);
+  checkFileSize(bytes.length, path);
+  const content = decodeText(bytes);
+  // Comments are often in the system's encoding, such as GBK, and do no harm.
+  checkEncoding(stripComments(content), path);
+  return { ...parseTopologyFile(content, absolute), mark: fileMark(URI.file(absolute)) };
+}
+
+/** Reads at most one byte more than {@link LARGEST_FILE_BYTES}, however large the file is. @throws Failure */
+export const readSmallFile = (path: string): Promise<Buffer> =>
+  buffer(createReadStream(resolve(path), { end: LARGEST_FILE_BYTES })).catch((error: unknown) => {
+    throw new Failure(text('{0} cannot be read', path), { why: errorMessage(error) });
+  });

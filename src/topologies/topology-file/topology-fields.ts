@@ -1,0 +1,214 @@
+import type * as z from 'zod/mini';
+import { Failure } from '../../core/model/failure';
+import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
+import { isSecretName, maskArgument } from '../../core/model/mask';
+import { majorityOf } from '../../core/model/sizes';
+import { defaultSpec, type Shape, type Spec } from '../../core/model/spec';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { closestWord } from '../../core/model/util/closest-word';
+import { extraConfigProblem, specProblems } from '../../core/model/validate-spec';
+import { toTopologyName } from './topology-file-name';
+import { SHAPE_SCHEMAS, SHAPES, topologySchema } from './topology-schema';
+
+/** The fields of a topology as a user wrote them. Omitted ones have the wizard's defaults. */
+export type TopologyFields = Readonly<Record<string, unknown>>;
+
+export interface FieldProblem {
+  /** The field and, in a list, the index. */
+  readonly path: readonly (string | number)[];
+  /** Whether the name of the field is wrong, rather than its value. */
+  readonly inName?: true;
+  readonly what: Text;
+}
+
+export type CheckedFields =
+  | { readonly spec: Spec; readonly fields: TopologyFields }
+  | { readonly problems: readonly FieldProblem[] };
+
+const TYPES = new Map(
+  Object.entries(topologySchema.shape).map(([name, schema]) => [
+    name,
+    schema.type === 'optional' ? schema.def.innerType : schema,
+  ]),
+);
+
+/**
+ * Makes a spec from the input of a flag, a tool or a library.
+ * @throws Failure that says which fields are wrong and why
+ */
+export function specFromFields(fields: object, defaultName: string): Spec {
+  const checked = checkFields(fields, defaultName);
+  if ('spec' in checked) return checked.spec;
+  throw invalidTopology(
+    defaultName,
+    checked.problems.map(({ what }) => what),
+  );
+}
+
+/** Some other JSON file has as many problems as fields. */
+export const MAX_PROBLEMS = 5;
+
+export const invalidTopology = (source: string, problems: readonly Text[]): Failure =>
+  new Failure(text('{0} does not describe a valid topology', source), {
+    next: joinTexts(problems.slice(0, MAX_PROBLEMS), ' ') ?? text(''),
+  });
+
+/** @returns the spec and the given fields in their standard form, or everything that is wrong with them */
+export function checkFields(given: object, defaultName: string): CheckedFields {
+  const fields = normalizeFields(given);
+  const shape = SHAPES.find((one) => one === fields.shape);
+  const { error } = (shape ? SHAPE_SCHEMAS[shape] : topologySchema).safeParse(fields);
+  if (!shape || error)
+    return { problems: (error?.issues ?? []).flatMap((issue) => describeIssue(issue, fields, shape)) };
+
+  if (shape === 'cluster' && 'replicas' in fields) {
+    if ((fields.replicasPerMaster ?? fields.replicas) !== fields.replicas) {
+      const what = text('In a cluster, “replicas” is the same as “replicasPerMaster”. Keep one of them.');
+      return { problems: [{ path: ['replicas'], inName: true, what }] };
+    }
+    fields.replicasPerMaster = fields.replicas;
+    delete fields.replicas;
+  }
+  if (fields.tls === false) delete fields.tls;
+  // A spec ends up in labels, where everyone who uses the engine would see the paths.
+  const { seed = [], ...described } = fields;
+  const quorum = typeof fields.sentinels === 'number' && { quorum: majorityOf(fields.sentinels) };
+  const spec = { ...defaultSpec(shape, defaultName, DEFAULT_IMAGE), ...quorum, ...described } as Spec;
+  const problems = [...ruleProblems(spec), ...seedProblems(seed as string[])];
+  return problems.length > 0 ? { problems } : { spec, fields };
+}
+
+/** Rewrites what can have only one meaning, such as `"2"` and `"Cluster"`, and leaves the rest for the schema to judge. */
+export function normalizeFields(given: object): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(given)
+      .filter(([name, value]) => name !== '$schema' && value !== undefined && value !== null)
+      .map(([name, value]) => [name, normalized(name, value)]),
+  );
+}
+
+function normalized(name: string, value: unknown): unknown {
+  if (typeof value === 'string') return fromString(name, value);
+  return Array.isArray(value) ? untilProblems(value) : value;
+}
+
+/**
+ * Cuts a list off after as many wrong items as are reported. All our lists are of strings, and the schema overflows the
+ * stack if it finds a hundred thousand problems.
+ */
+export function untilProblems(list: readonly unknown[]): readonly unknown[] {
+  let wrong = 0;
+  const last = list.findIndex((item) => typeof item !== 'string' && ++wrong === MAX_PROBLEMS);
+  return last < 0 ? list : list.slice(0, last + 1);
+}
+
+function fromString(name: string, value: string): unknown {
+  const type = TYPES.get(name);
+  const word = value.trim().toLowerCase();
+  switch (type?.type) {
+    case 'number':
+      return /^-?\d+$/.test(word) ? Number(word) : value;
+    case 'boolean':
+      return word === 'true' || word === 'false' ? word === 'true' : value;
+    case 'enum':
+      return type.options.find((option) => option.toLowerCase() === word) ?? value;
+    case 'array':
+      if (name === 'seed') return word === '' ? [] : [value.trim()];
+      return value.split(/\r?\n/).filter((line) => line.trim() !== '');
+    case 'string':
+      return value.trim();
+    default:
+      return value;
+  }
+}
+
+const suggest = (what: Text, word: string | undefined): Text =>
+  word === undefined ? what : text('{0} Did you mean “{1}”?', what, word);
+
+/** Never quotes a value: it may be a password in the wrong field. */
+function describeIssue(
+  issue: z.core.$ZodIssue,
+  fields: TopologyFields,
+  shape: Shape | undefined,
+): FieldProblem[] {
+  if (issue.code === 'unrecognized_keys')
+    return issue.keys
+      .slice(0, MAX_PROBLEMS)
+      .map((name) => ({ path: [name], inName: true, what: unknownField(name, shape) }));
+  const path = issue.path.filter((step) => typeof step !== 'symbol');
+  const name = String(path[0]);
+  const what = text('“{0}” must be {1}.', name, expectation(issue, name));
+  const value = fields[name];
+  const isWord = issue.code === 'invalid_value' && typeof value === 'string';
+  return [{ path, what: isWord ? suggest(what, closestWord(value, issue.values.map(String))) : what }];
+}
+
+function expectation(issue: z.core.$ZodIssue, name: string): Text {
+  if (issue.code === 'invalid_value') return text('one of {0}', issue.values.join(', '));
+  if (issue.code === 'too_small') return text('a whole number from {0} up', Number(issue.minimum));
+  if (issue.code === 'too_big') return text('a whole number up to {0}', Number(issue.maximum));
+  if (name === 'seed') return text('a path or a list of paths');
+  switch (TYPES.get(name)?.type) {
+    case 'number':
+      return text('a whole number');
+    case 'boolean':
+      return text('true or false');
+    case 'array':
+      return text('a list of strings');
+    default:
+      return text('a string');
+  }
+}
+
+/** What other tools call our fields. */
+const SYNONYMS: ReadonlyMap<string, string> = new Map([
+  ['mode', 'shape'],
+  ['type', 'shape'],
+  ['version', 'image'],
+  ['slaves', 'replicas'],
+  ['shards', 'masters'],
+  ['ssl', 'tls'],
+  ['data', 'seed'],
+  ['dump', 'seed'],
+  ['rdb', 'seed'],
+]);
+
+function unknownField(name: string, shape: Shape | undefined): Text {
+  if (shape && TYPES.has(name)) return text('“{0}” is not supported when “shape” is “{1}”.', name, shape);
+  if (isSecretName(name))
+    return text(
+      '“{0}” is not supported: it would be stored in plain text. Set “auth” to “password”, and provide the password when you create the topology.',
+      name.slice(0, 60),
+    );
+  const known = Object.keys((shape ? SHAPE_SCHEMAS[shape] : topologySchema).shape);
+  const meant = closestWord(SYNONYMS.get(name) ?? name, known);
+  return suggest(text('“{0}” is not supported.', name.slice(0, 60)), meant);
+}
+
+function seedProblems(paths: readonly string[]): FieldProblem[] {
+  // In JSON, the single backslash of "test\fixtures" is valid, and makes a control character of the next letter.
+  const what = text(
+    '“seed” must be a path on this machine, with forward slashes, such as {0}.',
+    'data/dump.rdb',
+  );
+  return paths.flatMap((path, index) =>
+    /^\s*$|\p{Cc}|^\w{2,}:\/\//u.test(path) ? [{ path: ['seed', index], what }] : [],
+  );
+}
+
+function ruleProblems(spec: Spec): FieldProblem[] {
+  const badLines = spec.extraConfig.flatMap((line, index) => (extraConfigProblem(line) ? [index] : []));
+  return specProblems(spec, [])
+    .filter(({ severity }) => severity === 'error')
+    .slice(0, MAX_PROBLEMS)
+    .map(({ field, what }) => ({
+      path: [field, ...(field === 'extraConfig' ? badLines.splice(0, 1) : [])],
+      what: suggest(
+        text('“{0}”: {1}', field, what),
+        // A name made from an address would show its password.
+        field === 'name' && spec.name && maskArgument(spec.name) === spec.name
+          ? toTopologyName(spec.name)
+          : undefined,
+      ),
+    }));
+}

@@ -1,0 +1,145 @@
+import { Failure } from '../../core/model/failure';
+import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
+import { includesSlot } from '../../core/model/slot-ranges';
+import { keySlot } from '../../core/model/slots/key-slot';
+import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { ownSlots, rightfulMaster, selfPeer, votingMasters } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
+import type { NodeConnection } from '../../core/redis/connection';
+import { Connections } from '../../core/redis/connection-pool';
+import { NoRoute } from '../../core/redis/dial';
+import { NoReply, NotRedis, type Reply, ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import type { KeyCommand } from './sample-data';
+
+/** A command's reply, or why there is none. */
+export type Outcome = Reply | Error;
+
+/** MOVED and then ASK, and one more if the migration ends in between. */
+const MAX_REDIRECTS = 3;
+
+/** A node that stands still gets no more batches than this, so that commands do not pile up in its memory. */
+const MAX_PENDING = 10;
+
+interface Request {
+  readonly command: KeyCommand;
+  node: NodeSnapshot | undefined;
+  isAsking: boolean;
+  outcome: Outcome;
+}
+
+/** Returns an error that is to be expected while nodes fail, and throws any other. */
+export function nodeError(error: unknown): Error {
+  for (const kind of [NoRoute, NoReply, NotRedis, ServerError, Failure])
+    if (error instanceof kind) return error;
+  throw error;
+}
+
+/**
+ * Sends commands to the masters of their keys, according to the monitor's latest snapshot and over its routes. The
+ * addresses that nodes announce, which a client library would use, may not be reachable from here.
+ */
+export class KeyRouter {
+  readonly #connections = new Connections();
+  readonly #pending = new Map<string, number>();
+  #isClosed = false;
+
+  constructor(
+    readonly monitor: ServerAccess,
+    readonly topologyId: string,
+    private readonly clientName: string,
+  ) {}
+
+  get topology(): TopologySnapshot | undefined {
+    return this.monitor.store.get(this.topologyId);
+  }
+
+  get masters(): readonly NodeSnapshot[] {
+    const { topology } = this;
+    if (topology?.shape === 'cluster') return votingMasters(topology);
+    const master = topology && rightfulMaster(topology);
+    return master ? [master] : [];
+  }
+
+  /** @throws Failure if the node is gone */
+  to({ id, name }: NodeSnapshot): NodeConnection {
+    const target = this.monitor.targetTo(id);
+    if (!target || this.#isClosed) throw new Failure(text('Node {0} no longer exists.', name));
+    return this.#connections.to(id, { ...target, clientName: this.clientName });
+  }
+
+  /** Follows redirections, but repeats nothing that has failed. */
+  async send(commands: readonly KeyCommand[]): Promise<Outcome[]> {
+    const { masters, topology } = this;
+    const ownerOf = (slot: number) => masters.find((master) => includesSlot(ownSlots(master), slot));
+    const unserved = new NoReply('no master is serving the key');
+    const requests = commands.map(
+      (command): Request => ({
+        command,
+        node: topology?.shape === 'cluster' ? ownerOf(keySlot(command[1])) : masters[0],
+        isAsking: false,
+        outcome: unserved,
+      }),
+    );
+    await this.#dispatch(requests, MAX_REDIRECTS);
+    return requests.map(({ outcome }) => outcome);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#connections.closeAll();
+  }
+
+  async #dispatch(requests: readonly Request[], redirects: number): Promise<void> {
+    const nodes = new Set(requests.flatMap(({ node }) => node ?? []));
+    await Promise.all(
+      [...nodes].map(async (node) => {
+        const own = requests.filter((request) => request.node === node);
+        const redirected = await this.#sendTo(node, own);
+        if (redirects > 0 && redirected.length > 0) await this.#dispatch(redirected, redirects - 1);
+      }),
+    );
+  }
+
+  /** Sets the outcome of each request. @returns those that belong to another node */
+  async #sendTo(node: NodeSnapshot, requests: readonly Request[]): Promise<Request[]> {
+    const pending = this.#pending.get(node.id) ?? 0;
+    this.#pending.set(node.id, pending + 1);
+    try {
+      if (pending >= MAX_PENDING) throw new NoReply(`${node.name} has not replied to earlier commands`);
+      const connection = this.to(node);
+      const commands = requests.flatMap(({ command: [name, ...args], isAsking }) => [
+        ...(isAsking ? [['ASKING']] : []),
+        [...name.split(' '), ...args],
+      ]);
+      const replies = await connection.batch(commands, timeLimits.reply);
+      let next = 0;
+      for (const request of requests) {
+        if (request.isAsking) next++;
+        request.outcome = replies[next++] ?? null;
+      }
+      const redirected = requests.filter(
+        ({ outcome }) => outcome instanceof ServerError && ['MOVED', 'ASK'].includes(outcome.code),
+      );
+      if (redirected.length === 0) return [];
+      const view = parseClusterNodes(String(await connection.run(['CLUSTER', 'NODES'], timeLimits.reply)));
+      for (const request of redirected) this.#redirect(request, view);
+      return redirected;
+    } catch (error) {
+      for (const request of requests) request.outcome = nodeError(error);
+      return [];
+    } finally {
+      this.#pending.set(node.id, (this.#pending.get(node.id) ?? 1) - 1);
+    }
+  }
+
+  /** Goes by node id: the address in a redirection may be any host name or published port. */
+  #redirect(request: Request, { open, peers }: Pick<ClusterView, 'peers' | 'open'>): void {
+    const slot = keySlot(request.command[1]);
+    const migration = open.find((one) => one.slot === slot && one.kind === 'migrating');
+    const id = migration?.peerId ?? peers.find(({ slots }) => includesSlot(slots, slot))?.id;
+    request.node = this.topology?.nodes.find((node) => id !== undefined && selfPeer(node)?.id === id);
+    request.isAsking = migration !== undefined;
+  }
+}

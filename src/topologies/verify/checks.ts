@@ -1,0 +1,340 @@
+import { randomUUID } from 'node:crypto';
+import type { Check, Exchange } from '../../core/model/checks';
+import { errorMessage, throwIfCancelled } from '../../core/model/failure';
+import { configSignature } from '../../core/model/parse/cluster-nodes';
+import { parseInfo } from '../../core/model/parse/info';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import { countSlots, type SlotRange } from '../../core/model/slot-ranges';
+import { keyInSlots } from '../../core/model/slots/key-slot';
+import type { ClusterPeer, ClusterView } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { ServerError } from '../../core/redis/reply';
+import { poll } from '../../core/wait';
+import { addressForPeers, isAt, type NodeHandle, viewIn } from '../nodes/node-handle';
+import { Transcript } from './transcript';
+
+/** The result of a check: its evidence, and whether it passed. */
+interface CheckResult {
+  readonly passed: boolean;
+  readonly evidence: readonly string[];
+}
+
+/**
+ * Repeats a check until it passes or time runs out, and returns the last result. An error counts as a failed check.
+ * @param patienceMs how long to retry, in ms
+ * @throws Cancelled
+ */
+export async function checkUntil(
+  what: Text,
+  patienceMs: number,
+  signal: AbortSignal,
+  find: (transcript: Transcript) => Promise<CheckResult>,
+): Promise<Check> {
+  const look = async () => {
+    throwIfCancelled(signal);
+    const transcript = new Transcript();
+    const found = await find(transcript).catch(
+      (error: unknown): CheckResult => ({ passed: false, evidence: [errorMessage(error)] }),
+    );
+    return { ...found, exchanges: transcript.exchanges };
+  };
+  const pace = { timeoutMs: patienceMs, everyMs: 25 };
+  const { passed, evidence, exchanges } = await poll(look, (found) => found.passed, pace);
+  return { what, outcome: passed ? 'passed' : 'failed', evidence, exchanges };
+}
+
+/** Checks that all nodes report a working cluster, agree, and cover all slots, and that writes reach the replicas. */
+export async function proveCluster(
+  nodes: readonly NodeHandle[],
+  patienceMs: number,
+  signal: AbortSignal,
+  writes = true,
+): Promise<Check[]> {
+  const whole = await Promise.all([
+    checkUntil(text('Every node reports cluster_state:ok'), patienceMs, signal, async (transcript) => {
+      const all = await readViews(nodes, transcript, CLUSTER_INFO);
+      return {
+        passed: all.every((v) => v.view.state === 'ok'),
+        evidence: all.map((v) => `${v.m.name}: ${v.view.state}`),
+      };
+    }),
+    checkUntil(text('All nodes agree about slot ownership'), patienceMs, signal, async (transcript) => {
+      const all = await readViews(nodes, transcript, CLUSTER_NODES);
+      const signatures = new Set(all.map((v) => configSignature(v.view)));
+      return {
+        passed: signatures.size === 1,
+        evidence: [
+          signatures.size === 1
+            ? `${all.length} of ${all.length} nodes agree`
+            : `${all.length} nodes, ${signatures.size} opinions`,
+        ],
+      };
+    }),
+    checkUntil(
+      text('All 16384 slots are covered, and all config epochs differ'),
+      patienceMs,
+      signal,
+      async (transcript) => {
+        const [first] = await readViews(nodes.slice(0, 1), transcript, CLUSTER_NODES);
+        const owners = (first?.view.peers ?? []).filter((p) => p.slots.length > 0);
+        const failing = owners.filter(isFailing);
+        const slots = owners.reduce((sum, p) => sum + countSlots(p.slots), 0);
+        const epochs = owners.map((p) => p.configEpoch);
+        return {
+          passed: slots === 16384 && failing.length === 0 && new Set(epochs).size === epochs.length,
+          evidence: [
+            `${slots} slots, ${owners.length} masters, epochs ${epochs.sort((a, b) => a - b).join(', ')}`,
+            ...failing.map(
+              (p) => `${p.ip}:${p.port} with ${countSlots(p.slots)} slots: ${p.flags.join(',')}`,
+            ),
+          ],
+        };
+      },
+    ),
+  ]);
+  let views: readonly Viewed[] = [];
+  const asked = await checkUntil(text('All running nodes respond'), 0, signal, async (transcript) => {
+    views = await readViews(nodes, transcript, CLUSTER_NODES);
+    return { passed: true, evidence: [] };
+  });
+  if (asked.outcome === 'failed') return [...whole, asked];
+  return [...whole, ...(await proveShards(views, patienceMs, signal, writes))];
+}
+
+/** A failed owner keeps its slots until a replica takes over, but does not serve them. */
+const isFailing = ({ flags }: ClusterPeer): boolean => flags.includes('fail') || flags.includes('fail?');
+
+type Viewed = { readonly m: NodeHandle; readonly view: ClusterView };
+
+const CLUSTER_NODES = ['CLUSTER', 'NODES'];
+
+const CLUSTER_INFO = ['CLUSTER', 'INFO'];
+
+function readViews(
+  nodes: readonly NodeHandle[],
+  transcript: Transcript,
+  quoted: string[],
+): Promise<Viewed[]> {
+  return Promise.all(
+    nodes.map(async (m) => {
+      const replies = await transcript.batch(m, [CLUSTER_NODES, CLUSTER_INFO], [quoted]);
+      return { m, view: viewIn(m, replies) };
+    }),
+  );
+}
+
+async function proveShards(
+  views: readonly Viewed[],
+  patienceMs: number,
+  signal: AbortSignal,
+  writes: boolean,
+): Promise<Check[]> {
+  const byClusterId = new Map(views.map((v) => [v.view.myId, v.m]));
+  const peers = views[0]?.view.peers ?? [];
+  const shards = peers.flatMap((p) => {
+    const master = byClusterId.get(p.id);
+    const [slots] = p.slots;
+    const replicas = peers.flatMap((r) => (r.masterId === p.id ? (byClusterId.get(r.id) ?? []) : []));
+    return master && slots ? [{ master, slots, replicas }] : [];
+  });
+  const checks = await Promise.all(
+    shards.map(async ({ master, slots, replicas }) => [
+      ...(replicas.length > 0 ? [await proveLinks(master, replicas, patienceMs, signal)] : []),
+      ...(writes ? [await proveWrite(master, replicas, slots, patienceMs, signal)] : []),
+    ]),
+  );
+  return checks.flat();
+}
+
+/** Expiry of the test key in seconds, in case it is not deleted. */
+const PROBE_LIVES_S = 60;
+
+/** Checks that every replica follows this master and that its link is up. */
+export function proveLinks(
+  master: NodeHandle,
+  replicas: readonly NodeHandle[],
+  patienceMs: number,
+  signal: AbortSignal,
+): Promise<Check> {
+  return checkUntil(
+    text('Every replica is connected to {0}', master.name),
+    patienceMs,
+    signal,
+    async (transcript) => {
+      const found = await Promise.all(
+        replicas.map(async (r) => {
+          const info = parseInfo(String(await transcript.run(r, ['INFO', 'replication'])));
+          const of = `${info.get('master_host')}:${info.get('master_port')}`;
+          const linked = info.get('master_link_status') === 'up' && isAt(master, of);
+          return {
+            linked,
+            line: `${r.name}: ${info.get('role')} of ${of}, link ${info.get('master_link_status') ?? '-'}`,
+          };
+        }),
+      );
+      return { passed: found.every((f) => f.linked), evidence: found.map((f) => f.line) };
+    },
+  );
+}
+
+/**
+ * Checks that a write on the master can be read on every replica: writes a test key (in the given slots of a cluster),
+ * reads it everywhere, and deletes it.
+ */
+export async function proveWrite(
+  master: NodeHandle,
+  replicas: readonly NodeHandle[],
+  slots: SlotRange | undefined,
+  patienceMs: number,
+  signal: AbortSignal,
+): Promise<Check> {
+  const value = randomUUID();
+  const name = `redis-topology-lab:probe:${value}:`;
+  const key = slots ? keyInSlots(name, slots) : name;
+  let written: Exchange | undefined;
+  const check = await checkUntil(
+    readWhere(master, replicas.length),
+    patienceMs,
+    signal,
+    async (transcript) => {
+      if (!written) {
+        const command = ['SET', key, value, 'EX', String(PROBE_LIVES_S)];
+        written = { node: master.name, command, reply: await master.connection.run(command) };
+      }
+      const found = await Promise.all(
+        replicas.map(async (r) => ({
+          name: r.name,
+          got: await readOn(transcript, r, key, slots !== undefined),
+        })),
+      );
+      const lines = found.map((f) => `GET on ${f.name}: ${f.got === value ? 'the value written' : f.got}`);
+      return {
+        passed: found.every((f) => f.got === value),
+        evidence: [`SET on ${master.name}: OK`, ...lines],
+      };
+    },
+  );
+  if (!written) return check;
+  const exchanges = [written, ...(check.exchanges ?? [])];
+  return master.connection.run(['DEL', key]).then(
+    () => ({ ...check, exchanges }),
+    (error: unknown) => {
+      const evidence = [...check.evidence, `DEL on ${master.name}: ${errorMessage(error)}`];
+      return { ...check, outcome: 'failed', evidence, exchanges };
+    },
+  );
+}
+
+function readWhere({ name }: NodeHandle, replicas: number): Text {
+  if (replicas === 0) return text('A key can be written on {0}', name);
+  return replicas === 1
+    ? text('A key written on {0} can be read on its replica', name)
+    : text('A key written on {0} can be read on each of its {1} replicas', name, replicas);
+}
+
+async function readOn(
+  transcript: Transcript,
+  replica: NodeHandle,
+  key: string,
+  cluster: boolean,
+): Promise<string> {
+  const commands = cluster ? [['READONLY'], ['GET', key], ['READWRITE']] : [['GET', key]];
+  const reply = (await transcript.batch(replica, commands))[cluster ? 1 : 0];
+  return reply instanceof ServerError ? reply.message : String(reply ?? '(nil)');
+}
+
+/** What the sentinels should know. */
+interface Watched {
+  readonly name: string;
+  /** Undefined when the master is unclear; the sentinels are then not asked for it. */
+  readonly master: NodeHandle | undefined;
+  /** Expected number. */
+  readonly replicas: number;
+  readonly sentinels: number;
+  /** Whether it is a fault that they still list nodes which were removed. */
+  readonly isExact: boolean;
+}
+
+/**
+ * Checks that the sentinels monitor the right master, know all nodes, can reach a quorum, and can save their
+ * configuration.
+ */
+export function proveSentinels(
+  { name, master, replicas, sentinels: count, isExact }: Watched,
+  sentinels: readonly NodeHandle[],
+  patienceMs: number,
+  signal: AbortSignal,
+  writes = true,
+): Promise<Check[]> {
+  const onEach = (
+    what: Check['what'],
+    test: (s: NodeHandle, transcript: Transcript) => Promise<{ ok: boolean; line: string }>,
+  ) =>
+    checkUntil(what, patienceMs, signal, async (transcript): Promise<CheckResult> => {
+      const found = await Promise.all(sentinels.map(async (s) => ({ s, ...(await test(s, transcript)) })));
+      // Without any sentinels the check fails.
+      const passed = found.length > 0 && found.every((f) => f.ok);
+      return { passed, evidence: found.map((f) => `${f.s.name}: ${f.line}`) };
+    });
+  const others = count - 1;
+  return Promise.all([
+    ...(master
+      ? [
+          onEach(
+            text('Every sentinel monitors “{0}” at {1}', name, addressForPeers(master)),
+            async (s, transcript) => {
+              const at = await transcript.run(s, ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name]);
+              const line = Array.isArray(at) ? at.join(':') : String(at);
+              // With a wrong password, a sentinel knows the master's address but considers it down.
+              const flags =
+                fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]))?.get('flags') ?? '';
+              const isDown = /\b[so]_down\b/.test(flags);
+              return { ok: isAt(master, line) && !isDown, line: isDown ? `${line} (${flags})` : line };
+            },
+          ),
+        ]
+      : []),
+    onEach(
+      text('Every sentinel knows {0} replicas and {1} other sentinels', replicas, others),
+      async (s, transcript) => {
+        const f = fieldsOf(await transcript.run(s, ['SENTINEL', 'MASTER', name]));
+        const r = Number(f?.get('num-slaves'));
+        const o = Number(f?.get('num-other-sentinels'));
+        const knows = async (listed: number, expected: number, list: string): Promise<boolean> =>
+          listed === expected ||
+          (!isExact &&
+            listed > expected &&
+            countReachable(await transcript.run(s, ['SENTINEL', list, name])) === expected);
+        const ok = (await knows(r, replicas, 'REPLICAS')) && (await knows(o, others, 'SENTINELS'));
+        return { ok, line: `${r}, ${o}` };
+      },
+    ),
+    onEach(text('Every sentinel can reach a quorum'), (s, transcript) =>
+      runForOk(transcript, s, ['SENTINEL', 'CKQUORUM', name]),
+    ),
+    ...(writes
+      ? [
+          onEach(text('Every sentinel can save its configuration'), (s, transcript) =>
+            runForOk(transcript, s, ['SENTINEL', 'FLUSHCONFIG']),
+          ),
+        ]
+      : []),
+  ]);
+}
+
+/** Sentinels never forget a node by themselves: one that was removed stays in their lists as down. */
+const countReachable = (list: unknown): number =>
+  (Array.isArray(list) ? list : []).filter(
+    (entry) => !/\b(s_down|disconnected)\b/.test(fieldsOf(entry)?.get('flags') ?? ''),
+  ).length;
+
+/** Runs a command whose reply starts with OK on success. */
+async function runForOk(
+  transcript: Transcript,
+  node: NodeHandle,
+  command: readonly string[],
+): Promise<{ ok: boolean; line: string }> {
+  const [reply] = await transcript.batch(node, [command]);
+  const line = reply instanceof ServerError ? reply.message : String(reply);
+  return { ok: line.startsWith('OK'), line };
+}

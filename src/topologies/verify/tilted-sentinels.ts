@@ -1,0 +1,50 @@
+import { errorMessage } from '../../core/model/failure';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { nameList, type Text, text } from '../../core/model/text';
+import type { NodeControl } from '../../core/monitor/roles';
+import { NoReply } from '../../core/redis/reply';
+import { readInfo } from '../nodes/node-state';
+import { settleAll } from '../nodes/wait';
+
+/**
+ * Names the sentinels that cannot act yet in the topologies of nodes that have just come back. Nothing else shows that the
+ * next failover would be late, and waiting it out would cost every caller 30 seconds.
+ */
+export async function tiltRemarks(monitor: NodeControl, returned: readonly NodeSnapshot[]): Promise<Text[]> {
+  const sentinels = monitor.store.topologies
+    .filter(({ nodes }) => nodes.some(({ id }) => returned.some((node) => node.id === id)))
+    .flatMap(({ nodes }) => nodes)
+    .filter(({ intended, container }) => intended === 'sentinel' && container?.state === 'running');
+  const states = await settleAll(sentinels.map((node) => stateOf(monitor, node)));
+  const about = (state: State, say: (names: Text) => Text): Text[] => {
+    const names = sentinels.filter((_, i) => states[i] === state).map(({ name }) => name);
+    return names.length > 0 ? [say(nameList(names))] : [];
+  };
+  return [
+    ...about('tilt', (names) =>
+      text(
+        'TILT mode on {0}: a sentinel that was paused or blocked starts no failover for 30 seconds.',
+        names,
+      ),
+    ),
+    ...about('silent', (names) =>
+      text(
+        'No reply from {0}: a sentinel that is blocked enters TILT mode, and then starts no failover for 30 seconds.',
+        names,
+      ),
+    ),
+  ];
+}
+
+type State = 'tilt' | 'silent' | undefined;
+
+async function stateOf(monitor: NodeControl, node: NodeSnapshot): Promise<State> {
+  try {
+    return (await readInfo(monitor, node, 'sentinel')).get('sentinel_tilt') === '1' ? 'tilt' : undefined;
+  } catch (error) {
+    if (error instanceof NoReply) return 'silent';
+    // A sentinel that we cannot reach or log in to must not fail a start that has succeeded. `status` reports it.
+    monitor.log.warn(`TILT mode of ${node.name}: ${errorMessage(error)}`);
+    return undefined;
+  }
+}

@@ -1,0 +1,210 @@
+/** The commands that check and fix a Compose project by its files. They also work without an engine. */
+import { Uri, window, workspace } from 'vscode';
+import { afterPatch } from '../../compose/describe-start';
+import { briefPatchCost, costsOf, needsConsent } from '../../compose/lint/cautions';
+import { lintDocument } from '../../compose/lint/lint-document';
+import type { ProjectLint } from '../../compose/lint/lint-project';
+import { type LintFix, withReasons } from '../../compose/lint/lint-result';
+import { isComposeName } from '../../compose/lint/project-of-file';
+import { Failure } from '../../core/model/failure';
+import type { PatchedFile } from '../../core/model/observed/next-start';
+import { text } from '../../core/model/text';
+import { deepEqual } from '../../core/model/util/deep-equal';
+import { isRecord } from '../../core/model/util/json';
+import type { Command, CommandContext } from '../core/command-context';
+import { inform, offerCommand } from '../core/dialogs/inform';
+import { pickUnlessSingle } from '../core/dialogs/quick-pick';
+import { joinNames, localize, t } from '../core/localize';
+import { hasRemoteFolder, RUNS_LOCALLY } from '../core/remote-window';
+import { backUpAndWrite } from './backups-first';
+import { CheckedProject } from './checked-project';
+import { confirmCost, costsHere } from './confirm-cost';
+import { isComposeDocument, unsavedAmong } from './documents';
+import { editFiles, outdatedFix } from './edit-files';
+import { fixFilesCommand, repairOffers } from './fix-files';
+import { closePreview, showPreview } from './patch-preview';
+import { allowedFix, type OfferedEdit, whyWithheld } from './quick-fixes';
+import { type RunningProject, runningProjects } from './running-project';
+import { saveOffer } from './save-together';
+import { asEdited } from './text-changes';
+
+const STATUS_MS = 8000;
+
+/** Opens a Compose file, and reports its project's problems and what was not checked. */
+export const checkComposeCommand: Command = async (context, [wanted]) => {
+  const uri = await chooseFile(wanted);
+  const name = workspace.asRelativePath(uri);
+  const project = new CheckedProject(uri.fsPath, context.log);
+  const lint = lintOf(project);
+  const running = runningOf(context, project);
+  const reasons = project.problems.flatMap((problem) => {
+    const why = whyWithheld(project, running, problem);
+    return why ? [[problem.id, why] as const] : [];
+  });
+  if (!(wanted instanceof Uri)) await window.showTextDocument(uri, { preview: false });
+  const nameOf = (file: string): string => workspace.asRelativePath(file);
+  await context.showReport(
+    t('Check of {0}', name.replace(/.*[\\/]/, '')),
+    lintDocument(
+      name,
+      withReasons(lint.result, new Map(reasons)),
+      nameOf,
+      lint.upCommand(lint.choice.folder),
+    ),
+  );
+};
+
+/** Makes the edit that a code action has offered. Without one, it previews the fix of all problems. */
+export const fixComposeCommand: Command = async (context, [wanted, offered]) => {
+  if (isOffered(offered) && offered.kind === 'patch') {
+    const patch = context.nextStarts.of(offered.topologyId)?.patch;
+    if (patch && briefPatchCost(patch)) await confirmCost([afterPatch(patch)]);
+    return fixFilesCommand(context, [offered.topologyId, { agreed: offered.diff }]);
+  }
+  const uri = await chooseFile(wanted);
+  if (isOffered(offered)) return edit(context, uri.fsPath, offered);
+  const project = new CheckedProject(uri.fsPath, context.log);
+  lintOf(project);
+  const running = runningOf(context, project);
+  const patching = running.find(({ next }) => next.patch);
+  const fix = allowedFix(project, running, 'all');
+  if (patching && (!fix || patching.isCurrentIn(uri.fsPath)))
+    return fixFilesCommand(context, [patching.topologyId]);
+  if (!fix)
+    return inform(
+      context.log,
+      t('Nothing in {0} can be fixed automatically.', workspace.asRelativePath(uri)),
+      offerCommand(t('Show Details'), 'redisTopologyLab.checkCompose', uri),
+    );
+  const { files, fixed } = fix;
+  const cautions = await costsHere(context, fix);
+  const apply = async (): Promise<void> => {
+    await edit(context, uri.fsPath, { kind: 'all', files }, { isCautioned: true });
+    await closePreview();
+  };
+  await showPreview({ files, reasons: fixed, cautions, apply });
+};
+
+const isOffered = (value: unknown): value is OfferedEdit => isRecord(value) && Array.isArray(value.files);
+
+const runningOf = ({ nextStarts }: CommandContext, project: CheckedProject): RunningProject[] =>
+  runningProjects(nextStarts).filter((one) => one.isOf(project));
+
+/** @throws Failure */
+function lintOf({ lint, failure, file }: CheckedProject): ProjectLint {
+  if (lint) return lint;
+  throw (
+    failure ??
+    new Failure(
+      text(
+        '{0} is only a part of a project, whose other files were not found',
+        workspace.asRelativePath(file),
+      ),
+    )
+  );
+}
+
+/** @throws Failure, Cancelled */
+async function chooseFile(wanted: unknown): Promise<Uri> {
+  if (wanted instanceof Uri && wanted.scheme === 'file') return wanted;
+  const active = window.activeTextEditor?.document;
+  if (active && isComposeDocument(active)) return active.uri;
+  const items = (await workspace.findFiles('**/*compose*.{yml,yaml}', '**/node_modules/**'))
+    .filter(({ scheme, path }) => scheme === 'file' && isComposeName(path.replace(/.*\//, '')))
+    .map((uri) => ({ label: workspace.asRelativePath(uri), uri }))
+    .sort((a, b) => a.label.localeCompare(b.label));
+  if (items.length === 0 && hasRemoteFolder())
+    throw new Failure(text('Compose files cannot be checked in this window'), { next: RUNS_LOCALLY });
+  if (items.length === 0)
+    throw new Failure(text('There is no Compose file in this workspace'), {
+      next: text('Open one, and its Redis and Valkey services are checked.'),
+    });
+  return (await pickUnlessSingle(items, { placeHolder: t('Select a Compose file') })).uri;
+}
+
+const textsOf = (files: readonly PatchedFile[] = []): string[][] =>
+  files.map(({ path, before, after }) => [path, asEdited(before), asEdited(after)]);
+
+/** Works an edit out again: it also depends on files that it does not change. @throws Failure if it is another by now */
+function current(context: CommandContext, file: string, offered: OfferedEdit) {
+  const project = new CheckedProject(file, context.log);
+  const running = runningOf(context, project);
+  const problem = project.problems.find(({ id }) => 'problemId' in offered && id === offered.problemId);
+  const scope = offered.kind === 'all' || offered.kind === 'safe' ? offered.kind : problem;
+  if (!scope) throw outdatedFix();
+  const fix = offered.kind === 'accept' ? undefined : allowedFix(project, running, scope);
+  const files = offered.kind === 'accept' && problem ? project.accepting(problem) : fix?.files;
+  if (!files || !deepEqual(textsOf(files), textsOf(offered.files))) throw outdatedFix();
+  return { project, running, fix, files };
+}
+
+async function edit(
+  context: CommandContext,
+  file: string,
+  offered: OfferedEdit,
+  { isCautioned = false } = {},
+): Promise<void> {
+  let now = current(context, file, offered);
+  const saving = offered.kind === 'safe' ? offered.saving : undefined;
+  const isCostly = now.fix && needsConsent(now.fix);
+  if (now.fix && isCostly && !isCautioned) {
+    await confirmCost(await costsHere(context, now.fix));
+    now = current(context, file, offered);
+  }
+  // Compose reads the saved files, and what they name may be a stranger's.
+  const mayConfirm = context.isTrusted?.() !== false && unsavedAmong(now.project.inputs).length === 0;
+  if (!('problemId' in offered) && !saving && now.fix && mayConfirm) {
+    await confirm(lintOf(now.project), now.fix);
+    now = current(context, file, offered);
+  }
+  const { project, running, fix, files } = now;
+  const atStake = fix ? lintOf(project).atStakeIn(fix) : [];
+  const backups = await backUpAndWrite(context, atStake, async () => {
+    // The user may have typed while the data was being backed up.
+    if (atStake.length > 0) current(context, file, offered);
+    await editFiles(files, project.inputs, saving);
+  });
+  tellWhetherSaved(context, files, saving !== undefined);
+  if (!fix) return;
+  // Without a button, a notification shows only the start of its text.
+  const offers = [{ title: t('OK'), run: () => {} }];
+  for (const backup of backups) context.notify(backup, { severity: 'warning', offers });
+  if (!isCautioned && !isCostly)
+    for (const caution of costsOf(fix)) context.notify(caution, { severity: 'warning', offers });
+  const [repair] = running.flatMap(({ topologyId }) => repairOffers(context, topologyId, project.inputs));
+  if (repair)
+    context.notify(
+      text('The fix takes effect at the next start. The running servers are not repaired yet.'),
+      { offers: [repair] },
+    );
+}
+
+function tellWhetherSaved(
+  { notify }: CommandContext,
+  files: readonly PatchedFile[],
+  isSaving: boolean,
+): void {
+  const names = joinNames(files.map(({ name }) => name));
+  const unsaved = unsavedAmong(files.map(({ path }) => path));
+  // A notification cannot be taken back, so this has to stay true after the files are saved.
+  const pending = text('Changed {0} in the editor.', names);
+  if (unsaved.length === 0) notify(text('Changed and saved {0}.', names));
+  else if (isSaving) window.setStatusBarMessage(t('Applied safe Redis fixes to {0}.', names), STATUS_MS);
+  else if (unsaved.every((one) => one === window.activeTextEditor?.document))
+    window.setStatusBarMessage(localize(pending), STATUS_MS);
+  else notify(pending, { offers: [saveOffer(unsaved)] });
+}
+
+/** @throws Failure if Compose objects */
+async function confirm(lint: ProjectLint, fix: LintFix): Promise<void> {
+  const asking = lint.confirm(fix);
+  window.setStatusBarMessage(
+    `$(loading~spin) ${t('Compose is checking the fix…')}`,
+    Promise.allSettled([asking]),
+  );
+  const answer = await asking;
+  if (answer.kind === 'rejected')
+    throw new Failure(text('{0}, so nothing was changed', answer.objection), {
+      next: text('Fix the problems one at a time.'),
+    });
+}

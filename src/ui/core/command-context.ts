@@ -1,0 +1,56 @@
+import type { EnvironmentVariableCollection, Memento } from 'vscode';
+import type { Application } from '../../core/application';
+import type { Document } from '../../core/document';
+import type { Text } from '../../core/model/text';
+import type { EngineSession, EngineSessions } from '../../core/monitor/engine-sessions';
+import type { WantedView } from '../../protocol';
+import type { NextStarts } from '../compose/next-starts';
+import type { Notice } from './dialogs/inform';
+
+/** Everything commands need on one engine. */
+export interface CommandContext extends Application {
+  at(id: unknown): CommandContext;
+  openDashboard(topologyId: string, wanted?: WantedView, preserveFocus?: boolean): void;
+  isDashboardVisible(topologyId: string): boolean;
+  /** Adds to the one notification that a command shows when it ends. */
+  notify(what: Text, more?: Omit<Notice, 'what'>): void;
+  followLogs(nodeId: string): void;
+  /** Opens a report, which is never updated, under a title. */
+  showReport(title: string, report: Document): Promise<void>;
+  /** Selects the row of a topology or node in the tree. */
+  reveal(id: string): Promise<void>;
+  /** Environment variables for terminals opened from now on. */
+  readonly terminalEnvironment: EnvironmentVariableCollection;
+  /** Storage that VS Code keeps for this workspace. */
+  readonly workspaceState: Memento;
+  /** The extension's own storage folder; it may not exist yet. */
+  readonly storageFolder: string;
+  showLog(): void;
+  readonly nextStarts: NextStarts;
+}
+
+/**
+ * A command's implementation. `args` are the ones that VS Code's tree passes: the row on which the command was invoked
+ * (the id of a topology or node), if any, then all selected rows. Other parts of the extension may pass the same.
+ */
+export type Command = (context: CommandContext, args: readonly unknown[]) => Promise<void>;
+
+/** The part of the context that is the same on all engines. */
+type SharedContext = Omit<CommandContext, 'monitor' | 'timeline' | 'diagnostics' | 'at'>;
+
+/** Creates the context for one engine; its `at` leads to the other engines. */
+export function contextOn(session: EngineSession, shared: SharedContext): CommandContext {
+  const { monitor, timeline, diagnostics } = session;
+  const sessions: EngineSessions = shared.sessions;
+  const here: CommandContext = {
+    ...shared,
+    monitor,
+    timeline,
+    diagnostics,
+    at(id) {
+      const there = sessions.of(id);
+      return there === undefined || there === session ? here : contextOn(there, shared);
+    },
+  };
+  return here;
+}

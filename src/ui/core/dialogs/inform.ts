@@ -1,0 +1,60 @@
+import { commands, window } from 'vscode';
+import { errorMessage } from '../../../core/model/failure';
+import type { Log } from '../../../core/model/log';
+import { type Text, text } from '../../../core/model/text';
+import type { CommandId, SHOW_PROBLEMS } from '../../command-ids';
+import { localize, t } from '../localize';
+import { runChosen } from './run-chosen';
+
+/** A button of a notification. */
+export interface Offer {
+  readonly title: string;
+  readonly run: () => unknown;
+}
+
+export interface Notice {
+  readonly what: Text;
+  readonly severity?: 'warning' | 'error';
+  readonly offers?: readonly Offer[];
+}
+
+/** Shows notices as one notification, with the gravest severity and all their buttons. Returns immediately. */
+export function showNotices(log: Log, notices: readonly Notice[]): void {
+  if (notices.length === 0) return;
+  const message = notices.map(({ what }) => what).reduce(followedBy);
+  const offers = new Map(notices.flatMap(({ offers = [] }) => offers).map((offer) => [offer.title, offer]));
+  const has = (wanted: Notice['severity']): boolean => notices.some(({ severity }) => severity === wanted);
+  const kind = has('error') ? 'Error' : has('warning') ? 'Warning' : 'Information';
+  window[`show${kind}Message`](localize(message), ...offers.values())
+    .then(runChosen)
+    .then(undefined, (error: unknown) => log.error(`notification: ${errorMessage(error)}`));
+}
+
+const followedBy = (first: Text, second: Text): Text =>
+  /[.!?。！？]$/.test(localize(first)) ? text('{0} {1}', first, second) : text('{0}. {1}', first, second);
+
+/**
+ * Shows a notification at once, and runs the action of the button that is clicked. The result of an operation goes to
+ * the context's `notify` instead.
+ */
+export function inform(log: Log, message: string, ...offers: readonly Offer[]): void {
+  showNotices(log, [{ what: text('{0}', message), offers }]);
+}
+
+/** A button that runs a command. */
+export const offerCommand = (
+  title: string,
+  id: CommandId | typeof SHOW_PROBLEMS,
+  ...args: readonly unknown[]
+): Offer => ({
+  title,
+  run: () => commands.executeCommand(id, ...args),
+});
+
+/** Explains why clients of a recreated topology can no longer log in. */
+export const newPasswordNote = (): Text =>
+  text('The topology has a new password, so clients that use an earlier one are rejected (WRONGPASS).');
+
+/** A button that copies the applications' password, for notifications that mention it. */
+export const offerPassword = (topologyId: string): Offer =>
+  offerCommand(t('Copy Password'), 'redisTopologyLab.copyPassword', topologyId, 'app');

@@ -1,0 +1,67 @@
+import { ProgressLocation, type ProgressOptions, window } from 'vscode';
+import type { Log } from '../../../core/model/log';
+import type { OperationContext } from '../../../core/model/operation-context';
+import { render, type Text } from '../../../core/model/text';
+import { localize } from '../localize';
+import { VIEW_ID } from '../tree/tree-view';
+
+export type Act<T> = (operation: OperationContext, report: (line: Text) => void) => Promise<T>;
+
+/** Shows progress in the tree view, for short operations. */
+export function withViewProgress<T>(log: Log, work: (operation: OperationContext) => Promise<T>): Promise<T> {
+  return run(log, { location: { viewId: VIEW_ID } }, work);
+}
+
+/** Like {@link withViewProgress}, and shows the steps in the status bar, because a view has no room for them. */
+export function withStatusProgress<T>(
+  log: Log,
+  work: (operation: OperationContext) => Promise<T>,
+): Promise<T> {
+  return withViewProgress(log, () => run(log, { location: ProgressLocation.Window }, work));
+}
+
+/**
+ * Shows an operation's steps in a notification, along with details reported between them, which are not logged.
+ * @param cancellable whether the operation can safely be stopped halfway
+ */
+export function withNotificationProgress<T>(
+  log: Log,
+  title: string,
+  cancellable: boolean,
+  work: Act<T>,
+): Promise<T> {
+  return run(log, { location: ProgressLocation.Notification, title, cancellable }, work);
+}
+
+/** Nobody reads faster, and each report delays the tree in a busy window. ms */
+const REPORT_EVERY_MS = 500;
+
+/** Shows a line at once, and of those that follow too soon only the last. */
+function latestOnly(show: (line: Text) => void): (line: Text) => void {
+  let isResting = false;
+  let next: Text | undefined;
+  const report = (line: Text): void => {
+    next = isResting ? line : undefined;
+    if (isResting) return;
+    show(line);
+    isResting = true;
+    setTimeout(() => {
+      isResting = false;
+      if (next) report(next);
+    }, REPORT_EVERY_MS);
+  };
+  return report;
+}
+
+async function run<T>(log: Log, options: ProgressOptions, work: Act<T>): Promise<T> {
+  return window.withProgress(options, (progress, token) => {
+    const abort = new AbortController();
+    token.onCancellationRequested(() => abort.abort());
+    const report = latestOnly((line) => progress.report({ message: localize(line) }));
+    const step = (what: Text) => {
+      log.info(render(what));
+      report(what);
+    };
+    return work({ signal: abort.signal, step }, report);
+  });
+}

@@ -1,0 +1,69 @@
+import { type InputBoxOptions, type QuickPickItem, type QuickPickOptions, window } from 'vscode';
+import { Cancelled } from '../../../core/model/failure';
+
+/**
+ * Asks for one item, in a list that stays open when it loses the focus. When a list closes, VS Code returns the focus to the
+ * dashboard a moment later, which would dismiss the next question of the same command.
+ * @throws Cancelled
+ */
+export async function quickPick<T extends QuickPickItem>(
+  items: readonly T[],
+  options: QuickPickOptions,
+): Promise<T> {
+  const picked = await window.showQuickPick(items, { ...options, ignoreFocusOut: true });
+  if (!picked) throw new Cancelled();
+  return picked;
+}
+
+/** Asks for a line of text, in a box that stays open for the same reason as {@link quickPick}. @throws Cancelled */
+export async function inputBox(options: InputBoxOptions): Promise<string> {
+  const typed = await window.showInputBox({ ...options, ignoreFocusOut: true });
+  if (typed === undefined) throw new Cancelled();
+  return typed;
+}
+
+/** Like {@link quickPick}, but takes a single item without asking. What follows must name it, or be harmless. */
+export async function pickUnlessSingle<T extends QuickPickItem>(
+  items: readonly T[],
+  options: QuickPickOptions,
+): Promise<T> {
+  const [only, ...others] = items;
+  return only && others.length === 0 ? only : quickPick(items, options);
+}
+
+/**
+ * Like {@link quickPick}, but usable before all items are known.
+ * @param all replaces `first` when it arrives; the highlighted item stays highlighted if it is among them
+ * @throws Cancelled, and the error of `all` if the list is still open
+ */
+export async function growingQuickPick<T extends QuickPickItem>(
+  first: readonly T[],
+  all: Promise<readonly T[]>,
+  { title, placeHolder, matchOnDetail = false }: QuickPickOptions,
+): Promise<T> {
+  const input = window.createQuickPick<T>();
+  input.title = title;
+  input.placeholder = placeHolder;
+  input.matchOnDetail = matchOnDetail;
+  input.ignoreFocusOut = true;
+  input.items = first;
+  input.busy = true;
+  const fillIn = (items: readonly T[]) => {
+    const { activeItems } = input;
+    input.items = items;
+    // Empty until VS Code has reported the highlighted item. Setting that would leave nothing for Enter to choose.
+    if (activeItems.length > 0) input.activeItems = activeItems;
+    input.busy = false;
+  };
+  try {
+    return await new Promise<T>((resolve, reject) => {
+      input.onDidAccept(() => input.selectedItems[0] && resolve(input.selectedItems[0]));
+      input.onDidHide(() => reject(new Cancelled()));
+      input.show();
+      // VS Code ignores changes to an input that has been disposed.
+      all.then(fillIn, reject);
+    });
+  } finally {
+    input.dispose();
+  }
+}

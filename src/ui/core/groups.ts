@@ -1,0 +1,121 @@
+import { commands, extensions } from 'vscode';
+import { Failure } from '../../core/model/failure';
+import { text } from '../../core/model/text';
+import type { CommandId } from '../command-ids';
+import type { Command, CommandContext } from './command-context';
+import { possibleNow } from './context-keys';
+import { quickPick } from './dialogs/quick-pick';
+import { t } from './localize';
+import { settings } from './settings';
+
+type Name = CommandId extends `redisTopologyLab.${infer Rest}` ? Rest : never;
+
+/**
+ * Commands that one key binding offers together, each with the word that says whether it is possible. The Command Palette
+ * lists them one by one instead.
+ */
+type Group = Readonly<Partial<Record<Name, string>>>;
+
+export const GROUPS = {
+  nodeCommands: {
+    enterPassword: 'locked',
+    openConsole: 'reachable',
+    inspect: 'node',
+    showLogs: 'logs',
+    copyAddress: 'node',
+    start: 'startable',
+    stop: 'stoppable',
+    restart: 'stoppable',
+    pause: 'pausable',
+    unpause: 'unpausable',
+    kill: 'pausable',
+    belongsTo: 'joinable',
+    ignoreContainer: 'ignorable',
+  },
+  slotCommands: {
+    pauseMigration: 'pausableMigration',
+    continueMigration: 'pausedMigration',
+    cancelMigration: 'migrating',
+    finishMigration: 'unfinished',
+    undoMigration: 'unfinished',
+    reshard: 'movable',
+    rebalance: 'movable',
+    drain: 'drainable',
+    moveSlotOfKey: 'movable',
+  },
+  changeCommands: {
+    finishAddition: 'abandoned',
+    changeSettings: 'replicable',
+    changeVersion: 'replicable',
+    addShard: 'shardable',
+    removeShard: 'shardable',
+    addReplica: 'replicable',
+    addSentinel: 'watchable',
+    addSentinels: 'unwatched',
+    removeNode: 'leavable',
+  },
+  connectCommands: {
+    copyConnectionCode: 'verifiable',
+    drillProgram: 'switchable',
+    copyPassword: 'secret',
+    runWith: 'verifiable',
+    runWithout: 'inTerminals',
+    watchPrograms: 'verifiable',
+    openEndpoint: 'verifiable',
+    chooseClientPlace: 'announceable',
+    exportCa: 'certified',
+  },
+  dataCommands: {
+    saveData: 'verifiable',
+    restoreData: 'saved',
+    importData: 'verifiable',
+    exportBackup: 'saved',
+    deleteSavedData: 'deletableBackup',
+  },
+  engineCommands: {
+    chooseContext: 'always',
+    showAnotherEngine: 'always',
+    hideEngine: 'hideable',
+    startBuiltInEngine: 'linux',
+    removeBuiltInEngine: 'removableEngine',
+    showIgnored: 'ignoring',
+  },
+} as const satisfies Partial<Record<Name, Group>>;
+
+/** The words of the context key `can`, and those that only groups need. */
+const wordsNow = ({ sessions, migrations, terminalEnvironment }: CommandContext): ReadonlySet<string> =>
+  new Set([
+    'always',
+    process.platform,
+    ...possibleNow(sessions, migrations),
+    ...([...terminalEnvironment].length > 0 ? ['inTerminals'] : []),
+    ...(settings.discovery().ignore.length > 0 ? ['ignoring'] : []),
+  ]);
+
+interface ContributedCommand {
+  readonly command: string;
+  /** An object if VS Code has translated it. */
+  readonly title: string | { readonly value: string };
+}
+
+function titleOf(id: string): string {
+  const all: readonly ContributedCommand[] | undefined = extensions.getExtension(
+    'topology-lab.redis-topology-lab',
+  )?.packageJSON.contributes.commands;
+  const title = all?.find(({ command }) => command === id)?.title ?? id;
+  return typeof title === 'string' ? title : title.value;
+}
+
+/** Creates a command that offers those of a group that are possible now. */
+export const groupCommand =
+  (group: Group): Command =>
+  async (context) => {
+    const words = wordsNow(context);
+    const items = Object.entries(group)
+      .filter(([, word]) => words.has(word))
+      .map(([name]) => `redisTopologyLab.${name}`)
+      .map((id) => ({ label: titleOf(id), id }));
+    if (items.length === 0) throw new Failure(text('No topology is available for this command.'));
+    const { id } = await quickPick(items, { placeHolder: t('Select a command') });
+    await commands.executeCommand(id);
+  };

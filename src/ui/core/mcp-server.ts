@@ -1,0 +1,48 @@
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import { PREFIX_VARIABLE } from '../../core/docker/images/registry-prefix';
+import { settings } from './settings';
+
+/** What Cursor adds to the API for extensions: https://cursor.com/docs/extension-api */
+interface CursorMcp {
+  registerServer(config: {
+    readonly name: string;
+    readonly server: {
+      readonly command: string;
+      readonly args: readonly string[];
+      readonly env: Readonly<Record<string, string>>;
+    };
+  }): void;
+  unregisterServer(name: string): void;
+}
+
+const NAME = 'redis-topology-lab';
+
+/**
+ * Offers the tools for assistants as an MCP server to an editor that wants them like that.
+ * @returns undefined if it does not, as VS Code, whose assistant uses the tools that extensions register
+ */
+export function offerMcpServer(extensionPath: string): vscode.Disposable | undefined {
+  const { cursor } = vscode as typeof vscode & { readonly cursor?: { readonly mcp?: CursorMcp } };
+  const mcp = cursor?.mcp;
+  if (!mcp) return undefined;
+  const offer = () => {
+    const engine = settings.dockerContext();
+    const prefix = settings.registryPrefix();
+    const options = engine === '' ? [] : ['--engine', engine];
+    const args = [join(extensionPath, 'dist', 'command-line.js'), ...options, 'mcp'];
+    // The editor's own program, which runs scripts like Node if it is told to.
+    const env = { ELECTRON_RUN_AS_NODE: '1', ...(prefix && { [PREFIX_VARIABLE]: prefix }) };
+    mcp.registerServer({ name: NAME, server: { command: process.execPath, args, env } });
+  };
+  const offerAgain = () => {
+    mcp.unregisterServer(NAME);
+    offer();
+  };
+  offer();
+  return vscode.Disposable.from(
+    settings.onDockerContextChange(offerAgain),
+    settings.onRegistryPrefixChange(offerAgain),
+    new vscode.Disposable(() => mcp.unregisterServer(NAME)),
+  );
+}

@@ -1,0 +1,36 @@
+import * as vscode from 'vscode';
+import { type Document, markdownText } from '../../core/document';
+import { localize, t } from './localize';
+import { showMarkdown } from './show-markdown';
+
+/** Serves the text of reports, which are read-only and never change. */
+export const registerReports = (): vscode.Disposable =>
+  vscode.workspace.registerTextDocumentContentProvider(SCHEME, { provideTextDocumentContent: reportText });
+
+/** Reports cannot be generated again, so their text is kept. Beyond this number the oldest are dropped. */
+const MAX_REPORTS = 20;
+
+const reports = new Map<string, string>();
+
+/** Opens a report, such as the result of a verification, as a read-only document. */
+export async function showReport(title: string, report: Document): Promise<void> {
+  const uri = vscode.Uri.from({
+    scheme: SCHEME,
+    authority: 'report',
+    path: `/${title}.md`,
+    query: String(Date.now()),
+  });
+  reports.set(uri.toString(), markdownText(report, localize));
+  const [oldest] = reports.keys();
+  if (reports.size > MAX_REPORTS && oldest !== undefined) reports.delete(oldest);
+  await showMarkdown(uri);
+}
+
+/** The text of a report shown earlier. Reports do not survive a reload of the window. */
+function reportText(uri: vscode.Uri): string {
+  return (
+    reports.get(uri.toString()) ?? `${t('This report is no longer available. Run its command again.')}\n`
+  );
+}
+
+const SCHEME = 'redis-topology';

@@ -1,0 +1,28 @@
+import { commands, Disposable } from 'vscode';
+import { getOrCreate } from '../../../core/model/util/cache';
+
+let registered = 0;
+
+/**
+ * A command without arguments for each row that can be clicked. VS Code forgets the arguments of a row's command as soon
+ * as the row changes, and a click before it is drawn again fails with "Actual command not found". For the same reason, a
+ * command outlives its row, which may still be on the screen.
+ */
+export class RowClicks implements Disposable {
+  readonly #commands = new Map<string, { readonly id: string; readonly registration: Disposable }>();
+
+  constructor(private readonly onClick: (rowId: string) => unknown) {}
+
+  /** The id of a row's command. The underscore hides it from lists of commands. */
+  commandOf(rowId: string): string {
+    return getOrCreate(this.#commands, rowId, () => {
+      const id = `_redisTopologyLab.clickRow.${++registered}`;
+      return { id, registration: commands.registerCommand(id, () => this.onClick(rowId)) };
+    }).id;
+  }
+
+  dispose(): void {
+    Disposable.from(...[...this.#commands.values()].map(({ registration }) => registration)).dispose();
+    this.#commands.clear();
+  }
+}

@@ -1,0 +1,285 @@
+import { env } from 'vscode';
+import type { Backup } from '../../../core/model/backup';
+import type { Failure } from '../../../core/model/failure';
+import { withCause } from '../../../core/model/failure';
+import { formatBytes, formatCount } from '../../../core/model/format';
+import { asShown } from '../../../core/model/health/shown-state';
+import type { Level } from '../../../core/model/snapshot';
+import type { EngineSessions, Session } from '../../../core/monitor/engine-sessions';
+import type { EngineStatus } from '../../../core/monitor/store';
+import { addressMonitorOf } from '../../../diagnosis/addresses/address-monitor';
+import type { PodSurvey } from '../../../diagnosis/kubernetes/pod-survey';
+import { totalBytes, totalKeys } from '../../../topologies/backup/backup-layout';
+import type { CommandId } from '../../command-ids';
+import { failureSentence, localize, t } from '../localize';
+import { escapeMarkdown, healthWord, markdownTable, type Row, topologyRow } from './topology-rows';
+
+/** The top-level rows: the topologies or, if several engines are shown, the engines with their topologies below. */
+export function topRows(sessions: EngineSessions): readonly Row[] {
+  const addressed = watchedRows(sessions);
+  return sessions.several ? [...engineRows(sessions), ...addressed] : onlyEngine(sessions, addressed);
+}
+
+/** The topologies that are watched by address, and a row for each namespace with its topologies below. */
+function watchedRows(sessions: EngineSessions): readonly Row[] {
+  const monitor = addressMonitorOf(sessions);
+  if (!sessions.addresses || !monitor) return [];
+  const rows = topologyRows(sessions, sessions.addresses);
+  const below = (id: string): Row[] => rows.filter((row) => row.id.startsWith(`${id}@`));
+  return [
+    ...rows.filter(({ id }) => monitor.surveyOf(id)?.id === id),
+    ...monitor.namespaces.map((survey) => namespaceRow(survey, below(survey.id))),
+  ];
+}
+
+function namespaceRow({ id, name, entry, problem, podCount }: PodSurvey, topologies: readonly Row[]): Row {
+  const empty = podCount === undefined ? t('not checked yet') : t('no Redis or Valkey pods');
+  const description = problem
+    ? localize(problem.what)
+    : topologies.length === 0
+      ? empty
+      : (entry.context ?? '');
+  return {
+    id,
+    view: {
+      label: name,
+      description,
+      level: problem ? 'error' : undefined,
+      icon: 'symbol-namespace',
+      tooltip: () =>
+        markdownTable(name, [
+          [t('Kubernetes context'), entry.context],
+          [t('State'), problem && failureSentence(problem)],
+        ]),
+      context: 'namespace dismissible',
+      spoken: [name, t('Kubernetes namespace'), description].join(', '),
+      open: true,
+      container: true,
+    },
+    children: problem ? topologies.map(unknown) : topologies,
+  };
+}
+
+function engineRows(sessions: EngineSessions): readonly Row[] {
+  return sessions.all.map((session) => {
+    const { store, endpoint } = session.monitor;
+    const shown = {
+      id: session.id,
+      name: session.name,
+      status: store.engine,
+      host: endpoint?.host,
+      listed: store.listed,
+      doubled: sessions.topologiesOf(session).length < store.topologies.length,
+      beside: session.asked !== undefined,
+    };
+    // Topologies and backups of an engine that is shown twice appear only under its first row.
+    const saved = shown.doubled ? [] : savedDataRows(session.id, store.saved);
+    return engineRow(shown, topologyRows(sessions, session), saved);
+  });
+}
+
+/**
+ * VS Code shows the welcome text only if there are no rows. Backups take its place while the engine is ready: if they
+ * left with the last topology, they would seem lost.
+ */
+function onlyEngine(sessions: EngineSessions, addressed: readonly Row[]): readonly Row[] {
+  const { engine, saved: backups } = sessions.main.monitor.store;
+  const topologies = topologyRows(sessions, sessions.main);
+  if (topologies.length === 0 && engine.kind !== 'ready') {
+    if (addressed.length === 0 || engine.kind !== 'unavailable') return addressed;
+    // Whoever only watches addresses may not have Docker at all.
+    return [...addressed, engineLostRow(engine.name, engine.failure, 'off')];
+  }
+  const welcome = topologies.length === 0 && backups.length > 0 ? welcomeRows() : [];
+  const rows = [...topologies, ...addressed, ...welcome, ...savedDataRows(sessions.main.id, backups)];
+  return engine.kind === 'unavailable' ? [engineLostRow(engine.name, engine.failure), ...rows] : rows;
+}
+
+/** The buttons of the welcome text, for when backups have taken its place. */
+const welcomeRows = (): Row[] => [
+  commandRow('redisTopologyLab.createTopology', t('Create Topology…'), 'add'),
+  commandRow('redisTopologyLab.startExercise', t('Start Exercise…'), 'mortar-board'),
+];
+
+const commandRow = (command: CommandId, title: string, icon: string): Row => ({
+  id: `#${command}`,
+  view: {
+    label: title,
+    description: undefined,
+    level: undefined,
+    icon,
+    tooltip: undefined,
+    context: 'message',
+    spoken: title,
+    open: false,
+    click: { command, title },
+  },
+  children: [],
+});
+
+function topologyRows(sessions: EngineSessions, session: Session): readonly Row[] {
+  const rows = sessions
+    .topologiesOf(session)
+    .map((topology) => topologyRow(asShown(topology), session.diagnostics.of(topology.id)));
+  return session.monitor.store.engine.kind === 'unavailable' ? rows.map(unknown) : rows;
+}
+
+/** Without its engine, a row keeps its place and says nothing about health, like its card in the dashboard. */
+function unknown({ id, view, children }: Row): Row {
+  const description = t('unknown');
+  return {
+    id,
+    view: {
+      ...view,
+      ...(view.level && { level: 'off' }),
+      description,
+      tooltip: undefined,
+      spoken: `${view.label}, ${description}`,
+    },
+    children: children.map(unknown),
+  };
+}
+
+/** An engine as shown in its row, if there are several. */
+interface ShownEngine {
+  readonly id: string;
+  readonly name: string;
+  readonly status: EngineStatus;
+  /** Where it listens, if known. */
+  readonly host: string | undefined;
+  /** Whether all its containers have been listed; until then an empty engine may only seem empty. */
+  readonly listed: boolean;
+  /** Its topologies already appear under another row, because both are the same engine. */
+  readonly doubled: boolean;
+  /** Whether it is shown in addition to the current engine. */
+  readonly beside: boolean;
+}
+
+/**
+ * The row of an engine with its topologies below; if the engine is not responding, it says why.
+ * @param others rows below the topologies
+ */
+function engineRow(engine: ShownEngine, topologies: readonly Row[], others: readonly Row[]): Row {
+  const { status, name } = engine;
+  const level =
+    status.kind === 'unavailable' ? 'error' : status.kind === 'ready' ? undefined : ('pending' as const);
+  const description = describe(engine, topologies.length);
+  const label = name || t('the current engine');
+  return {
+    id: engine.id,
+    view: {
+      label,
+      description,
+      level,
+      icon: 'server',
+      tooltip: () =>
+        status.kind === 'unavailable'
+          ? escapeMarkdown(failureSentence(status.failure))
+          : markdownTable(label, [
+              [t('Address'), engine.host],
+              [t('Version'), status.kind === 'ready' ? status.version : undefined],
+            ]),
+      context: ['engine', ...(engine.beside ? ['hideable'] : [])].join(' '),
+      spoken: [label, ...(level ? [healthWord(level)] : []), description].join(', '),
+      open: true,
+      container: true,
+    },
+    children: [...topologies, ...others],
+  };
+}
+
+function describe({ status, listed, doubled }: ShownEngine, topologies: number): string {
+  switch (status.kind) {
+    case 'idle':
+      return t('not connected yet');
+    case 'connecting':
+      return status.delay ? localize(status.delay) : t('connecting…');
+    case 'unavailable':
+      return localize(withCause(status.failure));
+    case 'ready':
+      if (doubled) return t('same engine as above');
+      if (!listed) return t('looking for topologies…');
+      return topologies === 0
+        ? t('no topologies yet')
+        : topologies === 1
+          ? t('1 topology')
+          : t('{0} topologies', topologies);
+  }
+}
+
+/** Shown above the topologies while their engine is not responding, because their state may be stale. */
+function engineLostRow(engineName: string, failure: Failure, level: Level = 'error'): Row {
+  const description = localize(failure.what);
+  return {
+    id: '#engine',
+    view: {
+      label: t('{0} is not responding', engineName),
+      description,
+      level,
+      tooltip: () => escapeMarkdown(failureSentence(failure)),
+      context: 'message',
+      spoken: description,
+      open: false,
+    },
+    children: [],
+  };
+}
+
+/** The backups on an engine, in a group that is initially collapsed; no row if there are none. */
+function savedDataRows(sessionId: string, backups: readonly Backup[]): readonly Row[] {
+  if (backups.length === 0) return [];
+  const label = t('Backups');
+  const description = String(backups.length);
+  return [
+    {
+      id: `${sessionId}#saved`,
+      view: {
+        label,
+        description,
+        level: undefined,
+        icon: 'archive',
+        tooltip: undefined,
+        context: 'kept',
+        spoken: `${label}, ${description}`,
+        open: false,
+      },
+      children: backups.map((backup) => savedRow(sessionId, backup)),
+    },
+  ];
+}
+
+function savedRow(sessionId: string, backup: Backup): Row {
+  const source = backup.topology.name;
+  const keys = formatCount(totalKeys(backup));
+  const description = backup.name === source ? t('{0} keys', keys) : t('of {0} · {1} keys', source, keys);
+  const at = new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' });
+  return {
+    id: savedRowId(sessionId, backup.id),
+    view: {
+      label: backup.name,
+      description,
+      level: undefined,
+      icon: 'database',
+      tooltip: () =>
+        markdownTable(backup.name, [
+          [t('Saved'), at],
+          [t('Server'), backup.server],
+          [t('Size'), formatBytes(totalBytes(backup))],
+        ]),
+      context: 'saved',
+      spoken: [backup.name, description, at].join(', '),
+      open: false,
+    },
+    children: [],
+  };
+}
+
+/** Builds a backup's row id from its engine's id and its own. */
+export const savedRowId = (sessionId: string, savedId: string): string => `${sessionId}#saved/${savedId}`;
+
+/** The backups that a command was invoked on: all selected rows, or the clicked one. */
+export function backupIdsOf(args: readonly unknown[]): readonly string[] {
+  const [on, selected] = args;
+  const rows: readonly unknown[] = Array.isArray(selected) && selected.length > 0 ? selected : [on];
+  return rows.flatMap((row) => (typeof row === 'string' ? (/#saved\/(.+)$/.exec(row)?.[1] ?? []) : []));
+}

@@ -1,0 +1,439 @@
+import {
+  discoveredCapabilities,
+  isStopped,
+  nodeCapabilities,
+  type ShownRole,
+  topologyCapabilities,
+} from '../../../core/model/capabilities';
+import { currentStep } from '../../../core/model/exercise-steps';
+import { shortId } from '../../../core/model/format';
+import {
+  describeInRow,
+  describeMembers,
+  describeNode,
+  describeTopologyInRow,
+} from '../../../core/model/health/describe';
+import { explainNode } from '../../../core/model/health/explained';
+import { nodeHealth } from '../../../core/model/health/node-health';
+import { reportsMasterDown } from '../../../core/model/health/outage';
+import {
+  astrayKey,
+  drawnStructure,
+  type ReplicaChain,
+  replicaChains,
+} from '../../../core/model/health/replica-chains';
+import {
+  awaitsMaster,
+  shownNodeHealth,
+  shownOutage,
+  shownState,
+} from '../../../core/model/health/shown-state';
+import { levelWithFindings, needsRepair } from '../../../core/model/health/topology-health';
+import { nameWithin } from '../../../core/model/node-names';
+import { type Finding, repairableFindings } from '../../../core/model/rules/rule';
+import { formatSlots } from '../../../core/model/slot-ranges';
+import type {
+  IntendedRole,
+  JoiningNode,
+  Level,
+  NodeSnapshot,
+  TopologySnapshot,
+} from '../../../core/model/snapshot';
+import { isReadOnly } from '../../../core/model/sources';
+import {
+  addressOf,
+  observedRole,
+  ownSlots,
+  requiresClientCertificates,
+  type Shard,
+  usesTls,
+} from '../../../core/model/topology';
+import { temporaryLabel, temporaryWarning } from '../../../topologies/temporary/temporary';
+import type { CommandId } from '../../command-ids';
+import { localize, t } from '../localize';
+
+/**
+ * Escapes text so that Markdown shows it verbatim, without links, images, HTML, table cells or line breaks.
+ * `MarkdownString.appendText` would make every space non-breaking, so that sentences would never wrap.
+ */
+export function escapeMarkdown(plain: string): string {
+  return plain.replace(/\s+/g, ' ').replace(/[!-/:-@[-`{-~]/g, '\\$&');
+}
+
+/** A two-column Markdown table of plain text; rows without a value are left out. */
+export function markdownTable(
+  title: string,
+  rows: readonly (readonly [name: string, value: string | number | undefined])[],
+): string {
+  const lines = rows
+    .filter(([, value]) => value !== undefined && value !== '')
+    .map(([name, value]) => `| ${escapeMarkdown(name)} | ${escapeMarkdown(String(value))} |`);
+  return [`**${escapeMarkdown(title)}**`, '', '| | |', '|:--|:--|', ...lines].join('\n');
+}
+
+/** How a row looks, as plain data so that two states can be compared. */
+interface RowView {
+  readonly label: string;
+  readonly description: string | undefined;
+  /** Undefined for groups, which have no health of their own. */
+  readonly level: Level | undefined;
+  /** Markdown; text from servers and engines is escaped. It is worked out when the mouse rests on the row. */
+  readonly tooltip: (() => string) | undefined;
+  /** The row's type and possible actions, as words that the manifest's when clauses match. */
+  readonly context: string;
+  /** The label for screen readers. */
+  readonly spoken: string;
+  /** Whether the row is initially expanded. */
+  readonly open: boolean;
+  /** The icon of a group, an eye by default; or what replaces the spinner of a pending row. */
+  readonly icon?: string;
+  /** Shown as expandable even while there are no rows below it. */
+  readonly container?: true;
+  /** The command that a click runs on the row, which then expands only by its arrow, a double click or the keyboard. */
+  readonly click?: { readonly command: CommandId; readonly title: string; readonly options?: object };
+}
+
+/**
+ * A row and the rows below it. Its id contains no state, so a change of state keeps the row selected and expanded. (A
+ * row that gets its first children is the exception: the tree gives it a new item, so that it opens.) Commands receive
+ * the id: for topologies and nodes it is their own.
+ */
+export interface Row {
+  readonly id: string;
+  readonly view: RowView;
+  readonly children: readonly Row[];
+}
+
+/** Appends findings to a tooltip as a list, with symptoms beneath their cause. */
+function withFindings(tooltip: string, findings: readonly Finding[]): string {
+  const items = findings.map(
+    ({ causedBy, what }) => `${causedBy === undefined ? '' : '  '}- ${escapeMarkdown(localize(what))}`,
+  );
+  return items.length === 0 ? tooltip : `${tooltip}\n\n${items.join('\n')}`;
+}
+
+/** Adds the findings of nodes to their rows: to icon, description, tooltip and screen reader label. */
+function decorated(row: Row, findings: readonly Finding[]): Row {
+  if (findings.length === 0) return row;
+  const mine = findings.filter((f) => f.nodes.includes(row.id));
+  const children = row.children.map((child) => decorated(child, findings));
+  if (mine.length === 0) return { ...row, children };
+  const said = mine.map((f) => localize(f.what));
+  const related = findings.filter((f) =>
+    mine.some((own) => own === f || own.causedBy === f.id || own.id === f.causedBy),
+  );
+  const brief = mine.find((f) => f.brief)?.brief;
+  const { view } = row;
+  const own = view.level ?? 'ok';
+  const level = levelWithFindings(row.id, own, mine);
+  return {
+    ...row,
+    view: {
+      ...view,
+      level,
+      description: brief ? localize(brief) : view.description,
+      tooltip: () => withFindings(view.tooltip?.() ?? '', related),
+      spoken: [view.spoken.replace(`, ${healthWord(own)},`, `, ${healthWord(level)},`), ...said].join(', '),
+    },
+    children,
+  };
+}
+
+/** A health level in words, for those who cannot see the icon. */
+export function healthWord(level: Level): string {
+  switch (level) {
+    case 'ok':
+      return t('healthy');
+    case 'warning':
+      return t('needs attention');
+    case 'error':
+      return t('has errors');
+    case 'off':
+      return t('stopped');
+    case 'pending':
+      return t('in progress');
+  }
+}
+
+/** An exercise waits for the learner, whereas a spinner would tell the learner to wait. */
+export const exerciseIcon = (level: Level, topology: TopologySnapshot): { readonly icon?: string } =>
+  level === 'pending' && currentStep(topology) ? { icon: 'mortar-board' } : {};
+
+/** A node that is not a member yet: it is being added, or its addition was interrupted. */
+function joiningRow(node: JoiningNode, topology: TopologySnapshot): Row {
+  const abandoned = node.state === 'abandoned';
+  const level = abandoned ? 'warning' : 'pending';
+  const description = abandoned ? t('not fully added') : t('being added');
+  return {
+    id: node.id,
+    view: {
+      label: nameWithin(node, topology),
+      description,
+      level,
+      tooltip: undefined,
+      context: abandoned ? 'joining abandoned leavable' : 'joining',
+      spoken: [node.name, healthWord(level), description, topology.name].join(', '),
+      open: true,
+    },
+    children: [],
+  };
+}
+
+const isUnasked = ({ answer }: NodeSnapshot): boolean => answer.kind === 'notAsked';
+
+/** The keyboard stays in the tree, to go on to the next node. */
+const inspectClick = (): RowView['click'] => ({
+  command: 'redisTopologyLab.inspect',
+  title: t('Inspect Node'),
+  options: { preserveFocus: true },
+});
+
+/** The row of a node; `kind` is the first word of its context value. */
+function nodeRow(
+  kind: ShownRole,
+  node: NodeSnapshot,
+  topology: TopologySnapshot,
+  children: readonly Row[] = [],
+): Row {
+  const explained = explainNode(node, topology);
+  // The lag of a healthy replica is not drawn, and would have its row sent again after every write.
+  const whole = localize(explained ?? describeNode(node, topology, { withLag: false }));
+  const short = explained ?? describeInRow(node);
+  const can = nodeCapabilities(kind, node, topology);
+  const { level } = shownNodeHealth(node, topology);
+  return {
+    id: node.id,
+    view: {
+      label: nameWithin(node, topology),
+      // Side bars are narrow; the full text is in the tooltip.
+      description: short && localize(short),
+      level,
+      ...(!explained && exerciseIcon(level, topology)),
+      ...(isUnasked(node) && { icon: 'question' }),
+      tooltip: () => nodeTooltip(node, topology),
+      context: can.join(' '),
+      spoken: [
+        node.name,
+        isUnasked(node) ? t('unknown') : healthWord(explained ? level : nodeHealth(node, topology).level),
+        whole,
+      ].join(', '),
+      open: true,
+      ...(can.includes('inspectable') && { click: inspectClick() }),
+    },
+    children,
+  };
+}
+
+/** More ranges of slots would make a tooltip taller than a small window. */
+const MAX_RANGES = 40;
+
+/** The container and health of a node, as a table. */
+function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
+  const { container, pod, answer } = node;
+  const server = 'server' in answer ? answer.server : undefined;
+  const role = observedRole(node);
+  const { level, sentence } = shownNodeHealth(node, topology);
+  return markdownTable(node.name, [
+    [t('State'), level === 'ok' && role === 'master' ? healthWord(level) : localize(sentence)],
+    [t('Role'), role ? roleWord(role) : unknownRole(node, topology)],
+    [t('Slots'), formatSlots(ownSlots(node), MAX_RANGES)],
+    [t('Pod'), pod && t('{0}, restarts: {1}', pod.status, pod.restartCount)],
+    [t('Container'), container?.name ?? pod?.container],
+    [t('Container id'), container && shortId(container.id)],
+    [t('Machine'), container?.machine ?? pod?.machine],
+    [container ? t('Container address') : t('Address'), addressOf(node)],
+    [
+      t('Published port'),
+      // Engines report published ports only while the container is running.
+      container?.publishedPort ?? (container?.state === 'running' ? t('not published') : undefined),
+    ],
+    [t('Image'), container?.image ?? pod?.image],
+    [t('Server'), server && `${server.product} ${server.version}`],
+    [t('Network'), container?.networkName],
+    [t('Volume'), container?.volumeName],
+  ]);
+}
+
+/** The role that a data node was created with says nothing after a failover. */
+function unknownRole({ intended, container }: NodeSnapshot, { origin }: TopologySnapshot): string {
+  if (origin === 'created' && intended === 'sentinel') return roleWord(intended);
+  return container?.state === 'exited' ? t('no role while stopped') : t('unknown');
+}
+
+/** The replicas of a shard, and its data nodes whose role is unknown. */
+function replicaRows(shard: Shard, topology: TopologySnapshot): Row[] {
+  const row = ({ node, below }: ReplicaChain): Row => nodeRow('replica', node, topology, below.map(row));
+  return replicaChains(shard, topology).map(row);
+}
+
+function roleWord(role: IntendedRole): string {
+  switch (role) {
+    case 'master':
+      return t('master');
+    case 'replica':
+      return t('replica');
+    case 'sentinel':
+      return t('sentinel');
+  }
+}
+
+function sentinelRow(node: NodeSnapshot, topology: TopologySnapshot): Row {
+  return nodeRow('sentinel', node, topology);
+}
+
+/** How many sentinels agree on the master, or that it is down. */
+function agreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): string {
+  if (sentinels.every(({ container }) => container?.state === 'exited')) return t('stopped');
+  const lost = shownOutage(topology)?.lost;
+  const reporting = sentinels.filter(reportsMasterDown).length;
+  if (lost && reporting > 0)
+    return t('{0} of {1} report that {2} is down', reporting, sentinels.length, nameWithin(lost, topology));
+  const agreeing = sentinels.filter((node) => nodeHealth(node, topology).level === 'ok').length;
+  const unasked = sentinels.filter(isUnasked).length;
+  return unasked === 0
+    ? t('{0} of {1} agree', agreeing, sentinels.length)
+    : t('agreeing: {0}, not queried: {1}', agreeing, unasked);
+}
+
+/** All sentinels of a topology. */
+function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): Row {
+  const label = t('sentinels');
+  const description = agreement(sentinels, topology);
+  return {
+    id: `${topology.id}#sentinels`,
+    view: {
+      label,
+      description,
+      level: undefined,
+      tooltip: undefined,
+      context: 'sentinels',
+      spoken: `${label}, ${description}`,
+      open: false,
+    },
+    children: sentinels.map((node) => sentinelRow(node, topology)),
+  };
+}
+
+/** None of its nodes was asked, so one of them may well be a master that responds. */
+const isUnknown = ({ master, replicas }: Shard): boolean =>
+  !master && replicas.every((node) => isUnasked(node) || node.answer.kind === 'pending');
+
+/** A master with its replicas below it, or a shard's nodes if none of them responds as master. */
+function shardRow(shard: Shard, topology: TopologySnapshot): Row {
+  const replicas = replicaRows(shard, topology);
+  if (shard.master) return nodeRow('master', shard.master, topology, replicas);
+  const heir = shownOutage(topology)?.heir;
+  const label = topology.shape === 'cluster' ? t('Shard without a master') : t('No master is responding');
+  // If all nodes are stopped, no response is expected, and the rows below say so.
+  const stopped = shard.replicas.every((node) => shownNodeHealth(node, topology).level === 'off');
+  return {
+    id: `${topology.id}#${shard.key}`,
+    view: {
+      label,
+      description: undefined,
+      level: stopped ? 'off' : 'error',
+      tooltip: undefined,
+      context: 'masterless',
+      spoken: label,
+      open: true,
+    },
+    children: replicas.map((row) => (row.id === heir?.id ? takingOver(row) : row)),
+  };
+}
+
+/** The row of the replica that is becoming master. */
+function takingOver(row: Row): Row {
+  const description = t('taking over');
+  return { ...row, view: { ...row.view, description, spoken: `${row.view.spoken}, ${description}` } };
+}
+
+/** A topology with everything in it, including its findings. */
+export function topologyRow(topology: TopologySnapshot, found: readonly Finding[] = []): Row {
+  const state = shownState(topology, found);
+  const { findings, doing } = state;
+  const { level, sentence } = state.health;
+  const shape = localize(describeMembers(topology));
+  const health = localize(sentence);
+  const can = topologyCapabilities(topology);
+  const { temporary } = topology;
+  const marks = temporary ? [localize(temporaryLabel(temporary))] : [];
+  const images = [...new Set(topology.nodes.flatMap(({ container }) => container?.image ?? []))];
+  return {
+    id: topology.id,
+    view: {
+      label: topology.name,
+      description: [...marks, localize(describeTopologyInRow(topology, level, findings, doing))].join(' · '),
+      level,
+      ...(!doing && exerciseIcon(level, topology)),
+      tooltip: () =>
+        withFindings(
+          markdownTable(topology.name, [
+            [t('State'), health],
+            [t('Shape'), shape],
+            [t('Temporary'), temporary && localize(temporaryWarning(temporary))],
+            [t('Image'), images.filter((image) => image !== '').join(', ')],
+            [
+              t('Created by'),
+              topology.origin === 'discovered' ? t('someone else; discovered on this engine') : undefined,
+            ],
+            [t('TLS'), tlsWords(topology)],
+            [
+              t('Network'),
+              topology.nodes.find((node) => node.container?.networkName)?.container?.networkName,
+            ],
+          ]),
+          findings,
+        ),
+      context: [
+        'topology',
+        topology.shape,
+        ...can,
+        ...foundWords(topology),
+        ...(!isReadOnly(topology) && repairableFindings(findings).length > 0 ? ['repairable'] : []),
+        ...(needsRepair(topology, findings) ? ['broken'] : []),
+      ].join(' '),
+      spoken: [topology.name, ...marks, shape, healthWord(level), health].join(', '),
+      open: true,
+      container: true,
+      click: { command: 'redisTopologyLab.openDashboard', title: t('Open Dashboard') },
+    },
+    children: rowsBeneath(topology).map((row) => decorated(row, findings)),
+  };
+}
+
+/** Empty until the nodes have first been queried: their roles decide where they appear, and rows would jump. */
+function rowsBeneath(topology: TopologySnapshot): readonly Row[] {
+  const unasked = topology.nodes.filter((node) => node.answer.kind === 'pending');
+  const running = topology.nodes.filter((node) =>
+    node.container ? node.container.state === 'running' : !isUnasked(node),
+  );
+  if (topology.state === 'creating' || (unasked.length > 0 && unasked.length >= running.length)) return [];
+  const { shards, sentinels } = drawnStructure(topology);
+  return [
+    ...shards.flatMap((shard) =>
+      isUnknown(shard) ||
+      isStopped(topology) ||
+      shard.key === astrayKey(topology) ||
+      (!shard.master && awaitsMaster(shard, topology))
+        ? replicaRows(shard, topology)
+        : shardRow(shard, topology),
+    ),
+    ...(sentinels.length > 0 ? [sentinelsRow(sentinels, topology)] : []),
+    ...(topology.joining ?? []).map((node) => joiningRow(node, topology)),
+  ];
+}
+
+/**
+ * Topologies created with TLS accept nothing else. Discovered ones may also accept connections without TLS, which this
+ * extension does not use then.
+ */
+function tlsWords(topology: TopologySnapshot): string | undefined {
+  if (requiresClientCertificates(topology)) return t('with client certificates');
+  if (!usesTls(topology)) return undefined;
+  return topology.spec?.tls ? t('required') : t('server certificate only');
+}
+
+/** The actions that at least one node offers because it was discovered, not created here. */
+function foundWords(topology: TopologySnapshot): ReadonlySet<string> {
+  return new Set(topology.nodes.flatMap((node) => discoveredCapabilities(node, topology)));
+}

@@ -1,0 +1,110 @@
+import { Disposable, EventEmitter, type TreeView, window } from 'vscode';
+import { errorMessage, Failure } from '../../../core/model/failure';
+import type { Log } from '../../../core/model/log';
+import { EngineMonitor } from '../../../core/monitor/engine-monitor';
+import type { EngineSessions } from '../../../core/monitor/engine-sessions';
+import type { TopologySource } from '../../../core/monitor/topology-source';
+import { t } from '../localize';
+import { RowKeeper } from './row-keeper';
+import { rowIdOf } from './row-loader';
+import { selectRow } from './selection';
+import { TopologyTree } from './topology-tree';
+
+/** The tree view. Engines are connected to when it is first visible, and watched only while it is visible. */
+export class TopologyView implements Disposable {
+  readonly tree: TopologyTree;
+  readonly #view: TreeView<string>;
+  readonly #parts: Disposable;
+  readonly #selections = new EventEmitter<string>();
+  /** Fires with a row that was selected, but not when it gets back a selection that VS Code has lost. */
+  readonly onDidSelect = this.#selections.event;
+  #lastSelection: readonly string[] = [];
+
+  constructor(
+    private readonly sessions: EngineSessions,
+    private readonly log: Log,
+  ) {
+    this.tree = new TopologyTree(sessions, (element) => this.#view.reveal(element));
+    this.#view = window.createTreeView(VIEW_ID, {
+      treeDataProvider: this.tree,
+      showCollapseAll: true,
+      canSelectMany: true,
+    });
+    this.#parts = Disposable.from(
+      this.#view,
+      this.tree,
+      this.#selections,
+      new RowKeeper(this.#view, this.tree.onDidDisplaceRows, log),
+      this.#view.onDidChangeSelection(({ selection }) => this.#select(selection.map(rowIdOf))),
+      this.#view.onDidChangeVisibility(({ visible }) => this.#look(visible)),
+      { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#describe()) },
+      sessions.eachShown(({ monitor }) => {
+        if (this.#view.visible) this.#lookAt(monitor);
+        return { dispose: () => monitor.attention('tree', undefined) };
+      }),
+    );
+    this.#describe();
+  }
+
+  /** The selected rows, except those that VS Code is reloading. */
+  get selection(): readonly string[] {
+    return this.#view.selection.map(rowIdOf);
+  }
+
+  /** Selects a row if the view is visible; never opens the view or takes the focus. */
+  async reveal(id: string): Promise<void> {
+    if (this.#view.visible) await this.#view.reveal(id, { select: true, focus: false, expand: true });
+  }
+
+  dispose(): void {
+    this.#parts.dispose();
+  }
+
+  #select(selection: readonly string[]): void {
+    selectRow(selection[0]);
+    if (selection.length === 0) return;
+    const before = this.#lastSelection;
+    this.#lastSelection = selection;
+    const added = selection.findLast((id) => !before.includes(id));
+    const id = added ?? (selection.length < before.length ? selection.at(-1) : undefined);
+    if (id !== undefined) this.#selections.fire(id);
+  }
+
+  #look(visible: boolean): void {
+    for (const { monitor } of this.sessions.shown) {
+      if (visible) this.#lookAt(monitor);
+      else monitor.attention('tree', undefined);
+    }
+  }
+
+  #lookAt(monitor: TopologySource): void {
+    monitor.attention('tree', 'all');
+    if (monitor instanceof EngineMonitor && monitor.store.engine.kind !== 'ready') this.#connect(monitor);
+  }
+
+  /** Progress is shown in the view. Errors need no message here: the engine's row or the welcome text explains them. */
+  #connect(monitor: EngineMonitor): void {
+    const connected = monitor.connect().then(
+      () => undefined,
+      (error: unknown) => {
+        if (error instanceof Failure) this.log.warn(error.message);
+        else this.log.error(`connecting: ${errorMessage(error)}`);
+      },
+    );
+    void window.withProgress({ location: { viewId: VIEW_ID } }, () => connected);
+  }
+
+  /**
+   * Shows the current engine in the title ("Redis Topologies: default"), because VS Code does not show a description
+   * there.
+   */
+  #describe(): void {
+    const { all, several, main } = this.sessions;
+    const name = main.name.replace(/(unix|npipe):\/\/.*/, t('local'));
+    const title = several ? t('{0} engines', all.length) : name;
+    if (title !== '' && this.#view.title !== title) this.#view.title = title;
+  }
+}
+
+/** The view's id in the manifest. */
+export const VIEW_ID = 'redisTopologyLab.topologies';

@@ -1,0 +1,79 @@
+import { commands, StatusBarAlignment, window } from 'vscode';
+import { Failure } from '../../core/model/failure';
+import { formatCount } from '../../core/model/format';
+import { text } from '../../core/model/text';
+import { type Recording, startClusterCheck } from '../../drills/cluster-check/cluster-check';
+import { clusterCheckReport, clusterCommand } from '../../drills/cluster-check/cluster-check-report';
+import type { Command } from '../core/command-context';
+import { inform, offerCommand } from '../core/dialogs/inform';
+import { pickTopology } from '../core/dialogs/pick';
+import { withNotificationProgress } from '../core/dialogs/progress';
+import { t } from '../core/localize';
+
+const STOP = 'redisTopologyLab.stopClusterCheck';
+
+/** Ends the check of this window; undefined if there is none. */
+let requestStop: (() => void) | undefined;
+
+function setRunning(stop: (() => void) | undefined): void {
+  requestStop = stop;
+  void commands.executeCommand('setContext', 'redisTopologyLab.checkingCluster', stop !== undefined);
+}
+
+/** Records what programs send to a topology until the user stops it, and shows what a cluster would do with that. */
+export const checkClusterCommand: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(
+    from,
+    args,
+    text('Select the topology that your program uses'),
+    'recordable',
+  );
+  if (requestStop)
+    throw new Failure(text('A cluster check is already running'), {
+      next: text('Stop it in the status bar first.'),
+    });
+  const { id, name, spec } = topology;
+  const title = t('Cluster check of {0}', name);
+  const stopped = new Promise<void>(setRunning);
+  try {
+    const recording = await withNotificationProgress(context.log, title, true, (operation) =>
+      startClusterCheck(context, id, [], operation),
+    );
+    inform(
+      context.log,
+      t('Recording what programs send to {0}. Start your program or its tests now.', name),
+      { title: t('Stop and Show Report'), run: () => requestStop?.() },
+      offerCommand(t('Set REDIS_URL…'), 'redisTopologyLab.runWith', id),
+    );
+    await showRecording(name, recording, Promise.race([stopped, recording.ended]));
+    const check = await withNotificationProgress(context.log, title, true, recording.stop);
+    await context.showReport(
+      title,
+      clusterCheckReport(title, check, clusterCommand(spec ? ['--image', spec.image] : [])),
+    );
+  } finally {
+    setRunning(undefined);
+  }
+};
+
+export const stopClusterCheckCommand: Command = async () => {
+  if (!requestStop) throw new Failure(text('No cluster check is running in this window.'));
+  requestStop();
+};
+
+/** Counts the commands in the status bar, so that the user sees whether the program has found the topology. */
+async function showRecording(name: string, recording: Recording, until: Promise<unknown>): Promise<void> {
+  const item = window.createStatusBarItem(STOP, StatusBarAlignment.Left);
+  const update = (): void => {
+    item.text = `$(record) ${t('Recording {0}: {1} commands', name, formatCount(recording.commands()))}`;
+  };
+  item.name = t('Cluster check of {0}', name);
+  item.tooltip = t('Stop and Show Report');
+  item.command = STOP;
+  update();
+  item.show();
+  const timer = setInterval(update, 500);
+  await until;
+  clearInterval(timer);
+  item.dispose();
+}

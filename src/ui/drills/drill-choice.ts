@@ -1,0 +1,111 @@
+import type { Memento } from 'vscode';
+import { existing, Failure } from '../../core/model/failure';
+import type { Fault } from '../../core/model/observed/drill-report';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { Shape } from '../../core/model/spec';
+import { type Text, text } from '../../core/model/text';
+import { observedRole, topologyStructure } from '../../core/model/topology';
+import { possibleFaults } from '../../drills/drill/plan-drill';
+import type { OldConnections } from '../../drills/programs/old-connections';
+import { type ChosenProgram, rememberedPrograms, usualProgram } from './choose-program';
+
+/** How the program of a drill finds the master. */
+export type Connection = 'endpoint' | 'nodes';
+
+/** The usual one comes first. */
+export const CONNECTIONS: Readonly<Record<Shape, readonly [Connection, ...Connection[]]>> = {
+  replication: ['endpoint'],
+  sentinel: ['endpoint', 'nodes'],
+  cluster: ['nodes'],
+};
+
+/** What the summary of a drill shows. */
+export interface DrillChoice {
+  /** Undefined: only the test clients work. */
+  readonly program: ChosenProgram | undefined;
+  readonly connection: Connection;
+  readonly oldConnections: OldConnections;
+  readonly fault: Fault;
+  /** The id of the node to break; by default a master, and one that the program uses. */
+  readonly victim: string | undefined;
+  /** Set if the program did not get to work in the previous attempt. */
+  readonly setback?: Setback | undefined;
+}
+
+/** The answer that is most likely to blame, with the URL that was requested in vain. */
+export interface Setback {
+  readonly field: 'program' | 'url' | 'connection';
+  readonly url?: string | undefined;
+}
+
+/** Says how to get the variables for sentinels, if the topology has sentinels and the drill hides them. */
+export function connectionAdvice(shape: Shape, { connection }: DrillChoice): Text | undefined {
+  return shape === 'sentinel' && connection === 'endpoint'
+    ? text('If your program reads REDIS_SENTINELS, change “Connects to” from “One address” to “Sentinels”.')
+    : undefined;
+}
+
+/** What to ask again after a program did not get to work. @param isIdle false if it has exited */
+export function setbackOf(shape: Shape, choice: DrillChoice, isIdle: boolean): Setback {
+  if (isIdle) return { field: 'url', url: choice.program?.url };
+  return { field: connectionAdvice(shape, choice) ? 'connection' : 'program' };
+}
+
+/** The answers of an earlier drill of a program. Only a drill through an endpoint has stored `oldConnections`. */
+export function connectionOf(
+  shape: Shape,
+  drill: { readonly oldConnections?: OldConnections | undefined } | undefined,
+): Pick<DrillChoice, 'connection' | 'oldConnections'> {
+  const used = drill && (drill.oldConnections ? 'endpoint' : 'nodes');
+  return {
+    connection: CONNECTIONS[shape].find((one) => one === used) ?? CONNECTIONS[shape][0],
+    oldConnections: drill?.oldConnections ?? 'keep',
+  };
+}
+
+/** The latest program that worked, or else the one that the workspace suggests. */
+export async function usualChoice(state: Memento, { shape }: TopologySnapshot): Promise<DrillChoice> {
+  return {
+    program: await usualProgram(state),
+    ...connectionOf(shape, rememberedPrograms(state)[0]?.drills[0]),
+    fault: 'freeze',
+    victim: undefined,
+  };
+}
+
+/** Lists masters first: breaking them affects clients most. */
+export function breakableNodes(topology: TopologySnapshot): NodeSnapshot[] {
+  const { shards, sentinels } = topologyStructure(topology);
+  return [
+    ...shards.flatMap(({ master }) => master ?? []),
+    ...shards.flatMap(({ replicas }) => replicas),
+    ...sentinels,
+  ].filter((node) => possibleFaults(node, topology).length > 0);
+}
+
+/** @throws Failure if the node is gone, or if none is running */
+export function victimOf(topology: TopologySnapshot, { victim }: DrillChoice): NodeSnapshot {
+  if (victim !== undefined) return existing(topology.nodes.find(({ id }) => id === victim));
+  const [node] = breakableNodes(topology);
+  if (!node) throw new Failure(text('No node of {0} is running', topology.name));
+  return node;
+}
+
+/** Whether the master is only chosen once the program works. */
+export const isVictimOpen = ({ shape }: TopologySnapshot, { program, victim }: DrillChoice): boolean =>
+  shape === 'cluster' && program !== undefined && victim === undefined;
+
+/** Freezing comes first: most programs survive a crash, which closes their connections, but few a silent master. */
+export const offeredFaults = (node: NodeSnapshot, topology: TopologySnapshot): Fault[] =>
+  possibleFaults(node, topology).toSorted((a, b) => Number(b === 'freeze') - Number(a === 'freeze'));
+
+/** Fits the other answers to the node: a program is only started for a master. @throws Failure */
+export function fitted(topology: TopologySnapshot, choice: DrillChoice): DrillChoice {
+  const node = victimOf(topology, choice);
+  const faults = offeredFaults(node, topology);
+  return {
+    ...choice,
+    fault: faults.find((one) => one === choice.fault) ?? faults[0] ?? choice.fault,
+    ...(observedRole(node) !== 'master' && { program: undefined, setback: undefined }),
+  };
+}

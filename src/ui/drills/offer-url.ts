@@ -1,0 +1,50 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { text } from '../../core/model/text';
+import { parseRequestUrl } from '../../drills/drill/with-programs/request-load';
+import { t } from '../core/localize';
+import { askLine, forbid } from '../topologies/wizard/prompt';
+
+/** A program that works without requests has begun to by then, and is not asked about. ms */
+const IDLE_MS = 2000;
+
+/** An empty answer means that no requests are sent. */
+export const checkUrl = (given: string): ReturnType<typeof forbid> =>
+  given.trim() === '' || parseRequestUrl(given.trim())
+    ? undefined
+    : forbid(text('Use an http or https URL without a login, such as http://localhost:3000/.'));
+
+interface Offer {
+  readonly title: string;
+  /** What to call the program. */
+  readonly command: string;
+  readonly printed: Promise<URL>;
+  /** A URL that did not work in the previous attempt. */
+  readonly failedUrl: string | undefined;
+}
+
+/**
+ * Offers to request the URL that an idle program has printed.
+ * @param until withdraws the offer
+ * @returns undefined if the offer is declined or withdrawn
+ */
+export async function offerUrl(
+  { title, command, printed, failedUrl }: Offer,
+  until: AbortSignal,
+): Promise<URL | undefined> {
+  const { href } = await printed;
+  await sleep(IDLE_MS);
+  if (until.aborted) return undefined;
+  const hasFailed = href === parseRequestUrl(failedUrl ?? '')?.href;
+  const given = await askLine(title, {
+    prompt: hasFailed
+      ? t('{0} is idle, and {1} did not work last time. Enter a URL that makes it use Redis.', command, href)
+      : t(
+          '{0} is idle, and has printed this URL. Request it during the drill, so that it uses Redis?',
+          command,
+        ),
+    value: hasFailed ? '' : href,
+    validate: checkUrl,
+    until,
+  });
+  return parseRequestUrl(given?.trim() ?? '');
+}

@@ -1,0 +1,121 @@
+import { spawn } from 'node:child_process';
+import { EventEmitter, type Pseudoterminal, type Terminal, window } from 'vscode';
+import { terminalText } from '../../core/model/quoting';
+import { printedUrlReader } from '../../drills/drill/with-programs/printed-url';
+import { type BackgroundProgram, isWindows, superviseProgram } from '../../drills/programs/child-program';
+import { localize, t } from '../core/localize';
+import type { ChosenProgram } from './choose-program';
+import { withPythonEnvironment } from './python-environment';
+
+const CTRL_C = '\x03';
+
+/** The names with `sun.` are for Java 18 and older. `file.encoding` would also change how the program reads its files. */
+const JAVA_OUTPUT =
+  '-Dstdout.encoding=UTF-8 -Dstderr.encoding=UTF-8 -Dsun.stdout.encoding=UTF-8 -Dsun.stderr.encoding=UTF-8';
+
+/**
+ * Runs a program for a drill, and shows its output. We start it ourselves instead of typing into a shell: that way its
+ * exit is seen, all that it started can be stopped, and VS Code stores no password with the terminal's environment.
+ */
+export class ProgramTerminal implements Pseudoterminal {
+  /** The terminal of the previous drill keeps its output until the next one begins. */
+  static #finished: Terminal | undefined;
+  readonly #write = new EventEmitter<string>();
+  readonly onDidWrite = this.#write.event;
+  readonly #closed = new AbortController();
+  /** Aborted when the user closes the terminal or presses Ctrl+C in it. */
+  readonly closed: AbortSignal = this.#closed.signal;
+  #noteUrl: (url: URL) => void = () => {};
+  /** The first local URL that the program prints. It stays pending if there is none. */
+  readonly printedUrl = new Promise<URL>((resolve) => {
+    this.#noteUrl = resolve;
+  });
+  readonly #label: string;
+  #terminal: Terminal | undefined;
+  /** VS Code drops what is written before it has opened the terminal. */
+  #early: string[] | undefined = [];
+
+  constructor(label: string) {
+    this.#label = label;
+  }
+
+  /** @throws Failure */
+  async start(
+    { line, folder }: ChosenProgram,
+    variables: Readonly<Record<string, string>>,
+  ): Promise<BackgroundProgram> {
+    ProgramTerminal.#finished?.dispose();
+    const terminal = window.createTerminal({
+      name: t('Drill: {0}', this.#label),
+      pty: this,
+      isTransient: true,
+    });
+    this.#terminal = terminal;
+    terminal.show(true);
+    this.#print(`> ${terminalText(line)}\n\n`);
+    // The first makes an Electron program, such as this editor, behave like Node.js. Python holds back output to a pipe,
+    // and on Windows, it and Java write in the system's code page.
+    const { ELECTRON_RUN_AS_NODE: _, ...inherited } = await withPythonEnvironment(process.env, folder);
+    const JAVA_TOOL_OPTIONS = `${inherited.JAVA_TOOL_OPTIONS ?? ''} ${JAVA_OUTPUT}`.trim();
+    const child = spawn(line, {
+      shell: true,
+      cwd: folder,
+      env: {
+        PYTHONUNBUFFERED: '1',
+        ...inherited,
+        PYTHONIOENCODING: 'utf-8',
+        JAVA_TOOL_OPTIONS,
+        ...variables,
+      },
+      stdio: ['ignore', 'pipe', 'pipe'],
+      detached: !isWindows,
+      windowsHide: true,
+    });
+    for (const output of [child.stdout, child.stderr])
+      output
+        .setEncoding('utf8')
+        .on('data', (words: string) => this.#print(words))
+        .on('data', printedUrlReader(this.#noteUrl));
+    const { exited, stop } = await superviseProgram(
+      child,
+      this.#label,
+      (what) => void window.showWarningMessage(localize(what)),
+    );
+    return {
+      exited,
+      stop: async () => {
+        const ending = exited.aborted
+          ? t('{0} exited with code {1}.', this.#label, String(exited.reason))
+          : t('The drill has stopped {0}.', this.#label);
+        await stop();
+        this.#print(`\n${ending}\n`);
+        ProgramTerminal.#finished = terminal;
+      },
+    };
+  }
+
+  /** Makes room for the report. The output can still be read in the terminal's tab. */
+  hide(): void {
+    if (!this.closed.aborted) this.#terminal?.hide();
+  }
+
+  open(): void {
+    const early = this.#early ?? [];
+    this.#early = undefined;
+    this.#print(early.join(''));
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#write.dispose();
+  }
+
+  handleInput(data: string): void {
+    if (data === CTRL_C) this.#closed.abort();
+  }
+
+  #print(words: string): void {
+    if (this.#early) this.#early.push(words);
+    else this.#write.fire(words.replace(/\r?\n/g, '\r\n'));
+  }
+}

@@ -1,0 +1,270 @@
+import { env, type QuickInputButton, type QuickPickItem, ThemeIcon, window } from 'vscode';
+import { type BackupList, listBackups } from '../../core/docker/volumes/volumes';
+import type { Backup } from '../../core/model/backup';
+import { topologyCapabilities } from '../../core/model/capabilities';
+import { Cancelled, Failure } from '../../core/model/failure';
+import { formatBytes, formatCount } from '../../core/model/format';
+import { describeMembers } from '../../core/model/health/describe';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { nameProblem } from '../../core/model/validate-spec';
+import type { EngineMonitor } from '../../core/monitor/engine-monitor';
+import { ensureListed } from '../../core/monitor/known-topologies';
+import { backUpTopology, deleteBackups } from '../../topologies/backup/backup';
+import {
+  backupNameProblem,
+  suggestedBackupName,
+  totalBytes,
+  totalKeys,
+} from '../../topologies/backup/backup-layout';
+import { proposeRestore, proposeRestoreAsNew } from '../../topologies/backup/propose-restore';
+import type { Proposal } from '../../topologies/proposal';
+import type { Command, CommandContext } from '../core/command-context';
+import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm';
+import { newPasswordNote, offerPassword } from '../core/dialogs/inform';
+import { tellResult } from '../core/dialogs/notices';
+import { chooseEngine, pickTopology } from '../core/dialogs/pick';
+import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
+import { inputBox, pickUnlessSingle } from '../core/dialogs/quick-pick';
+import { joinNames, localize, t } from '../core/localize';
+import { selectedFirst, selectedRow } from '../core/tree/selection';
+import { backupIdsOf } from '../core/tree/top-rows';
+import { queryLoaded } from './loaded';
+
+/** Saves a topology's current data under a name. */
+export const saveDataCommand: Command = async (from, args) => {
+  const which = text('Select a topology to back up');
+  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
+  const { monitor, log } = context;
+  const { saved: backups } = await listBackups(await monitor.connect());
+  const taken = backups.map(({ name }) => name);
+  const name = await inputBox({
+    title: t('Back up the data of {0}', topology.name),
+    prompt: t(
+      'Enter a name for the backup. It stays on the engine until you delete it, even if the topology is removed. Writes pause briefly while the backup starts.',
+    ),
+    value: suggestedBackupName(topology.name, backups),
+    validateInput: (typed) => {
+      const problem = backupNameProblem(typed, taken);
+      return problem && localize(problem);
+    },
+  });
+  const title = t('Backing up the data of {0}', topology.name);
+  const what = await withNotificationProgress(log, title, true, (operation) =>
+    backUpTopology(context, topology, name, operation),
+  );
+  tellResult(context, topology.id, what);
+  await monitor.relistAfterwards();
+};
+
+/** Restores a backup, either into an existing topology, whose data it replaces, or into a new one like the original. */
+export const restoreDataCommand: Command = async (from, args) => {
+  const [on] = args;
+  const given = typeof on === 'string' ? from.monitor.store.get(on) : undefined;
+  const [meant] = backupIdsOf(args);
+  const context = given || meant !== undefined ? from : await chooseEngine(from, args);
+  const { monitor } = context;
+  const title = given ? t('Restore a backup into {0}', given.name) : t('Restore a backup');
+  const backup = meant === undefined ? await pickBackup(monitor, title) : await savedData(monitor, meant);
+  const target = given ?? (await chooseRestoreTarget(monitor, backup));
+  if (target === 'new') return intoNew(context, backup);
+  const proposal = await proposeRestore(context, await queryLoaded(context, target.id, 'restore'), backup);
+  await replaceData(context, target.id, proposal, t('Restoring data into {0}', target.name));
+};
+
+/** Carries out a restore or an import if the user agrees. @throws Failure, Cancelled */
+export async function replaceData(
+  context: CommandContext,
+  topologyId: string,
+  proposal: Proposal<Text>,
+  doing: string,
+): Promise<void> {
+  try {
+    tellResult(context, topologyId, await confirmAndRun(context, proposal, t('Replace'), doing));
+  } finally {
+    // The previous data may have been kept as a backup.
+    await context.monitor.relistAfterwards();
+  }
+}
+
+/** The backup of a row, if it still exists. */
+export async function savedData(monitor: EngineMonitor, id: string): Promise<Backup> {
+  const { saved: backups } = await listBackups(await monitor.connect());
+  const found = backups.find((backup) => backup.id === id);
+  if (!found) throw new Failure(text('This backup no longer exists.'));
+  return found;
+}
+
+async function intoNew(context: CommandContext, backup: Backup): Promise<void> {
+  const taken = context.monitor.store.topologies.map(({ name }) => name);
+  const name = await inputBox({
+    title: t('New topology from the backup "{0}"', backup.name),
+    prompt: t('Enter a name for the topology. Its containers, network and volumes are named after it.'),
+    value: taken.includes(backup.topology.name) ? `${backup.topology.name}-restored` : backup.topology.name,
+    validateInput: (typed) => {
+      const problem = nameProblem(typed.trim(), taken);
+      return problem && localize(problem);
+    },
+  });
+  const { run } = await proposeRestoreAsNew(context, name.trim(), backup);
+  const { id, what } = await runWithProgress(context, t('Creating {0}', name.trim()), run);
+  context.notify(what);
+  if (backup.spec?.auth !== 'none') context.notify(newPasswordNote(), { offers: [offerPassword(id)] });
+  await context.reveal(id);
+}
+
+interface DeletionItem extends QuickPickItem {
+  readonly id: string;
+  readonly name: string;
+}
+
+/** Deletes backups, and the remains of interrupted ones. */
+export const deleteSavedDataCommand: Command = async (from, args) => {
+  const meant = backupIdsOf(args);
+  const { monitor, log } = meant.length > 0 ? from : await chooseEngine(from, args);
+  const engine = await monitor.connect();
+  const { saved: backups, unfinished } = await listBackups(engine);
+  const chosen =
+    meant.length > 0
+      ? backups.filter(({ id }) => meant.includes(id))
+      : await choose(engine.name, { saved: backups, unfinished });
+  if (chosen.length === 0) throw new Cancelled();
+  await confirmDeletion(chosen.map(({ name }) => name));
+  await withViewProgress(log, (operation) => deleteBackups(monitor, chosen, operation));
+};
+
+/** @throws Cancelled */
+function confirmDeletion(names: readonly string[]): Promise<void> {
+  const [first = '', ...more] = names;
+  const title =
+    more.length === 0 ? text('Delete the backup "{0}"?', first) : text('Delete {0} backups?', names.length);
+  const listed = more.length === 0 ? [] : [text('{0}', joinNames(names))];
+  return confirm({ title, remarks: [...listed, text('This cannot be undone.')], lines: [] }, t('Delete'));
+}
+
+async function choose(
+  engineName: string,
+  { saved: backups, unfinished }: BackupList,
+): Promise<readonly DeletionItem[]> {
+  const items: DeletionItem[] = [
+    ...selectedFirst(backups, isSelectedBackup).map((backup) => ({
+      ...savedDataItem(backup),
+      id: backup.id,
+      name: backup.name,
+    })),
+    ...unfinished.map(({ id, name, topology }) => ({
+      id,
+      name,
+      label: `$(warning) ${name}`,
+      description: name === topology ? '' : t('of {0}', topology),
+      detail: t('Incomplete: another window is still saving it, or it was interrupted.'),
+    })),
+  ];
+  if (items.length === 0) throw new Failure(text('There are no backups on {0}', engineName));
+  const chosen = await window.showQuickPick(items, {
+    canPickMany: true,
+    matchOnDescription: true,
+    placeHolder: t('Select backups to delete'),
+  });
+  return chosen ?? [];
+}
+
+const isSelectedBackup = ({ id }: Backup): boolean => backupIdsOf([selectedRow()]).includes(id);
+
+interface BackupItem extends QuickPickItem {
+  readonly saved: Backup;
+}
+
+/** Lets the user pick one of an engine's backups, and delete others from the same list. @throws Failure, Cancelled */
+export async function pickBackup(monitor: EngineMonitor, title: string): Promise<Backup> {
+  const engine = await monitor.connect();
+  for (;;) {
+    const { saved: backups } = await listBackups(engine);
+    if (backups.length === 0) {
+      throw new Failure(text('There are no backups on {0}', engine.name), {
+        next: text('Use Back Up Data… to create one.'),
+      });
+    }
+    const { item, remove } = await pick(backups, title);
+    if (!remove) return item;
+    await confirmDeletion([item.name]);
+    await withViewProgress(monitor.log, (operation) => deleteBackups(monitor, [item], operation));
+  }
+}
+
+function pick(backups: readonly Backup[], title: string): Promise<{ item: Backup; remove: boolean }> {
+  const input = window.createQuickPick<BackupItem>();
+  const trash: QuickInputButton = { iconPath: new ThemeIcon('trash'), tooltip: t('Delete this backup') };
+  input.title = title;
+  input.placeholder = t('Select a backup');
+  input.matchOnDescription = true;
+  input.items = selectedFirst(backups, isSelectedBackup).map((backup) => ({
+    ...savedDataItem(backup),
+    buttons: [trash],
+    saved: backup,
+  }));
+  const picked = new Promise<{ item: Backup; remove: boolean }>((resolve, reject) => {
+    input.onDidTriggerItemButton(({ item }) => resolve({ item: item.saved, remove: true }));
+    input.onDidAccept(() => {
+      const [item] = input.selectedItems;
+      if (item) resolve({ item: item.saved, remove: false });
+    });
+    input.onDidHide(() => reject(new Cancelled()));
+    input.show();
+  });
+  return picked.finally(() => input.dispose());
+}
+
+/** Asks where to restore a backup: into a topology on the same engine, or into a new one. @throws Cancelled */
+async function chooseRestoreTarget(
+  monitor: EngineMonitor,
+  backup: Backup,
+): Promise<TopologySnapshot | 'new'> {
+  await ensureListed(monitor);
+  const able = monitor.store.topologies.filter((one) => topologyCapabilities(one).includes('verifiable'));
+  // The original topology comes first: it is the most likely target.
+  const own = able.filter(({ id }) => id === backup.topology.id);
+  const others = able.filter(({ id }) => id !== backup.topology.id);
+  const items = [
+    ...own.map((target) => item(target, t('original topology'))),
+    ...(backup.spec
+      ? [
+          {
+            label: `$(add) ${t('A new topology')}`,
+            description: t('with the configuration of the original'),
+            target: 'new' as const,
+          },
+        ]
+      : []),
+    ...others.map((target) => item(target, '')),
+  ];
+  const chosen = await pickUnlessSingle(items, {
+    placeHolder: t('Where do you want to restore "{0}"?', backup.name),
+    matchOnDescription: true,
+  });
+  return chosen.target;
+}
+
+const item = (target: TopologySnapshot, remark: string) => ({
+  label: target.name,
+  description: [localize(describeMembers(target)), remark].filter((part) => part !== '').join(' · '),
+  target,
+});
+
+/** A backup in a list: its name, origin, time and size. */
+function savedDataItem(backup: Backup): QuickPickItem {
+  const keys = totalKeys(backup);
+  return {
+    label: `$(database) ${backup.name}`,
+    description:
+      backup.name === backup.topology.name
+        ? backup.server
+        : t('of {0} · {1}', backup.topology.name, backup.server),
+    detail: t(
+      '{0} · {1} keys · {2}',
+      new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' }),
+      formatCount(keys),
+      formatBytes(totalBytes(backup)),
+    ),
+  };
+}

@@ -1,0 +1,19 @@
+import { admitLockedOutClients } from '../../topologies/backup/left-lockouts';
+import type { CommandContext } from '../core/command-context';
+
+/** When this window last tried, by the id of the topology, in ms. */
+const triedAt = new Map<string, number>();
+
+/** Each attempt causes listings, which lead here again, also if a node keeps failing. In ms. */
+const RETRY_MS = 30_000;
+
+/** Lets in the clients that interrupted restores have locked out, and tells the user. @throws Failure */
+export async function endLockouts(context: Pick<CommandContext, 'monitor' | 'notify'>): Promise<void> {
+  const { monitor } = context;
+  for (const topology of monitor.store.topologies) {
+    const isDue = monitor.now() - (triedAt.get(topology.id) ?? 0) > RETRY_MS;
+    if (!isDue || !topology.unfinishedRestore?.refusesClients) continue;
+    triedAt.set(topology.id, monitor.now());
+    await admitLockedOutClients(context, topology.id);
+  }
+}

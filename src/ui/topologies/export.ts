@@ -1,0 +1,88 @@
+import { commands, type QuickPickItem, Uri, window, workspace } from 'vscode';
+import { text } from '../../core/model/text';
+import { START_COMMAND } from '../../topologies/export/compose';
+import { blueprintNow, composeFolder, type ExportForm } from '../../topologies/export/export';
+import { shellScript } from '../../topologies/export/shell-script';
+import type { Command } from '../core/command-context';
+import { chooseFolder, hasPermissions, placeOf, writeNewFolder } from '../core/dialogs/chosen-files';
+import { pickTopology } from '../core/dialogs/pick';
+import { withViewProgress } from '../core/dialogs/progress';
+import { quickPick } from '../core/dialogs/quick-pick';
+import { localize, t } from '../core/localize';
+
+/** Exports a topology as files that recreate it without this extension. The second argument may name their form. */
+export const exportTopology: Command = async (from, args) => {
+  const which = text('Select a topology to export');
+  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
+  const { monitor, log } = context;
+  const form = args[1] === 'compose' || args[1] === 'script' ? args[1] : await chooseForm();
+  const blueprint = await withViewProgress(log, (operation) =>
+    blueprintNow(monitor, topology.id, operation.signal, form),
+  );
+  for (const remark of blueprint.remarks) context.notify(remark, { severity: 'warning' });
+  if (form === 'script') {
+    const content = shellScript(blueprint, localize);
+    await window.showTextDocument(await workspace.openTextDocument({ content, language: 'shellscript' }));
+    return;
+  }
+  const folder = await chooseFolder(blueprint.name);
+  const arePrivate = hasPermissions(folder);
+  const withSecrets = blueprint.password && (await wantsSecrets(arePrivate));
+  await writeNewFolder(folder, await composeFolder(monitor, topology, blueprint, withSecrets));
+  const isOpen = !arePrivate && (withSecrets || blueprint.tls);
+  void tell(folder, blueprint.password && !withSecrets, isOpen);
+};
+
+export const exportForms = (): (QuickPickItem & { form: ExportForm })[] => [
+  {
+    label: t('Compose file'),
+    detail: t('A folder with compose.yaml and the configuration of every node, ready for docker compose up.'),
+    form: 'compose',
+  },
+  {
+    label: t('Shell script'),
+    detail: t('The docker and redis-cli commands, step by step, with explanations.'),
+    form: 'script',
+  },
+];
+
+const chooseForm = async (): Promise<ExportForm> =>
+  (await quickPick(exportForms(), { placeHolder: t('Select an export format') })).form;
+
+/** @param arePrivate whether only the user will be able to read the files */
+async function wantsSecrets(arePrivate: boolean): Promise<boolean> {
+  const items = [
+    {
+      label: t('Without the password'),
+      detail: t('You add the password to the files in secrets/ yourself.'),
+      with: false,
+    },
+    {
+      label: t('With the password'),
+      detail: arePrivate
+        ? t('Stored in files in secrets/ that only you can read.')
+        : t('Stored in files in secrets/, whose permissions cannot be set in this folder.'),
+      with: true,
+    },
+  ];
+  const picked = await quickPick(items, { placeHolder: t('Include the password?') });
+  return picked.with;
+}
+
+/** @param isOpen whether the folder holds secrets that everyone who can open it can read */
+async function tell(folder: Uri, passwordMissing: boolean, isOpen: boolean): Promise<void> {
+  const open = t('Open compose.yaml');
+  const place = placeOf(folder);
+  const note = passwordMissing
+    ? t(
+        'Exported to {0}. Replace @PASSWORD@ in the files in secrets/ with a password, then run “{1}” in that folder.',
+        place,
+        START_COMMAND,
+      )
+    : t('Exported to {0}. Run “{1}” in that folder to start it.', place, START_COMMAND);
+  const care = isOpen
+    ? ` ${t('Restrict access to the folder: the permissions of its secret files could not be set there.')}`
+    : '';
+  if ((await window.showInformationMessage(note + care, open)) !== open) return;
+  await commands.executeCommand('vscode.open', Uri.joinPath(folder, 'compose.yaml'));
+}

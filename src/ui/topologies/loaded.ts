@@ -1,0 +1,20 @@
+import { isLoadingData } from '../../core/model/answers/node-answers';
+import type { Activity } from '../../core/model/conditions';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { loadedTopology } from '../../topologies/loaded-topology';
+import type { CommandContext } from '../core/command-context';
+import { withNotificationProgress } from '../core/dialogs/progress';
+
+/** Queries a topology, and waits for the loading nodes that an activity needs. @throws Failure, Cancelled */
+export async function queryLoaded(
+  context: CommandContext,
+  topologyId: string,
+  activity: Activity,
+  except?: string,
+): Promise<TopologySnapshot> {
+  const topology = await context.monitor.query(topologyId);
+  if (!topology.nodes.some(isLoadingData)) return topology;
+  return withNotificationProgress(context.log, topology.name, true, (operation) =>
+    loadedTopology(context, topology, activity, operation, except),
+  );
+}

@@ -1,0 +1,107 @@
+import {
+  CustomExecution,
+  type Disposable,
+  EventEmitter,
+  type Pseudoterminal,
+  Task,
+  TaskScope,
+  tasks,
+  type WorkspaceFolder,
+  workspace,
+} from 'vscode';
+import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import { terminalText } from '../../core/model/quoting';
+import { FILE_GLOB } from '../../topologies/topology-file/topology-file-name';
+import type { CommandContext } from '../core/command-context';
+import { failureSentence, localize, t } from '../core/localize';
+import type { TaskDefinition } from './topology-file-commands';
+
+const TYPE = 'redisTopology';
+
+/** Registers tasks that start the topology of a file before a debug session and stop or remove it afterward. */
+export function registerTasks(context: CommandContext): Disposable {
+  const make = (definition: TaskDefinition, scope: WorkspaceFolder | TaskScope) =>
+    new Task(
+      definition,
+      scope,
+      `${definition.action} ${definition.file}`,
+      TYPE,
+      new CustomExecution(
+        // The definition from tasks.json with its variables resolved.
+        async (resolved) =>
+          new TaskTerminal(async (operation) =>
+            (await import('../deferred')).performTask(
+              context,
+              resolved as unknown as TaskDefinition,
+              folderOf(scope),
+              operation,
+            ),
+          ),
+      ),
+    );
+  return tasks.registerTaskProvider(TYPE, {
+    async provideTasks() {
+      const files = await workspace.findFiles(FILE_GLOB, '**/node_modules/**', 100);
+      return files.flatMap((uri) =>
+        TASK_ACTIONS.map((action) =>
+          make(
+            { type: TYPE, action, file: workspace.asRelativePath(uri, false) },
+            workspace.getWorkspaceFolder(uri) ?? TaskScope.Workspace,
+          ),
+        ),
+      );
+    },
+    resolveTask({ definition, scope = TaskScope.Workspace }) {
+      const { action, file } = definition as unknown as TaskDefinition;
+      return TASK_ACTIONS.includes(action) && typeof file === 'string'
+        ? make(definition as unknown as TaskDefinition, scope)
+        : undefined;
+    },
+  });
+}
+
+/** The folder for relative paths: the task's own workspace folder, or the first one. */
+const folderOf = (scope: WorkspaceFolder | TaskScope) =>
+  (typeof scope === 'object' ? scope : workspace.workspaceFolders?.[0])?.uri;
+
+const TASK_ACTIONS: readonly TaskDefinition['action'][] = ['up', 'down', 'wait-ready'];
+
+/** Shows a task's steps and outcome. Closing the terminal cancels the task. */
+class TaskTerminal implements Pseudoterminal {
+  readonly #act: (operation: OperationContext) => Promise<void>;
+  readonly #abort = new AbortController();
+  readonly #write = new EventEmitter<string>();
+  readonly #close = new EventEmitter<number>();
+  readonly onDidWrite = this.#write.event;
+  readonly onDidClose = this.#close.event;
+
+  constructor(act: (operation: OperationContext) => Promise<void>) {
+    this.#act = act;
+  }
+
+  open(): void {
+    void this.#run();
+  }
+
+  close(): void {
+    this.#abort.abort();
+  }
+
+  async #run(): Promise<void> {
+    const say = (line: string) => this.#write.fire(`${terminalText(line)}\r\n`);
+    let code = 0;
+    try {
+      await this.#act({ signal: this.#abort.signal, step: (what) => say(localize(what)) });
+      say(t('Done.'));
+    } catch (error) {
+      code = 1;
+      if (error instanceof Cancelled) say(t('Canceled.'));
+      else say(error instanceof Failure ? failureSentence(error) : errorMessage(error));
+    }
+    this.#close.fire(code);
+    // Not disposed of in close(), because a canceled task still reports its outcome.
+    this.#write.dispose();
+    this.#close.dispose();
+  }
+}

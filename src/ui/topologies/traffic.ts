@@ -1,0 +1,93 @@
+import { window } from 'vscode';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { formatCount } from '../../core/model/format';
+import { DEFAULT_TRAFFIC, type Traffic } from '../../core/model/sample-traffic';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import {
+  describeRemoval,
+  proposeTraffic,
+  rateProblem,
+  removeTraffic,
+} from '../../topologies/traffic/traffic';
+import type { Command, CommandContext } from '../core/command-context';
+import { confirm, runWithProgress } from '../core/dialogs/confirm';
+import { pickTopology } from '../core/dialogs/pick';
+import { withNotificationProgress } from '../core/dialogs/progress';
+import { inputBox, quickPick } from '../core/dialogs/quick-pick';
+import { failureSentence, localize, t } from '../core/localize';
+
+const WHICH = text('Select a topology for sample traffic');
+
+const RATES = [DEFAULT_TRAFFIC.rate, 1000, 5000];
+
+/** Starts sample traffic at the default rate. */
+export const startTrafficCommand: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(from, args, WHICH, 'verifiable');
+  await start(context, topology, DEFAULT_TRAFFIC);
+};
+
+/** Asks for a rate and a pattern, and starts, changes or removes the sample traffic. */
+export const chooseTrafficCommand: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(from, args, WHICH, 'verifiable');
+  const { nodes } = await context.monitor.query(topology.id);
+  const rate = await chooseRate(
+    nodes.some(
+      ({ answer }) => answer.kind === 'data' && (answer.server.sampleTraffic || answer.server.hasSampleData),
+    ),
+  );
+  if (rate === 'remove') return removeTrafficCommand(context, [topology.id]);
+  const { hotKey } = await quickPick(
+    [
+      { label: t('Even'), description: t('All keys are used equally often'), hotKey: false },
+      { label: t('Hot key'), description: t('One key gets half of the commands'), hotKey: true },
+    ],
+    { placeHolder: t('Select how the commands are spread') },
+  );
+  await start(context, topology, { rate, hotKey });
+};
+
+/** Stops the sample traffic and deletes its keys. */
+export const removeTrafficCommand: Command = async (from, args) => {
+  const which = text('Select a topology to remove the sample data from');
+  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
+  const removed = await withNotificationProgress(context.log, t('Removing sample data'), false, () =>
+    removeTraffic(context, topology),
+  );
+  window.setStatusBarMessage(localize(describeRemoval(removed)), 5000);
+};
+
+async function chooseRate(canRemove: boolean): Promise<number | 'remove'> {
+  const { rate } = await quickPick<{ label: string; rate?: number | 'remove' }>(
+    [
+      ...RATES.map((one) => ({ label: t('{0} per second', formatCount(one)), rate: one })),
+      { label: t('Another rate…') },
+      ...(canRemove ? [{ label: t('Stop Traffic'), rate: 'remove' as const }] : []),
+    ],
+    { placeHolder: t('Select how many commands to send') },
+  );
+  if (rate !== undefined) return rate;
+  const typed = await inputBox({
+    prompt: t('Commands per second'),
+    validateInput(value) {
+      const problem = rateProblem(Number(value));
+      return problem && localize(problem);
+    },
+  });
+  return Number(typed);
+}
+
+async function start(context: CommandContext, topology: TopologySnapshot, traffic: Traffic): Promise<void> {
+  const proposal = proposeTraffic(context, topology, traffic);
+  if (topology.origin === 'discovered') await confirm(proposal, t('Start'));
+  const { ended } = await runWithProgress(context, topology.name, proposal.run);
+  const warn = (message: string): void => {
+    context.log.warn(`sample traffic on ${topology.name}: ${message}`);
+    void window.showWarningMessage(t('{0}: {1}', topology.name, message));
+  };
+  ended.then(
+    ({ reason, summary }) => reason === 'memory' && warn(localize(summary)),
+    (error: unknown) => warn(error instanceof Failure ? failureSentence(error) : errorMessage(error)),
+  );
+  context.openDashboard(topology.id);
+}

@@ -1,0 +1,158 @@
+import { isLoopback } from '../../../core/model/addresses/addresses';
+import type { ClientLocation } from '../../../core/model/connection-info';
+import { passwordProblem } from '../../../core/model/secrets';
+import { type AppRights, masterNameOf, type Spec, USUAL_RIGHTS } from '../../../core/model/spec';
+import { masterNameProblem } from '../../../core/model/validate-spec';
+import { generatePassword } from '../../../topologies/create/new-secrets';
+import { t } from '../../core/localize';
+import { settings } from '../../core/settings';
+import type { Draft } from './draft';
+import { askInTurn, askLine, type Choice, forbid, type Step } from './prompt';
+
+type Kind = 'none' | 'generated' | 'own' | 'users';
+
+/** Asks who may connect: anyone, anyone with the password, or users with permissions. Passwords are never shown. */
+export const passwordStep: Step<Draft> = async (ask, draft) => {
+  const { appRights: rights, ...spec } = draft.spec;
+  const typed = draft.isPasswordTyped ? draft.password : undefined;
+  const passwordKind = typed === undefined ? 'generated' : 'own';
+  for (;;) {
+    const kind = await ask.pick<Kind>({
+      placeholder: t('How should clients authenticate?'),
+      items: [
+        { value: 'none', label: t('No password'), detail: whoReachesPorts() },
+        {
+          value: 'generated',
+          label: t('Generate a password'),
+          detail: t('32 letters and digits, stored only in the nodes’ own configuration files.'),
+        },
+        { value: 'own', label: t('Enter a password…') },
+        {
+          value: 'users',
+          label: t('Users with rights (ACL)…'),
+          detail: t('Everyone needs a user name; programs use “app”, with the rights you choose.'),
+        },
+      ],
+      isActive: (value) => value === (draft.spec.auth === 'password' ? passwordKind : draft.spec.auth),
+    });
+    if (kind === undefined) return undefined;
+    if (kind === 'none') return { ...draft, spec: { ...spec, auth: 'none' }, password: undefined };
+    if (kind === 'users') {
+      const chosen = await askAppRights(ask.title, rights);
+      if (chosen)
+        return { ...draft, spec: { ...spec, auth: 'users', appRights: chosen }, password: undefined };
+      continue;
+    }
+    const password = kind === 'generated' ? generatePassword() : await ownPassword(ask.title, typed);
+    if (password !== undefined)
+      return { ...draft, spec: { ...spec, auth: 'password' }, password, isPasswordTyped: kind === 'own' };
+  }
+};
+
+function whoReachesPorts(): string {
+  const { publishOn } = settings.containers();
+  return isLoopback(publishOn)
+    ? t('Ports are reachable from this machine only.')
+    : t('Ports are open to everyone who can reach this machine on {0}.', publishOn);
+}
+
+function ownPassword(title: string, present = ''): Promise<string | undefined> {
+  return askLine(title, {
+    prompt: t('Password of every data node (requirepass, masterauth)'),
+    value: present,
+    masked: true,
+    validate: (typed) => forbid(passwordProblem(typed)),
+  });
+}
+
+/** Asks what applications may do, which log in as the user `app`. */
+function askAppRights(title: string, present: AppRights = USUAL_RIGHTS): Promise<AppRights | undefined> {
+  const ask: Step<AppRights> = (prompt, now) =>
+    prompt.pick<AppRights>({
+      placeholder: t('What may your programs do?'),
+      items: rights(),
+      isActive: (value) => value === now,
+    });
+  return askInTurn({ title, within: true }, [ask], present);
+}
+
+const rights = (): Choice<AppRights>[] => [
+  {
+    value: 'readWrite',
+    label: t('Read and write'),
+    detail: t('No administrative or dangerous commands such as KEYS or FLUSHALL.'),
+  },
+  {
+    value: 'readOnly',
+    label: t('Read only'),
+    detail: t('Programs cannot write to any node, not even to a master.'),
+  },
+  { value: 'full', label: t('Everything'), detail: t('Includes administration: as risky as no password.') },
+];
+
+export const tlsStep: Step<Draft> = async (ask, draft) => {
+  const wanted = await ask.pick<boolean>({
+    placeholder: t('Use TLS?'),
+    items: [
+      { value: false, label: t('No TLS'), detail: t('Clients connect without encryption.') },
+      {
+        value: true,
+        label: t('TLS only'),
+        detail: t(
+          'Uses a certificate authority created for this topology. Clients need the CA certificate, which you can export.',
+        ),
+      },
+    ],
+    isActive: (value) => value === (draft.spec.tls === true),
+  });
+  return wanted === undefined ? undefined : { ...draft, spec: withTls(draft.spec, wanted) };
+};
+
+function withTls(spec: Spec, wanted: boolean): Spec {
+  const { tls: _, ...without } = spec;
+  return wanted ? { ...spec, tls: true } : without;
+}
+
+/** Asks where clients run, because cluster nodes and sentinels send them to other nodes' addresses. */
+export const clientsStep: Step<Draft> = async (ask, draft) => {
+  const { spec } = draft;
+  if (spec.shape === 'replication') return draft;
+  const isCluster = spec.shape === 'cluster';
+  const clients = await ask.pick<ClientLocation>({
+    placeholder: t('Where do your clients run?'),
+    items: [
+      {
+        value: 'containers',
+        label: t('In containers'),
+        detail: isCluster
+          ? t('Nodes redirect clients to the addresses of their containers.')
+          : t('Sentinels give clients the addresses of containers. Each node has its own address.'),
+      },
+      {
+        value: 'host',
+        label: t('On this machine'),
+        detail: isCluster
+          ? t('Nodes redirect clients to 127.0.0.1 and their published ports.')
+          : t(
+              'Sentinels give clients 127.0.0.1. All nodes share one network address, so you cannot disconnect a single node.',
+            ),
+      },
+    ],
+    isActive: (value) => value === (spec.clients ?? 'containers'),
+  });
+  return clients && { ...draft, spec: { ...spec, clients } };
+};
+
+export const masterNameStep: Step<Draft> = async (ask, draft) => {
+  const { spec } = draft;
+  if (spec.shape !== 'sentinel') return draft;
+  const typed = await ask.line({
+    prompt: t('The name by which clients ask the sentinels for the master, such as mymaster.'),
+    value: masterNameOf(spec),
+    validate: (name) => forbid(masterNameProblem(name.trim())),
+  });
+  if (typed === undefined) return undefined;
+  const { masterName: _, ...unnamed } = spec;
+  const masterName = typed.trim();
+  return { ...draft, spec: masterName === spec.name ? unnamed : { ...spec, masterName } };
+};

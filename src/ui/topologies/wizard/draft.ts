@@ -1,0 +1,128 @@
+import * as vscode from 'vscode';
+import { listAllContainers } from '../../../core/docker/containers/containers';
+import type { Engine } from '../../../core/docker/engine';
+import { listLocalImages } from '../../../core/docker/images/images';
+import { listTopologyNetworks } from '../../../core/docker/networks/networks';
+import { listTopologyVolumes } from '../../../core/docker/volumes/volumes';
+import { DEFAULT_IMAGE } from '../../../core/model/images/official-images';
+import type { MachineFacts } from '../../../core/model/machines';
+import type { AbsentMachine } from '../../../core/model/snapshot';
+import { defaultSpec, type Shape, type Spec } from '../../../core/model/spec';
+import type { Text } from '../../../core/model/text';
+import { freeName } from '../../../core/model/validate-spec';
+import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
+import { needsHostClients } from '../../../core/monitor/reachability';
+import { holderOfPorts, withFreePorts } from '../../../topologies/create/create';
+
+/** The wizard's answers so far. Initially it is what pressing Enter at every step would create. */
+export interface Draft {
+  readonly spec: Spec;
+  /** Set if and only if `spec.auth` is `password`. */
+  readonly password: string | undefined;
+  /** Whether the user has typed that password, as opposed to having it generated. */
+  readonly isPasswordTyped?: boolean;
+  /** The machines of a Swarm that get nodes; all that respond if the user has not chosen. */
+  readonly machines?: readonly string[];
+}
+
+/** The draft that the wizard starts with. Nodes are named after it, so its name must not read like a role. */
+export function firstDraft(taken: readonly string[]): Draft {
+  return {
+    spec: defaultSpec('replication', freeName('demo', taken), ''),
+    password: undefined,
+  };
+}
+
+/**
+ * Changes the draft's shape. Settings that apply to every shape are kept: image, authentication, TLS, persistence,
+ * memory limit, extra configuration lines and the name. Sizes and ports are the new shape's defaults.
+ */
+export function withShape(draft: Draft, shape: Shape): Draft {
+  const { spec } = draft;
+  if (spec.shape === shape) return draft;
+  const fresh = defaultSpec(shape, spec.name, spec.image);
+  const { auth, appRights, tls, persistence, maxmemoryMb, extraConfig } = spec;
+  return {
+    ...draft,
+    spec: {
+      ...fresh,
+      auth,
+      ...(appRights !== undefined && { appRights }),
+      ...(tls && { tls }),
+      persistence,
+      extraConfig,
+      ...(maxmemoryMb !== undefined && { maxmemoryMb }),
+    },
+  };
+}
+
+/** What the wizard looks up while it asks. None of it changes anything. */
+export interface WizardContext {
+  /** From the user's settings. */
+  readonly defaultImage: string;
+  /** The machines that can get nodes; none for a single engine. */
+  readonly machines: readonly string[];
+  readonly absentMachines: readonly AbsentMachine[];
+  readonly machineFacts: readonly MachineFacts[];
+  /** Whether only published ports can be reached from this machine. */
+  readonly needsHostClients: boolean;
+  takenNames(): Promise<readonly string[]>;
+  localImages(): Promise<readonly string[]>;
+  /** Moves the spec's ports up until all are free. @throws Failure if there is no such range */
+  withFreePorts(spec: Spec): Promise<Spec>;
+  /** Names the topology or container that has one of some consecutive ports. */
+  holderOfPorts(first: number, count: number): Promise<Text | undefined>;
+}
+
+/** The context for an engine. @throws Failure if the engine is not responding */
+export async function surroundingsOf(monitor: EngineMonitor): Promise<WizardContext> {
+  const engine = await monitor.connect();
+  const settings = vscode.workspace.getConfiguration('redisTopologyLab');
+  return {
+    defaultImage: settings.get<string>('defaultImage', '').trim() || DEFAULT_IMAGE,
+    machines: engine.machines,
+    absentMachines: engine.absentMachines,
+    machineFacts: engine.machineFacts,
+    needsHostClients: await needsHostClients(monitor),
+    takenNames: () => takenNames(monitor, engine),
+    localImages: () => listLocalImages(engine),
+    withFreePorts: (spec) => withFreePorts({ monitor }, spec),
+    holderOfPorts: (first, count) => holderOfPorts({ monitor }, first, count),
+  };
+}
+
+async function takenNames(monitor: EngineMonitor, engine: Engine): Promise<readonly string[]> {
+  const [containers, networks, volumes] = await Promise.all([
+    listAllContainers(engine),
+    listTopologyNetworks(engine),
+    listTopologyVolumes(engine),
+  ]);
+  return namesInUse({
+    topologies: monitor.store.topologies.map((t) => t.name),
+    // Includes the networks of containers created by others. An unused network with the same name is noticed when ours
+    // is created.
+    networks: [...networks.map((n) => n.name), ...containers.flatMap((c) => c.facts.networkName ?? [])],
+    containers: containers.map((c) => c.facts.name),
+    volumes: volumes.map((v) => v.name),
+  });
+}
+
+/** Existing names on an engine that a new topology must not clash with. */
+interface InUse {
+  readonly topologies: readonly string[];
+  readonly networks: readonly string[];
+  readonly containers: readonly string[];
+  readonly volumes: readonly string[];
+}
+
+/**
+ * Topology names that are not available: those of topologies and networks, and those whose nodes would have the name of
+ * an existing container or volume (`orders-7000` and `orders-sentinel-1` rule out `orders`).
+ */
+export function namesInUse({ topologies, networks, containers, volumes }: InUse): string[] {
+  const owners = [...containers, ...volumes].flatMap((name) => {
+    const owner = /^(.+?)-(?:sentinel-\d+|\d{4,5})$/.exec(name)?.[1];
+    return owner === undefined ? [name] : [name, owner];
+  });
+  return [...new Set([...topologies, ...networks, ...owners])];
+}

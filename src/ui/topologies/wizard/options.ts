@@ -1,0 +1,382 @@
+import { Failure } from '../../../core/model/failure';
+import {
+  dataNodeCount,
+  masterNameOf,
+  type Persistence,
+  type SentinelSpec,
+  type Spec,
+} from '../../../core/model/spec';
+import { type Text, text } from '../../../core/model/text';
+import { extraConfigProblem, specProblems } from '../../../core/model/validate-spec';
+import { misspelling } from '../../../topologies/create/rejected-line';
+import {
+  describeAuth,
+  describeClients,
+  describeExtra,
+  describeMemory,
+  describePersistence,
+  describeSize,
+  describeTime,
+  portRange,
+  sizeOf,
+  specWarnings,
+  summary,
+} from '../../../topologies/create/spec-summary';
+import { localize, t } from '../../core/localize';
+import { settings } from '../../core/settings';
+import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
+import type { Draft, WizardContext } from './draft';
+import { askInTurn, askLine, type Choice, forbid, remarkOn, type Step, warn, wholeNumber } from './prompt';
+
+interface Outcome {
+  readonly draft: Draft;
+  /** False to return to the summary. */
+  readonly create: boolean;
+}
+
+/** Shows every option with its current value until the user creates the topology or goes back. */
+export async function optionsMenu(
+  title: string,
+  context: WizardContext,
+  start: Draft,
+  keep: (draft: Draft) => void,
+): Promise<Outcome> {
+  let draft = start;
+  let last: OptionId | 'create' = 'create';
+  const sequence = { title: t('{0}: Options', title), within: true };
+  for (;;) {
+    const menu: Step<OptionId | 'create'> = (ask, active) =>
+      ask.pick<OptionId | 'create'>({
+        placeholder: t('Select an option to change, or Create'),
+        items: [createItem(draft, context), ...optionItems(draft)],
+        isActive: (value) => value === active,
+      });
+    const chosen: OptionId | 'create' | undefined = await askInTurn(sequence, [menu], last);
+    if (chosen === undefined) return { draft, create: false };
+    if (chosen === 'create') return { draft, create: true };
+    last = chosen;
+    draft = (await askInTurn(sequence, [optionStep(chosen, context)], draft)) ?? draft;
+    keep(draft);
+  }
+}
+
+function optionItems(draft: Draft): Choice<OptionId>[] {
+  return optionRows(draft.spec).map(({ id, label, value }) => ({
+    value: id,
+    label: localize(label),
+    description: localize(value),
+  }));
+}
+
+export type OptionId =
+  | 'firstPort'
+  | 'firstSentinelPort'
+  | 'password'
+  | 'tls'
+  | 'persistence'
+  | 'maxmemoryMb'
+  | 'nodeTimeoutMs'
+  | 'clients'
+  | 'masterName'
+  | 'downAfterMs'
+  | 'failoverTimeoutMs'
+  | 'parallelSyncs'
+  | 'extraConfig';
+
+interface OptionRow {
+  readonly id: OptionId;
+  readonly label: Text;
+  /** The current value. */
+  readonly value: Text;
+}
+
+/** The options for a spec's shape, each with its current value. */
+export function optionRows(spec: Spec): OptionRow[] {
+  return [
+    {
+      id: 'firstPort',
+      label: text('First port'),
+      value: said(portRange(spec.firstPort, dataNodeCount(spec))),
+    },
+    ...sentinelPortRow(spec),
+    {
+      id: 'password',
+      label: text('Password or users'),
+      value: authValue(spec),
+    },
+    { id: 'tls', label: text('TLS'), value: spec.tls ? text('required') : text('none') },
+    { id: 'persistence', label: text('Persistence'), value: describePersistence(spec.persistence) },
+    { id: 'maxmemoryMb', label: text('Memory limit'), value: describeMemory(spec) },
+    ...shapeRows(spec),
+    { id: 'extraConfig', label: text('Configuration lines'), value: describeExtra(spec) },
+  ];
+}
+
+function authValue(spec: Spec): Text {
+  if (spec.auth === 'users') return describeAuth(spec);
+  return spec.auth === 'password' ? text('set') : text('none');
+}
+
+function sentinelPortRow(spec: Spec): OptionRow[] {
+  if (spec.shape !== 'sentinel') return [];
+  const value = said(portRange(spec.firstSentinelPort, spec.sentinels));
+  return [{ id: 'firstSentinelPort', label: text('First sentinel port'), value }];
+}
+
+function shapeRows(spec: Spec): OptionRow[] {
+  switch (spec.shape) {
+    case 'replication':
+      return [];
+    case 'cluster':
+      return [
+        { id: 'nodeTimeoutMs', label: text('Node timeout'), value: said(describeTime(spec.nodeTimeoutMs)) },
+        { id: 'clients', label: text('Clients'), value: describeClients(spec) },
+      ];
+    case 'sentinel':
+      return [
+        { id: 'downAfterMs', label: text('Down after'), value: said(describeTime(spec.downAfterMs)) },
+        {
+          id: 'failoverTimeoutMs',
+          label: text('Failover timeout'),
+          value: said(describeTime(spec.failoverTimeoutMs)),
+        },
+        { id: 'parallelSyncs', label: text('Parallel syncs'), value: said(String(spec.parallelSyncs)) },
+        { id: 'masterName', label: text('Master name'), value: said(masterNameOf(spec)) },
+        { id: 'clients', label: text('Clients'), value: describeClients(spec) },
+      ];
+  }
+}
+
+/** Text that is the same in every language. */
+function said(words: string): Text {
+  return text('{0}', words);
+}
+
+/** The wizard step for an option. */
+export function optionStep(id: OptionId, context: WizardContext): Step<Draft> {
+  switch (id) {
+    case 'firstPort':
+    case 'firstSentinelPort':
+      return portStep(id, context);
+    case 'password':
+      return passwordStep;
+    case 'tls':
+      return tlsStep;
+    case 'clients':
+      return clientsStep;
+    case 'masterName':
+      return masterNameStep;
+    case 'persistence':
+      return persistenceStep;
+    case 'extraConfig':
+      return extraLinesStep;
+    default:
+      return numberStep(id);
+  }
+}
+
+function numberStep(option: NumberOption): Step<Draft> {
+  const optional = option === 'maxmemoryMb';
+  return async (ask, draft) => {
+    const present = numberIn(draft.spec, option);
+    const typed = await ask.line({
+      prompt: localize(promptFor(option)),
+      value: present === undefined ? '' : String(present),
+      validate: (input) => {
+        if (optional && input.trim() === '') return undefined;
+        const n = wholeNumber(input);
+        if (n === undefined) return forbid(text('Enter a whole number.'));
+        return remarkOn(
+          specProblems(withNumber(draft.spec, option, n), []).filter((p) => p.field === option),
+        );
+      },
+    });
+    if (typed === undefined) return undefined;
+    return { ...draft, spec: withNumber(draft.spec, option, wholeNumber(typed)) };
+  };
+}
+
+/** Options whose value is a whole number in the spec. */
+const numberOptions = [
+  'maxmemoryMb',
+  'nodeTimeoutMs',
+  'downAfterMs',
+  'failoverTimeoutMs',
+  'parallelSyncs',
+] as const;
+
+type NumberOption = (typeof numberOptions)[number];
+
+const prompts: Readonly<Record<NumberOption, Text>> = {
+  maxmemoryMb: text('Memory limit of each data node in MB (maxmemory); empty: no limit.'),
+  nodeTimeoutMs: text(
+    'Node timeout in ms: how long a node may be unreachable before the others consider it failed.',
+  ),
+  downAfterMs: text(
+    'Down-after in ms: how long the master may be unreachable before a sentinel considers it down.',
+  ),
+  failoverTimeoutMs: text('Failover timeout in ms: a failed attempt is retried after twice this time.'),
+  parallelSyncs: text('Parallel syncs: how many replicas synchronize with a new master at the same time.'),
+};
+
+function promptFor(option: NumberOption): Text {
+  return prompts[option];
+}
+
+/** The option's value in a spec; undefined if it is not set. */
+function numberIn(spec: Spec, option: NumberOption): number | undefined {
+  const value: unknown = Object.hasOwn(spec, option) ? spec[option as keyof Spec] : undefined;
+  return typeof value === 'number' ? value : undefined;
+}
+
+/** The spec with the option set. Callers only pass options of the spec's own shape. */
+function withNumber(spec: Spec, option: NumberOption, value: number | undefined): Spec {
+  return { ...spec, [option]: value };
+}
+
+const persistenceStep: Step<Draft> = async (ask, draft) => {
+  const persistence = await ask.pick<Persistence>({
+    placeholder: t('How should nodes persist their data?'),
+    items: [
+      {
+        value: 'aof',
+        label: t('Append-only file'),
+        detail: t(
+          'Logs every write and flushes to disk once per second, so at most one second of writes can be lost.',
+        ),
+      },
+      {
+        value: 'rdb',
+        label: t('RDB snapshots'),
+        detail: t('A snapshot every 1 to 15 minutes, depending on the number of writes.'),
+      },
+      {
+        value: 'none',
+        label: t('None'),
+        detail: t('A master loses all its data when it restarts, and its replicas then lose theirs too.'),
+      },
+    ],
+    isActive: (value) => value === draft.spec.persistence,
+  });
+  return persistence && { ...draft, spec: { ...draft.spec, persistence } };
+};
+
+/** Asks for the first port. If a port is taken, the error suggests the next free range. */
+function portStep(field: PortField, context: WizardContext): Step<Draft> {
+  return async (ask, draft) => {
+    const typed = await ask.line({
+      prompt:
+        field === 'firstPort'
+          ? t(
+              'Port of the first node. The other nodes use the next port numbers, both in their containers and on this machine.',
+            )
+          : t('Port of the first sentinel. The other sentinels use the next port numbers.'),
+      value: String(portOf(draft.spec, field)),
+      validate: async (input) => {
+        const port = wholeNumber(input);
+        if (port === undefined) return forbid(text('Enter a whole number.'));
+        const spec = withPort(draft.spec, field, port);
+        return forbid(portProblem(spec, field) ?? (await taken(spec, field, context)));
+      },
+    });
+    if (typed === undefined) return undefined;
+    const port = wholeNumber(typed) ?? portOf(draft.spec, field);
+    return { ...draft, spec: withPort(draft.spec, field, port) };
+  };
+}
+
+async function taken(spec: Draft['spec'], field: PortField, context: WizardContext) {
+  try {
+    const free = portOf(await context.withFreePorts(spec), field);
+    const first = portOf(spec, field);
+    if (free === first) return undefined;
+    const inUse = text('Some of these ports are in use. A free range starts at port {0}.', free);
+    const holder = await context.holderOfPorts(first, free - first);
+    return holder ? text('{0} {1}', inUse, holder) : inUse;
+  } catch (error) {
+    if (error instanceof Failure) return error.what;
+    throw error;
+  }
+}
+
+type PortField = 'firstPort' | 'firstSentinelPort';
+
+function portOf(spec: Spec, field: PortField): number {
+  return field === 'firstSentinelPort' && spec.shape === 'sentinel' ? spec.firstSentinelPort : spec.firstPort;
+}
+
+export function withPort(spec: Spec, field: PortField, port: number): Spec {
+  return { ...spec, [field]: port };
+}
+
+/** What is wrong with a spec's ports, regardless of which ports are in use; undefined if nothing is. */
+export function portProblem(spec: Spec, field: PortField): Text | undefined {
+  if (field === 'firstPort' || spec.shape !== 'sentinel') {
+    return specProblems(spec, []).find((p) => p.field === 'firstPort')?.what;
+  }
+  const { firstSentinelPort: first, sentinels } = spec;
+  if (first < 1024) return text('Enter a port number of at least 1024.');
+  if (first + sentinels - 1 > 65_535) return text('The last port would be above {0}.', 65_535);
+  return overlap(spec)
+    ? text('These ports are used by the data nodes ({0} and up).', spec.firstPort)
+    : undefined;
+}
+
+function overlap(spec: SentinelSpec): boolean {
+  const dataEnd = spec.firstPort + dataNodeCount(spec);
+  return spec.firstSentinelPort < dataEnd && spec.firstPort < spec.firstSentinelPort + spec.sentinels;
+}
+
+/** Lets the user add, edit and delete lines for the data nodes' configuration file. */
+const extraLinesStep: Step<Draft> = async (ask, draft) => {
+  let lines = draft.spec.extraConfig;
+  for (;;) {
+    const present = lines;
+    const picked = await ask.pick<number>({
+      placeholder: t('Lines added to every data node’s configuration file'),
+      items: [...present.map(lineItem), addItem(present.length), doneItem()],
+      isActive: (value) => value === (present.length === 0 ? 0 : DONE),
+    });
+    // Each line was validated when it was entered, so going back counts as done.
+    const chosen = picked ?? DONE;
+    if (chosen === DONE) return { ...draft, spec: { ...draft.spec, extraConfig: lines } };
+    const typed = await askDirective(ask.title, present[chosen] ?? '');
+    if (typed !== undefined) lines = withLine(present, chosen, typed);
+  }
+};
+
+const DONE = -1;
+
+/** Replaces or appends a line; an empty one deletes it. */
+function withLine(lines: readonly string[], at: number, line: string): readonly string[] {
+  const trimmed = line.trim();
+  return [...lines.slice(0, at), ...(trimmed === '' ? [] : [trimmed]), ...lines.slice(at + 1)];
+}
+
+const lineItem = (line: string, value: number): Choice<number> => ({ value, label: line });
+
+const addItem = (value: number): Choice<number> => ({ value, label: `$(add) ${t('Add a line…')}` });
+
+const doneItem = (): Choice<number> => ({ value: DONE, label: `$(check) ${t('Done')}` });
+
+function askDirective(title: string, present: string): Promise<string | undefined> {
+  return askLine(title, {
+    prompt: t('A directive and its value, such as hz 20. Leave it empty to delete the line.'),
+    value: present,
+    validate: (typed) => forbid(extraConfigProblem(typed)) ?? warn(misspelling(typed)),
+  });
+}
+
+/** The item that finishes the wizard. It describes the topology and warns of unwise settings. */
+export function createItem({ spec, machines }: Draft, context: WizardContext): Choice<'create'> {
+  const { publishOn } = settings.containers();
+  const warnings = specWarnings(spec, publishOn, machines ?? context.machines).map(
+    (what) => `$(warning) ${localize(what)}`,
+  );
+  return {
+    value: 'create',
+    label: `$(rocket) ${t('Create {0}', spec.name)}`,
+    description: [localize(describeSize(sizeOf(spec))), ...warnings].join(' '),
+    detail: localize(summary(spec)),
+  };
+}

@@ -7,12 +7,12 @@ on:
   pull_request:
     paths:
       - src/drills/programs/advice/**
-      - test/engine/programs/catalog/**
+      - test/engine/drills/programs/catalog/**
   push:
     branches: [main]
     paths:
       - src/drills/programs/advice/**
-      - test/engine/programs/catalog/**
+      - test/engine/drills/programs/catalog/**
   workflow_dispatch:
 
 permissions:

@@ -37,12 +37,12 @@ jobs:
       - run: npm test -- engine --on docker --strict
       - name: Test the main job, from the installed package
         if: ${{ !cancelled() }}
-        run: npm run test:release -- engine engine/machines/main-job.test.ts --on docker --strict
+        run: npm run test:release -- engine engine/cli/machines/main-job.test.ts --on docker --strict
       - name: Test the modules that the image loads
         if: ${{ !cancelled() && startsWith(matrix.image, 'redis:') }}
         env:
           LAB_MODULES_IMAGE: ${{ matrix.image }}
-        run: npm run test:all -- engine engine/modules/ --on docker --strict
+        run: npm run test:all -- engine engine/topologies/modules/ --on docker --strict
       - if: always()
         uses: actions/upload-artifact@v4
         with:

@@ -109,7 +109,7 @@ const OTHERS: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^webview-ui\//, ['test/page/']],
   [
     /^(src|test\/lab)\/.*\b(kubernetes|pods|addresse[sd]|sources|repair-commands)\b/,
-    ['test/kubernetes/', 'test/engine/update/kubernetes'],
+    ['test/kubernetes/', 'test/engine/core/stored/kubernetes'],
   ],
   [/^src\/known-passwords\.ts$/, pathsOf('secrets/')],
   [/^src\/time-limits\.ts$/, pathsOf('lock/ cli/busy-machine create/engine-away create/routes')],
@@ -118,7 +118,7 @@ const OTHERS: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^docs\/bitnami\.md$/, pathsOf('export/bitnami-page')],
   [/^docs\/(ci|library)\.md$/, pathsOf('cli/package')],
   [/^(package(-lock)?\.json|scripts\/(build|package))/, pathsOf('cli/package')],
-  [/^(scripts\/test|test\/lab\/|vitest\.config)/, ['test/unit/runner/', ...pathsOf('runner/')]],
+  [/^(scripts\/test|test\/lab\/|vitest\.config)/, ['test/unit/project/runner/', ...pathsOf('runner/')]],
 ];
 
 /** The long tests that guard a file of the project, as beginnings of their paths. */

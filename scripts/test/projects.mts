@@ -11,8 +11,8 @@ export const PROJECT_FILES = {
   // What holds on Docker holds on the built-in engine.
   'built-in': [
     'test/built-in/**/*.test.ts',
-    'test/engine/docker/{containers,events,exec,networks,uploads}.test.ts',
-    'test/engine/create/create.test.ts',
+    'test/engine/core/docker/{containers,events,exec,networks,uploads}.test.ts',
+    'test/engine/topologies/create/create.test.ts',
   ],
   start: ['test/start/**/*.test.ts'],
   endurance: ['test/endurance/**/*.test.ts'],

@@ -2,7 +2,7 @@
  * The built-in engine. Where no container engine can run, as in a plain container or a CI job, it serves the part of
  * Docker's API that Topology Lab uses on a Unix socket and runs the real servers of the images as ordinary processes.
  * `src/core/docker` talks to it through dockerode, as to any engine, and so does the `docker` command; the tests in
- * `test/engine/docker` hold for both kinds of engine.
+ * `test/engine/core/docker` hold for both kinds of engine.
  *
  * It needs util-linux, and runs as root with the capabilities of a Docker container. Without them, it needs Perl and
  * `proot`, under which servers are about four times slower.

@@ -19,7 +19,7 @@ import { builtInSocket, removeBuiltInEngine } from '../../src/core/docker/connec
 import { inspectContainer, startContainer, stopContainer } from '../../src/core/docker/containers/containers';
 import { exec } from '../../src/core/docker/exec/exec';
 import { readFile } from '../../src/core/docker/files/files';
-import { type Lab, openLab } from '../engine/docker/lab';
+import { type Lab, openLab } from '../engine/core/docker/lab';
 import { describeRows, forRelease } from '../fixtures/variants';
 import { BUILT_IN_COMMAND, useBuiltInEngine } from '../lab/built-in-engine';
 import { findProgram, installPackages } from '../lab/debian';

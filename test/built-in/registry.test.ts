@@ -10,7 +10,7 @@ import { readFile } from '../../src/core/docker/files/files';
 import { packFiles } from '../../src/core/docker/files/tar';
 import { inspectImage } from '../../src/core/docker/images/images';
 import { pullImage } from '../../src/core/docker/images/pull-image';
-import { type Lab, openLab } from '../engine/docker/lab';
+import { type Lab, openLab } from '../engine/core/docker/lab';
 
 const digestOf = (content: Buffer | string): string =>
   `sha256:${createHash('sha256').update(content).digest('hex')}`;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startContainer } from '../../src/core/docker/containers/containers';
 import { exec } from '../../src/core/docker/exec/exec';
-import { openLab } from '../engine/docker/lab';
+import { openLab } from '../engine/core/docker/lab';
 import { BUILT_IN_COMMAND, useBuiltInEngine } from '../lab/built-in-engine';
 import { programOf } from '../lab/engines/program';
 import { freePort } from '../lab/free-port';

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startContainer } from '../../src/core/docker/containers/containers';
-import { type Lab, openLab } from '../engine/docker/lab';
+import { type Lab, openLab } from '../engine/core/docker/lab';
 import { freePort } from '../lab/free-port';
 
 let lab: Lab;

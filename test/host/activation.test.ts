@@ -8,7 +8,7 @@ interface Manifest {
 }
 
 describe('activation', () => {
-  // `npm run bench -- activation` measures its time; test/unit/package limits how much it loads.
+  // `npm run bench -- activation` measures its time; test/unit/project/package limits how much it loads.
   it('follows the opening of a Compose file, and touches no engine', async () => {
     const extension = extensionUnderTest();
     assert.equal(extension.isActive, false, 'nothing has asked for it yet');

@@ -1,6 +1,6 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { endPrograms, startPrograms } from '../engine/programs/run-program';
+import { endPrograms, startPrograms } from '../engine/drills/programs/run-program';
 import { quickFailover } from '../fixtures/fixture';
 import { Dashboard } from './dashboard';
 import { DrillSummary } from './drill-summary';

@@ -6,7 +6,7 @@ import {
   clusterCheck,
   replicationByAddress,
   sentinelsOnTheHost,
-} from '../engine/exercise/write-up';
+} from '../engine/learn/exercises/write-up';
 import { ByHand, ports } from '../fixtures/by-hand';
 import { Dashboard } from './dashboard';
 import { type JourneyContext, journey } from './journey';

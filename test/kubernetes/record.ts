@@ -10,7 +10,7 @@ import type { Namespace } from './namespace';
 
 const UNREAD = ['managedFields', 'tolerations', 'annotations', 'volumeMounts', 'env', 'counters', 'log'];
 
-/** With LAB_RECORD=1, keeps what the pods and their servers say for the quick tests in test/unit/kubernetes. */
+/** With LAB_RECORD=1, keeps what the pods and their servers say for the quick tests in test/unit/diagnosis/kubernetes. */
 export async function record(ns: Namespace, name: string): Promise<void> {
   if (!process.env.LAB_RECORD) return;
   const monitor = new AddressMonitor({ log: testLog });
@@ -37,7 +37,7 @@ export async function record(ns: Namespace, name: string): Promise<void> {
   monitor.dispose();
   const json = JSON.stringify(recorded, (key, value) => (UNREAD.includes(key) ? undefined : value), 2);
   writeFileSync(
-    join(projectDir, 'test/unit/kubernetes/recorded', `${name}.json`),
+    join(projectDir, 'test/unit/diagnosis/kubernetes/recorded', `${name}.json`),
     `${json.replaceAll(ns.name, 'shop')}\n`,
   );
 }

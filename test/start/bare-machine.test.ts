@@ -51,7 +51,7 @@ test('on a bare Debian 13, the whole of npm test passes as root', LONG, async ()
 test('in a bare Debian 12 container, npm test installs what a browser and servers need', LONG, async () => {
   const { run } = await newMachine(12, 'root in a container', 'test');
   const { code, output } = await run(
-    `${runTests} -- page/security engine/docker/exec engine/connection-code`,
+    `${runTests} -- page/security engine/core/docker/exec engine/topologies/connection-code`,
   );
   expect(code, output).toBe(0);
   expect(output).toContain('the built-in engine is running');

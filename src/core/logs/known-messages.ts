@@ -110,7 +110,7 @@ export const DAMAGED_AOF: KnownMessage = {
   ),
 };
 
-/** Why a container exits, the most specific first. Add a sample of each new message to `test/unit/findings/logs.test.ts`. */
+/** Why a container exits, the most specific first. Add a sample of each new message to `test/unit/diagnosis/findings/logs.test.ts`. */
 export const FATAL_MESSAGES: readonly KnownMessage[] = [
   {
     pattern: /cluster-bus-port-protected-mode is enabled/,

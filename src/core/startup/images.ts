@@ -1,4 +1,4 @@
-/** What the usual images do before their server starts. test/engine/startup compares this with their real scripts. */
+/** What the usual images do before their server starts. test/engine/core/startup compares this with their real scripts. */
 
 export type Product = 'redis' | 'valkey';
 

@@ -20,7 +20,7 @@ import { removeLeftovers } from '../../../src/topologies/temporary/run-cleanup';
 import { createTemporary } from '../../../src/topologies/temporary/temporary-topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';
-import { Typist } from '../console/typist';
+import { Typist } from '../learn/console/typist';
 
 const fixture = new Fixture();
 const app = applicationOn(fixture.monitor, 'a job', '1.4.0');

@@ -5,7 +5,7 @@ import { KNOWN_SETTINGS } from '../../../src/core/model/config/known-settings';
 import { ensureImages } from '../../lab/images';
 import { inImage, PROBED_IMAGES, settingsOf, unite } from '../../lab/probe-settings';
 import { pickOne, randomNumbers } from '../../lab/random';
-import { compose, linterOf, MASTER_AT, SUBNET, server } from '../../unit/lint/project';
+import { compose, linterOf, MASTER_AT, SUBNET, server } from '../../unit/compose/lint/project';
 
 function lint(image: string, conf: string) {
   const isSentinel = conf.includes('sentinel monitor') || conf.includes('port 26379');

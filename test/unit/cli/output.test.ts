@@ -6,7 +6,7 @@ import { render, text } from '../../../src/core/model/text';
 import { userAction } from '../../../src/core/model/user-actions';
 import { StrategyNeeded } from '../../../src/diagnosis/repair/plans/strategy';
 import { readText, sourceFiles } from '../../fixtures/offline/project-files';
-import { templateCalls } from '../manifest/templates';
+import { templateCalls } from '../project/manifest/templates';
 
 test('advice names an action as each entry point calls it, also after it was stored', () => {
   const advice = text('{0}', text('Promote a replica with {0}', userAction('failover')));

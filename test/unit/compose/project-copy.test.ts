@@ -2,7 +2,7 @@ import { realpathSync, symlinkSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { withScratchProject } from '../../../src/compose/projects/scratch-project';
 import { silentLog } from '../../../src/core/model/log';
-import { Folder } from '../lint/folder';
+import { Folder } from './lint/folder';
 
 test('a resolved path leads back from a temporary folder behind a link', { tags: ['posix'] }, async () => {
   const folder = new Folder({ 'real/keep': '' });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeEvidence } from '../../../src/core/model/observed/evidence';
 import { config } from '../../fixtures/offline/broken';
-import { fixed } from '../lint/project';
+import { fixed } from './lint/project';
 import { compose, nextStart, patched, problemsOf, service } from './project';
 
 const FOLLOWS = 'command: redis-server --replicaof master 6379 --requirepass adminpw1';

@@ -14,7 +14,7 @@ export function explainDirective(line: string): Text | undefined {
   return /^(search|ts|bf|cf|vset)-|\./.test(directive) ? text('A setting of a module.') : undefined;
 }
 
-/** Each must be true for every value of its directive. `test/engine/report` names the directives that are missing. */
+/** Each must be true for every value of its directive. `test/engine/diagnosis/reports` names the directives that are missing. */
 const MEANINGS: Readonly<Record<string, Text>> = {
   port: text('The port for connections without TLS; 0 turns it off.'),
   bind: text('The addresses on which the server accepts connections.'),

@@ -28,7 +28,7 @@ import {
 } from './frameworks';
 import { SPRING_BOOT } from './spring-boot-advice';
 
-// Reports, docs/client-libraries.md and the tests in test/engine/programs/catalog all come from these two lists.
+// Reports, docs/client-libraries.md and the tests in test/engine/drills/programs/catalog all come from these two lists.
 
 export const FRAMEWORKS: readonly Framework[] = [
   BULLMQ,

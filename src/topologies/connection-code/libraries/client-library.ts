@@ -33,7 +33,7 @@ export interface CatalogEntry {
    * commands.
    */
   readonly signs?: { readonly name?: RegExp; readonly command?: RegExp };
-  /** The tests in test/engine/programs/catalog run each of these cures. Reports mark all other code as untested. */
+  /** The tests in test/engine/drills/programs/catalog run each of these cures. Reports mark all other code as untested. */
   readonly tested?: {
     readonly version: string;
     readonly cures: readonly FailureKind[];

@@ -1,0 +1,43 @@
+import { writeSync } from 'node:fs';
+import { createApplication } from '../../../../src/cli/core/application';
+import { listBackups } from '../../../../src/core/docker/volumes/volumes';
+import { silentLog } from '../../../../src/core/model/log';
+import { NEVER } from '../../../../src/core/model/operation-context';
+import { render, type Text } from '../../../../src/core/model/text';
+import { restoreTopology } from '../../../../src/topologies/backup/backup';
+import { selectBackup } from '../../../../src/topologies/backup/propose-restore';
+import { setUpTopology } from '../../../../src/topologies/create/create';
+import { readTopology } from '../../../../src/topologies/find-topologies';
+
+/**
+ * Another process, which gets no further than a given step.
+ * - `create STEP SPEC` is killed at that step.
+ * - `restore STEP TOPOLOGY BACKUP` prints a line after that step, and waits there, alive and holding its lease.
+ */
+async function main([job, lastStep = '', subject = '', backup = '']: readonly string[]): Promise<void> {
+  const app = createApplication({}, silentLog);
+  const isLast = (what: Text): boolean => render(what).includes(lastStep);
+  if (job === 'create') {
+    const step = (what: Text) => isLast(what) && process.kill(process.pid, 'SIGKILL');
+    await setUpTopology(app, JSON.parse(subject), undefined, { signal: NEVER, step });
+  } else {
+    const topology = await readTopology(app, subject);
+    const { saved } = await listBackups(await app.monitor.connect());
+    let isThere = false;
+    await restoreTopology(app, selectBackup(saved, backup), topology, {
+      signal: NEVER,
+      step(what) {
+        isThere ||= isLast(what);
+      },
+      async proveLock() {
+        if (!isThere) return;
+        writeSync(1, 'waiting\n');
+        // Ends with the test, should that be killed.
+        await new Promise(() => process.stdin.resume().on('end', () => process.exit(1)));
+      },
+    });
+  }
+  throw new Error(`there was no step "${lastStep}"`);
+}
+
+void main(process.argv.slice(2));

@@ -1,0 +1,175 @@
+import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
+import type { TimelineEntry } from '../../../../src/core/activity/entry';
+import { Timelines } from '../../../../src/core/activity/timelines';
+import type { EngineEvent } from '../../../../src/core/docker/events';
+import { topologyHealth } from '../../../../src/core/model/health/topology-health';
+import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { render } from '../../../../src/core/model/text';
+import { observedRole } from '../../../../src/core/model/topology';
+import { ReplicationHistory } from '../../../../src/core/monitor/history/history-recorder';
+import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import {
+  killNodes,
+  pauseNodes,
+  startNodes,
+  unpauseNodes,
+} from '../../../../src/topologies/start-stop/lifecycle';
+import { Fixture, node, work } from '../../../fixtures/fixture';
+import { onServers } from '../../../fixtures/variants';
+
+const fixture = new Fixture();
+afterAll(() => fixture.dispose());
+
+let timelines: Timelines;
+let history: ReplicationHistory;
+beforeEach(() => {
+  timelines = new Timelines(fixture.monitor);
+  history = new ReplicationHistory(fixture.monitor.store, fixture.monitor.now);
+});
+afterEach(() => {
+  timelines.dispose();
+  history.dispose();
+});
+
+const words = (entry: TimelineEntry | undefined) => (entry?.steps ?? []).map((s) => render(s.what));
+const failovers = (id: string) => timelines.latest(id, 200).filter((e) => e.kind === 'failover');
+
+/** That the steps that match come in this order. */
+function expectOrder(steps: readonly string[], patterns: readonly RegExp[]): void {
+  const places = patterns.map((p) => steps.findIndex((s) => p.test(s)));
+  expect(places, `${steps.join('\n')}`).not.toContain(-1);
+  expect(places, `${steps.join('\n')}`).toEqual([...places].sort((a, b) => a - b));
+}
+
+async function eventually<T>(look: () => T | undefined | false, withinMs: number, what: string): Promise<T> {
+  for (const end = Date.now() + withinMs; ; ) {
+    const found = look();
+    if (found) return found;
+    if (Date.now() > end) throw new Error(`not within ${withinMs} ms: ${what}`);
+    await new Promise((r) => setTimeout(r, 10));
+  }
+}
+
+const listenersOf = async (sentinel: NodeSnapshot): Promise<number> =>
+  String(await fixture.run(sentinel, 'CLIENT', 'LIST')).match(/ psub=2 /g)?.length ?? 0;
+
+/** The connections to the sentinels are made when somebody looks, and what they publish before that is missed. */
+async function sentinelsAreHeard({ nodes }: TopologySnapshot): Promise<void> {
+  for (const sentinel of nodes.filter(({ intended }) => intended === 'sentinel'))
+    await expect.poll(() => listenersOf(sentinel)).toBe(1);
+}
+
+onServers('redis:7.0', (image) => {
+  test('sentinel: a killed master is one failover, whose steps stand in their order', async () => {
+    // Long enough for every replica to follow, which is one of the steps.
+    const timeouts = { downAfterMs: 2000, failoverTimeoutMs: 20_000 };
+    const t = await fixture.create(await fixture.spec('sentinel', image, timeouts));
+    await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
+    const old = node(t, (n) => observedRole(n) === 'master');
+    await sentinelsAreHeard(t);
+    await killNodes(fixture.monitor, [old.id], work());
+    // If none of them wins the vote at once, they wait for twice the failover timeout.
+    await eventually(() => words(failovers(t.id)[0]).some((w) => /complete/.test(w)), 80_000, 'complete');
+    const killed = failovers(t.id);
+    expect(killed.length).toBe(1);
+    const entry = killed[0];
+    expect(entry && render(entry.what)).toMatch(
+      new RegExp(`^${old.name} → .*: a new master after [\\d.]+ m?s$`),
+    );
+    expectOrder(words(entry), [
+      new RegExp(`^${old.name} was killed \\(exit code 137\\)$`),
+      // The third may hear of the new master before it has missed the old one.
+      /^(sentinel-\d, sentinel-\d|All sentinels): .* is down \(no reply for 2 s\)$/,
+      /^enough sentinels agree /,
+      /voted for sentinel-\d to lead the failover \(epoch \d\)$/,
+      /^sentinel-\d: leads/,
+      /is chosen: 0 B behind/,
+      /is master$/,
+      /clients are notified/,
+      / follows/,
+      /complete/,
+    ]);
+    expect(entry?.steps?.[0]?.offsetMs).toBe(0);
+    const promoted = entry?.steps?.find(
+      (s) => / is master$/.test(render(s.what)) && !/waiting/.test(render(s.what)),
+    );
+    expect(promoted?.offsetMs).toBeGreaterThan(0);
+
+    await startNodes(fixture.monitor, [old.id], work());
+    await fixture.see(t.id, 'healthy again', 60_000, (s) => topologyHealth(s).level === 'ok');
+    expect(failovers(t.id).length).toBe(1);
+    const curves = history.read(t.id);
+    const replica = node(fixture.get(t.id), (n) => observedRole(n) === 'replica' && n.id !== old.id);
+    expect(curves[replica.id]?.lagBytes?.at.length).toBeGreaterThan(5);
+    await removeTopology(fixture.monitor, t.id, work());
+  }, 180_000);
+
+  test('cluster: a killed master is one failover, as the nodes tell it', { tags: ['release'] }, async () => {
+    const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 2000 }));
+    await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
+    const old = node(t, (n) => observedRole(n) === 'master');
+    await killNodes(fixture.monitor, [old.id], work());
+    await eventually(
+      () => words(failovers(t.id)[0]).some((w) => /5461 slots \(0–5460\)|slots/.test(w)),
+      20_000,
+      'slots moved',
+    );
+    const [entry, ...others] = failovers(t.id);
+    expect(others).toEqual([]);
+    expect(entry && render(entry.what)).toMatch(new RegExp(`^${old.name} → .*: a new master after`));
+    expectOrder(words(entry), [
+      new RegExp(`^${old.name} was killed`),
+      new RegExp(`^a majority of the masters agree that ${old.name} is down`),
+      /is master, epoch \d+$/,
+      /→ .*: \d+ slots \(/,
+    ]);
+    await removeTopology(fixture.monitor, t.id, work());
+  });
+});
+
+test('what the engine and the sentinels tell is there at once', async () => {
+  const t = await fixture.create(await fixture.spec('sentinel', 'redis:7.0'));
+  await fixture.see(t.id, 'healthy', 10_000, (s) => topologyHealth(s).level === 'ok');
+  await sentinelsAreHeard(t);
+  const late: number[] = [];
+  const seen = new Map<string, number>();
+  const end = timelines.onChange(() => {
+    for (const e of timelines.latest(t.id, 10)) {
+      const key = `${e.id} ${render(e.what)}`;
+      if (seen.has(key)) continue;
+      seen.set(key, Date.now());
+      if (e.kind === 'engine') late.push(Date.now() - e.at);
+    }
+  });
+  const events: EngineEvent[] = [];
+  const endEvents = fixture.monitor.onEvent((e) => events.push(e));
+  const replica = node(t, (n) => observedRole(n) === 'replica');
+  const told = (what: string) => () =>
+    timelines.latest(t.id, 20).filter((e) => render(e.what) === `${replica.name} ${what}`).length;
+  // The bound is for a machine that is not busy with other tests: the best of a few counts, and none may be lost.
+  for (let round = 1; round <= 4; round++) {
+    await pauseNodes(fixture.monitor, [replica.id], work());
+    await eventually(() => told('paused')() === round, 3000, 'paused');
+    await unpauseNodes(fixture.monitor, [replica.id], work());
+    await eventually(() => told('unpaused')() === round, 3000, 'unpaused');
+  }
+  expect(Math.min(...late)).toBeLessThan(300);
+  expect(events.length).toBeGreaterThan(1);
+  // A sentinel publishes a word that nobody has words for: from there to the timeline.
+  const sentinel = node(t, (n) => n.intended === 'sentinel');
+  await fixture.run(sentinel, 'SENTINEL', 'SET', t.name, 'down-after-milliseconds', '15000');
+  await fixture.run(sentinel, 'SENTINEL', 'RESET', t.name);
+  await eventually(
+    () => timelines.latest(t.id, 30).some((e) => /resets what it knows about/.test(render(e.what))),
+    10_000,
+    'reset is told',
+  );
+  end();
+  endEvents();
+
+  // Nobody looks: nothing is listening either.
+  expect(await listenersOf(sentinel)).toBe(1);
+  fixture.monitor.attention('test', undefined);
+  await expect.poll(() => listenersOf(sentinel)).toBe(0);
+  await removeTopology(fixture.monitor, t.id, work());
+});

@@ -1,0 +1,163 @@
+import { expect, onTestFinished } from 'vitest';
+import { readLogTail } from '../../../../src/core/docker/containers/logs';
+import { parseLog } from '../../../../src/core/logs/parse-log';
+import { topologyHealth } from '../../../../src/core/model/health/topology-health';
+import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../../../src/core/model/spec';
+import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { failOver, proposeFailover } from '../../../../src/topologies/failover/failover';
+import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { AppFixture } from '../../../fixtures/app-fixture';
+import { succeed } from '../../../fixtures/command-line';
+import { node, quickFailover, work } from '../../../fixtures/fixture';
+import { forRelease, testRows } from '../../../fixtures/variants';
+import { type Fact, leftOpen, misplaced, misreported, printed } from './true-record';
+
+const lab = new AppFixture();
+const { app } = lab;
+
+/** Enough for a split vote and for TILT mode on a busy machine, ms. */
+const PATIENCE_MS = 180_000;
+
+const SETTINGS: Readonly<Record<Shape, Partial<Spec>>> = {
+  replication: {},
+  sentinel: quickFailover(3000),
+  cluster: { nodeTimeoutMs: 2000 },
+};
+
+type Place = 'window' | 'command line';
+
+interface Move {
+  readonly action: 'failover' | 'kill' | 'pause';
+  readonly role: 'master' | 'replica';
+  readonly place: Place;
+}
+
+const MOVES: readonly Move[] = (['window', 'command line'] as const).flatMap((place): Move[] => [
+  { action: 'failover', role: 'replica', place },
+  { action: 'kill', role: 'master', place },
+  { action: 'pause', role: 'master', place },
+  { action: 'kill', role: 'replica', place },
+  { action: 'pause', role: 'replica', place },
+]);
+
+/** Chooses the same for the same seed. */
+function chooser(seed: number): <T>(from: readonly T[]) => T {
+  let state = seed;
+  return (from) => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
+    const chosen = from[(state >>> 16) % from.length];
+    if (chosen === undefined) throw new Error('nothing to choose from');
+    return chosen;
+  };
+}
+
+async function act(
+  name: 'kill' | 'pause' | 'start' | 'unpause',
+  id: string,
+  victim: NodeSnapshot,
+  place: Place,
+): Promise<void> {
+  const topology = lab.get(id);
+  if (place === 'command line') await succeed(name, id, victim.name);
+  else
+    await actOnNodes(app, name, [{ node: node(topology, (one) => one.id === victim.id), topology }], work());
+}
+
+async function promote(id: string, replica: NodeSnapshot, place: Place): Promise<void> {
+  if (place === 'command line') await succeed('failover', id, replica.name, '--yes');
+  else await proposeFailover(app, lab.get(id), { node: replica.name, mayPromote: true }).run(work());
+}
+
+/** Makes the window stand still, as on a busy machine. What arrives meanwhile is read in any order. */
+const standStill = (ms: number): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
+const isHealthy = (topology: TopologySnapshot): boolean => topologyHealth(topology).level === 'ok';
+
+async function play(id: string, { action, role, place }: Move, choose: ReturnType<typeof chooser>) {
+  const { nodes, shape } = await lab.monitor.query(id, { retry: true });
+  const victim = choose(nodes.filter((one) => observedRole(one) === role));
+  const others = nodes.filter((one) => one !== victim && one.shard === victim.shard);
+  if (action === 'failover') {
+    if (place === 'window') await failOver(app, lab.get(id), victim.id, work());
+    else await succeed('failover', id, victim.name);
+    return;
+  }
+  await act(action, id, victim, place);
+  // Reads the command line's entry now, and not at a random time within the next seconds.
+  await app.sessions.main.flush();
+  if (role === 'master' && shape === 'replication') await promote(id, choose(others), place);
+  else standStill(choose([0, 2500, 5000]));
+  if (role === 'master')
+    await lab.see(id, 'a new master', PATIENCE_MS, (now) =>
+      now.nodes.some((one) => others.some((other) => other.id === one.id) && observedRole(one) === 'master'),
+    );
+  await act(action === 'kill' ? 'start' : 'unpause', id, victim, choose(['window', 'command line'] as const));
+}
+
+async function logsOf({ nodes }: TopologySnapshot): Promise<Fact[]> {
+  const facts: Fact[] = [];
+  for (const one of nodes) {
+    const lines = (await readLogTail(await lab.engine(), containerOf(one).id, 10_000)).split('\n');
+    for (const { at = 0, message } of lines.flatMap((line) => parseLog(line)))
+      facts.push({ node: one.name, at, message });
+  }
+  return facts;
+}
+
+testRows<[Shape, number, number]>([
+  ['sentinel', 11, 1],
+  ['cluster', 4, 1],
+  ['replication', 12, 2],
+  forRelease(['sentinel', 2, 10]),
+  forRelease(['sentinel', 3, 10]),
+  forRelease(['cluster', 2, 10]),
+  forRelease(['cluster', 3, 10]),
+  forRelease(['replication', 2, 10]),
+  forRelease(['replication', 3, 10]),
+])(
+  '%s, seed %i: the activity agrees with the logs after a killed master and %i random moves',
+  async (shape, seed, count) => {
+    const { id } = await lab.create(await lab.spec(shape, 'redis:8.0', SETTINGS[shape]));
+    const settled = () => lab.see(id, 'healthy', PATIENCE_MS, isHealthy);
+    await settled();
+    for (const sentinel of lab.get(id).nodes.filter(({ intended }) => intended === 'sentinel'))
+      await expect
+        .poll(() => lab.run(sentinel, 'CLIENT', 'LIST'), { timeout: PATIENCE_MS })
+        .toMatch(/ psub=2/);
+    const since = Date.now();
+    const events: Fact[] = [];
+    onTestFinished(
+      lab.monitor.onEvent(({ topology, node: name = '', at, action }) => {
+        if (topology === id) events.push({ node: name, at, message: action });
+      }),
+    );
+
+    const choose = chooser(seed);
+    const moves: Move[] = [];
+    while (moves.length < count) moves.push(choose(MOVES.filter((move) => !moves.includes(move))));
+    moves.push({ action: 'kill', role: 'master', place: 'command line' });
+    for (const move of moves) {
+      await play(id, move, choose);
+      await lab.monitor.query(id, { relist: true });
+      await settled();
+    }
+
+    const entries = () => app.timeline.latest(id, 2000).filter(({ at }) => at >= since);
+    const faults = async (): Promise<string[]> => {
+      await app.sessions.main.flush();
+      const facts = [...events, ...(await logsOf(lab.get(id)))].filter(({ at }) => at >= since);
+      facts.sort((a, b) => a.at - b.at);
+      const found = [
+        ...misplaced(entries(), facts),
+        ...leftOpen(entries()),
+        ...misreported(entries(), facts),
+      ];
+      return found.length > 0 ? [...found, JSON.stringify(moves), printed(entries())] : [];
+    };
+    await expect.poll(faults, { timeout: 20_000, interval: 1000 }).toEqual([]);
+    await removeTopology(lab.monitor, id, work());
+  },
+  1_200_000,
+);

@@ -1,0 +1,32 @@
+import { homedir } from 'node:os';
+import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { errorMessage } from '../../../../src/core/model/failure';
+import { render } from '../../../../src/core/model/text';
+import { applicationOn, createMonitor } from '../../../../src/features';
+import { failOver } from '../../../../src/topologies/failover/failover';
+import { testLog } from '../../../lab/test-log';
+
+/** A window that fails over a topology and stops at a given step until the test lets it continue. */
+async function main([id = '', replica = '', atStep = '']: readonly string[]): Promise<void> {
+  const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
+  const monitor = createMonitor({ endpoint, log: testLog });
+  await monitor.refresh();
+  const topology = await monitor.askAll(id);
+  if (!topology) throw new Error('no such topology');
+  await failOver(applicationOn(monitor, 'the first window', '1.0.0'), topology, replica, {
+    signal: new AbortController().signal,
+    step(what) {
+      const step = render(what);
+      process.stdout.write(`${step}\n`);
+      if (step.includes(atStep)) process.kill(process.pid, 'SIGSTOP');
+    },
+  });
+}
+
+main(process.argv.slice(2)).then(
+  () => process.stdout.write('done\n'),
+  (error: unknown) => {
+    process.stdout.write(`${errorMessage(error)}\n`);
+    process.exit(1);
+  },
+);

@@ -1,0 +1,22 @@
+import { parseServerUrl } from '../../../../src/core/model/addresses/server-url';
+import { AddressMonitor } from '../../../../src/diagnosis/addresses/address-monitor';
+import { findByAddress } from '../../../../src/diagnosis/addresses/watch-address';
+import { Diagnostics } from '../../../../src/diagnosis/evidence/diagnostics';
+import { type Diagnosis, diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
+import { testLog } from '../../../lab/test-log';
+
+/** What `status` finds at an address, but in this process, where a test can answer name lookups. */
+export async function diagnoseAt(address: string, password?: string): Promise<Diagnosis> {
+  const monitor = new AddressMonitor({ log: testLog });
+  const diagnostics = new Diagnostics(monitor);
+  const entry = { ...parseServerUrl(address).url, allowed: 'all' as const };
+  const operation = { signal: new AbortController().signal, step() {} };
+  try {
+    const survey = await findByAddress(monitor, { entry, logins: password ? [{ password }] : [] }, operation);
+    monitor.show(survey);
+    return await diagnoseTopology({ diagnostics }, survey.id);
+  } finally {
+    diagnostics.dispose();
+    monitor.dispose();
+  }
+}

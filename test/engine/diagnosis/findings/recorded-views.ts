@@ -1,0 +1,136 @@
+import { vi } from 'vitest';
+import type { Application } from '../../../../src/core/application';
+import { isAlarm } from '../../../../src/core/model/health/shown-state';
+import { render } from '../../../../src/core/model/text';
+import { PageFeed } from '../../../../src/ui/core/panel/page-feed';
+import { StatusBar } from '../../../../src/ui/core/status-bar';
+import { topRows } from '../../../../src/ui/core/tree/top-rows';
+import type { Row } from '../../../../src/ui/core/tree/topology-rows';
+import type { Child } from '../../../../webview-ui/rendering/elements';
+import { makeScene, type PageActions } from '../../../../webview-ui/state/scene';
+import { LOADING, receive } from '../../../../webview-ui/state/state';
+import { readView } from '../../../../webview-ui/state/view-state';
+import { statusBarItems } from '../../../fixtures/offline/fake-vscode';
+
+export interface Shown {
+  readonly view: 'tree' | 'status bar' | 'header' | 'dashboard';
+  readonly isAlarm: boolean;
+  readonly words: string;
+}
+
+export interface Recording {
+  /** Everything that was shown since the last call, each once. */
+  take(): Shown[];
+  now(): Shown[];
+  stop(): void;
+}
+
+const wordsOf = (child: Child): string =>
+  typeof child === 'object' ? child.children.map(wordsOf).join(' ') : child || '';
+
+const rowsIn = ({ view, children }: Row): Shown[] => [
+  { view: 'tree', isAlarm: isAlarm(view.level ?? 'ok'), words: view.spoken },
+  ...children.flatMap(rowsIn),
+];
+
+/** Runs the code of the three views after every change of a topology, which need not exist yet. */
+export async function recordViews(app: Application, name: string): Promise<Recording> {
+  // The page reads its language when it is loaded. It describes its elements as data, so it needs no more of a browser.
+  vi.stubGlobal('document', { documentElement: { lang: 'en' } });
+  const { header } = await import('../../../../webview-ui/header/header');
+  const { stretches } = await import('../../../../webview-ui/slots/owners');
+  const { ConsoleModel } = await import('../../../../webview-ui/console/model');
+  vi.unstubAllGlobals();
+  const { sessions, locks, monitor, diagnostics, timeline, migrations } = app;
+  const { store } = monitor;
+  const own = () => store.topologies.filter((topology) => topology.name === name);
+  // Other tests break their topologies on the same engine.
+  const onlyOwn = vi.spyOn(sessions, 'topologiesOf').mockImplementation(own);
+  const bar = new StatusBar(sessions, locks);
+  const item = statusBarItems.at(-1);
+  const feed = new PageFeed(() => ({}), {
+    history: sessions.main.history,
+    timeline,
+    migrations,
+    findings: diagnostics,
+  });
+  const model = new ConsoleModel(vi.fn(), vi.fn(), vi.fn());
+  let page = LOADING;
+  // A creation is listed promptly only while something is being viewed.
+  monitor.attention('views', name);
+
+  function now(): Shown[] {
+    const [topology] = own();
+    if (!topology) return [];
+    if (!monitor.isLookedAt(topology.id)) monitor.attention('views', topology.id);
+    const notChecked = diagnostics.notChecked(topology.id);
+    for (const message of feed.next({
+      topology,
+      listed: true,
+      engine: store.engine,
+      now: Date.now(),
+      notChecked,
+    }))
+      page = receive(page, structuredClone(message)) ?? LOADING;
+    if (page.kind !== 'shown') throw new Error('the page has lost its data');
+    const scene = makeScene(page, readView(undefined, false), model, () => undefined, {} as PageActions);
+    const top = header(scene);
+    const part = (isAlarm: boolean, words: string): Shown => ({ view: 'dashboard', isAlarm, words });
+    return [
+      ...topRows(sessions).flatMap(rowsIn),
+      {
+        view: 'status bar',
+        isAlarm: /^\$\((error|warning)\)/.test(item?.text ?? ''),
+        words: `${item?.text} ${item?.tooltip}`,
+      },
+      {
+        view: 'header',
+        isAlarm: /warning|error|outage/.test(`${top.attributes.class}`),
+        words: wordsOf(top.children[1]),
+      },
+      ...scene.snapshot.nodes.map((node) => {
+        const { level, sentence } = scene.healthOf(node);
+        return part(isAlarm(level), `${node.name}: ${render(sentence)}`);
+      }),
+      ...scene.findings.map(({ severity, rule, what }) =>
+        part(severity !== 'info', `${rule}: ${render(what)}`),
+      ),
+      ...(scene.notChecked ? [part(true, render(scene.notChecked))] : []),
+      ...(topology.shape === 'cluster' && scene.health.level !== 'off'
+        ? [
+            ...scene.structure.shards.map((shard) =>
+              part(scene.isBroken(shard), `shard of ${shard.replicas.length + (shard.master ? 1 : 0)}`),
+            ),
+            ...stretches(scene).map(({ state }) =>
+              part(state === 'unserved' || state === 'disputed', `slots ${state}`),
+            ),
+          ]
+        : []),
+    ];
+  }
+
+  const seen = new Map<string, Shown>();
+  const record = (): void => {
+    for (const shown of now()) seen.set(JSON.stringify(shown), shown);
+  };
+  const ends = [
+    store.subscribe(record),
+    diagnostics.onChange(record),
+    locks.onChange(record),
+    migrations.onChange(record),
+  ];
+  return {
+    now,
+    take() {
+      const all = [...seen.values()];
+      seen.clear();
+      return all;
+    },
+    stop() {
+      for (const end of ends) end();
+      bar.dispose();
+      onlyOwn.mockRestore();
+      monitor.attention('views', undefined);
+    },
+  };
+}

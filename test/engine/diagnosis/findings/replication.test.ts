@@ -1,0 +1,289 @@
+import { connect } from 'node:net';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
+import { containerOf } from '../../../../src/core/model/topology';
+import { docker } from '../../../fixtures/docker-command';
+import { Watch } from '../../../fixtures/findings-watch';
+import { Fixture } from '../../../fixtures/fixture';
+
+const fixture = new Fixture();
+const watch = new Watch(fixture);
+let id = '';
+let master: NodeSnapshot;
+let one: NodeSnapshot;
+let two: NodeSnapshot;
+
+beforeAll(async () => {
+  const spec = await fixture.spec('replication', 'redis:8.0', {
+    extraConfig: ['enable-protected-configs yes'],
+  });
+  const t = await fixture.create(spec);
+  id = t.id;
+  [master, one, two] = t.nodes as unknown as [NodeSnapshot, NodeSnapshot, NodeSnapshot];
+  await watch.expect(id, []);
+});
+afterAll(async () => {
+  watch.dispose();
+  await fixture.dispose();
+});
+
+const set = (node: NodeSnapshot, ...pair: string[]) => fixture.run(node, 'CONFIG', 'SET', ...pair);
+const follow = (node: NodeSnapshot, host: string | undefined, port: number) =>
+  fixture.run(node, 'REPLICAOF', host ?? '', String(port));
+/** Commands that a server takes only from its own container. */
+const local = (node: NodeSnapshot, ...args: string[]) =>
+  docker('exec', containerOf(node).name, 'redis-cli', '-p', String(node.port), ...args);
+const cutReplicas = () => fixture.run(master, 'CLIENT', 'KILL', 'TYPE', 'replica');
+const wellAgain = () => watch.expect(id, [], 30_000);
+
+test('a paused replica', async () => {
+  await docker('pause', containerOf(two).name);
+  await fixture.see(id, 'paused', 5000, (t) => t.nodes[2]?.container?.state === 'paused');
+  const [found] = await watch.expect(id, ['paused']);
+  expect(found?.remedy).toEqual({ kind: 'action', repair: { kind: 'unpauseNodes', nodes: [two.id] } });
+  await docker('unpause', containerOf(two).name);
+  await fixture.see(id, 'running', 5000, (t) => t.nodes[2]?.container?.state === 'running');
+  await wellAgain();
+});
+
+test('a server that computes without end', { tags: ['release'] }, async () => {
+  // Without a threshold it does not even say BUSY, and listens to nobody until it is killed.
+  await set(two, 'busy-reply-threshold', '0');
+  void local(two, 'EVAL', 'while true do end', '0').catch(() => 'it is killed below');
+  try {
+    await fixture.see(id, 'not responding', 10_000, (t) => t.nodes[2]?.answer.kind === 'unreachable');
+    // Its share of a core is small while other tests create containers.
+    const [found] = await watch.expect(id, ['hanging'], 60_000);
+    expect(found?.severity).toBe('error');
+    expect(String(found?.evidence[1]?.words)).toMatch(/^\(CPU: \d+ % of a core\)$/);
+  } finally {
+    await docker('kill', containerOf(two).name);
+    await docker('start', containerOf(two).name);
+  }
+  await wellAgain();
+});
+
+test('a replica that takes writes', { tags: ['release'] }, async () => {
+  await set(one, 'replica-read-only', 'no');
+  await watch.expect(id, ['writable-replica']);
+  await set(one, 'replica-read-only', 'yes');
+});
+
+test('the watch tells of it by itself, and that it is over', { tags: ['release'] }, async () => {
+  const heard: string[] = [];
+  const end = watch.diagnostics.onChange((changed) => heard.push(changed));
+  fixture.monitor.attention('test', id);
+  await set(one, 'replica-read-only', 'no');
+  await fixture.see(
+    id,
+    'told',
+    8000,
+    () => watch.told(id).join() === `writable-replica: ${one.name} is a replica but accepts writes`,
+  );
+  await set(one, 'replica-read-only', 'yes');
+  await fixture.see(id, 'over', 8000, () => watch.told(id).length === 0);
+  end();
+  expect(new Set(heard)).toEqual(new Set([id]));
+});
+
+test('a replica of a replica', { tags: ['release'] }, async () => {
+  await follow(two, one.container?.ip, one.port);
+  const [found] = await watch.expect(id, ['chained-replica']);
+  expect(found?.remedy).toMatchObject({ repair: { kind: 'repoint', replicas: [two.id], master: master.id } });
+});
+
+test('a replica of itself', { tags: ['release'] }, async () => {
+  await follow(two, two.container?.ip, two.port);
+  await watch.expect(id, ['link-to-itself']);
+});
+
+test('the right address and a wrong port', { tags: ['release'] }, async () => {
+  await follow(two, master.container?.ip, master.port + 1000);
+  await watch.expect(id, ['link-wrong-port']);
+});
+
+test('an address where nobody is', { tags: ['release'] }, async () => {
+  await follow(two, '127.0.0.1', 1);
+  await watch.expect(id, ['link-to-loopback', 'link-refused']);
+});
+
+test('two replicas of each other', { tags: ['release'] }, async () => {
+  await follow(one, two.container?.ip, two.port);
+  await follow(two, one.container?.ip, one.port);
+  const found = await watch.expect(id, ['link-ring']);
+  expect(found.map((f) => f.about).sort()).toEqual([one.id, two.id].sort());
+  await follow(one, master.container?.ip, master.port);
+  await follow(two, master.container?.ip, master.port);
+  await wellAgain();
+});
+
+test('two masters', async () => {
+  await fixture.run(two, 'REPLICAOF', 'NO', 'ONE');
+  const [found] = await watch.expect(id, ['two-masters']);
+  expect(found?.remedy).toMatchObject({ repair: { kind: 'repoint', replicas: [two.id], master: master.id } });
+  await follow(two, master.container?.ip, master.port);
+  await wellAgain();
+});
+
+test('a master that wants a password, from replicas that have none, and then a wrong one', async () => {
+  await set(master, 'requirepass', 's3cret-of-the-test');
+  await cutReplicas();
+  let found = await watch.expect(id, ['link-without-password']);
+  // One may have lost its link before the other.
+  const look = async () => {
+    found = await watch.look(id);
+    return found.length;
+  };
+  await expect.poll(look, { timeout: 15_000 }).toBe(2);
+  await set(one, 'masterauth', 'wr0ng-one');
+  await set(two, 'masterauth', 'wr0ng-one');
+  const wrong = await watch.expect(id, ['link-wrong-password']);
+  expect(JSON.stringify([found, wrong, watch.examined(id)])).not.toMatch(/s3cret|wr0ng/);
+  await set(master, 'requirepass', '');
+  await set(one, 'masterauth', '');
+  await set(two, 'masterauth', '');
+  await wellAgain();
+});
+
+test('a master in protected mode', { tags: ['docker', 'release'] }, async () => {
+  await set(master, 'protected-mode', 'yes');
+  await cutReplicas();
+  await watch.expect(id, ['protected-mode', 'link-protected-mode']);
+  await set(master, 'protected-mode', 'no');
+  await wellAgain();
+});
+
+test('a replica that is not allowed to synchronize', { tags: ['release'] }, async () => {
+  await fixture.run(master, 'ACL', 'SETUSER', 'default', '-psync', '-sync');
+  await cutReplicas();
+  const [found] = await watch.expect(id, ['sync-fails']);
+  expect(found?.evidence[1]?.words).toContain('NOPERM');
+  await fixture.run(master, 'ACL', 'SETUSER', 'default', '+psync', '+sync');
+  await wellAgain();
+});
+
+test('a link that is down for no known reason', { tags: ['release'] }, async () => {
+  await set(master, 'repl-diskless-sync', 'yes', 'repl-diskless-sync-delay', '600');
+  await local(master, 'DEBUG', 'CHANGE-REPL-ID');
+  await cutReplicas();
+  await watch.expect(id, ['link-unexplained']);
+  await set(master, 'repl-diskless-sync', 'no', 'repl-diskless-sync-delay', '0');
+  await wellAgain();
+});
+
+test('more replicas wanted than there are', { tags: ['release'] }, async () => {
+  await set(master, 'min-replicas-to-write', '3');
+  await watch.expect(id, ['too-few-good-replicas']);
+  await set(master, 'min-replicas-to-write', '0');
+});
+
+test('a master that would load an outdated append-only file', { tags: ['release'] }, async () => {
+  await set(master, 'appendonly', 'no');
+  const [found] = await watch.expect(id, ['outdated-at-start']);
+  const repair = { kind: 'enablePersistence', nodes: [master.id] };
+  expect(found).toMatchObject({ severity: 'error', remedy: { kind: 'action', repair } });
+  await fixture.run(master, 'CONFIG', 'REWRITE');
+  await wellAgain();
+  await set(master, 'appendonly', 'yes');
+  await watch.expect(id, ['outdated-at-start']);
+  await fixture.run(master, 'CONFIG', 'REWRITE');
+  await wellAgain();
+});
+
+test('a master that forgets and restarts by itself', { tags: ['docker', 'release'] }, async () => {
+  await docker('update', '--restart', 'always', containerOf(master).name);
+  await set(master, 'appendonly', 'no');
+  await fixture.run(master, 'CONFIG', 'REWRITE');
+  await watch.expect(id, ['no-persistence']);
+  await docker('update', '--restart', 'no', containerOf(master).name);
+  await set(master, 'appendonly', 'yes');
+  await fixture.run(master, 'CONFIG', 'REWRITE');
+  await wellAgain();
+});
+
+test('data that is on no volume', { tags: ['release'] }, async () => {
+  await set(one, 'dir', '/tmp');
+  await watch.expect(id, ['no-volume']);
+  await set(one, 'dir', '/data');
+});
+
+test('a large server without a limit, on a machine that others use too', { tags: ['release'] }, async () => {
+  const machine = Number(
+    /total_system_memory:(\d+)/.exec(String(await fixture.run(one, 'INFO', 'memory')))?.[1],
+  );
+  const large = Math.round(machine * 0.15);
+  await set(one, 'proto-max-bulk-len', String(large * 2));
+  // Room for a value that never comes: the server counts it, and no page of it is touched.
+  const socket = connect(one.container?.publishedPort ?? 0, '127.0.0.1');
+  socket.write(`*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$${large}\r\n`);
+  try {
+    const [found] = await watch.expect(id, ['unlimited-memory'], 30_000);
+    expect(found?.nodes).toEqual([one.id]);
+  } finally {
+    socket.destroy();
+  }
+  await wellAgain();
+});
+
+test('a port that another container has taken', { tags: ['release'] }, async () => {
+  await docker('stop', '-t', '1', containerOf(two).name);
+  await fixture.see(id, 'stopped', 8000, (t) => t.nodes[2]?.container?.state === 'exited');
+  const intruder = `t-intruder-${id.slice(0, 8)}`;
+  const port = String(two.container?.publishedPort);
+  await docker(
+    'run',
+    '-d',
+    '--name',
+    intruder,
+    '--entrypoint',
+    'sleep',
+    '-p',
+    `127.0.0.1:${port}:6379`,
+    'redis:8.0',
+    '600',
+  );
+  try {
+    await watch.expect(id, ['port-taken']);
+  } finally {
+    await docker('rm', '-fv', intruder);
+  }
+  await docker('start', containerOf(two).name);
+  await fixture.see(id, 'running', 8000, (t) => t.nodes[2]?.container?.state === 'running');
+  await wellAgain();
+});
+
+test('a master that is stopped', async () => {
+  await docker('stop', '-t', '1', containerOf(master).name);
+  await fixture.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container?.state === 'exited');
+  const [found] = await watch.expect(id, ['no-master']);
+  expect(found?.remedy).toMatchObject({ repair: { kind: 'startNodes', nodes: [master.id] } });
+  await docker('start', containerOf(master).name);
+  await fixture.see(id, 'running', 8000, (t) => t.nodes[0]?.container?.state === 'running');
+  await wellAgain();
+});
+
+test('a container killed for its memory', { tags: ['docker', 'release'] }, async () => {
+  await docker('update', '--memory', '20m', '--memory-swap', '20m', containerOf(one).name);
+  await fixture.run(one, 'CONFIG', 'SET', 'replica-read-only', 'no');
+  // The kernel kills the server in the middle of it.
+  await local(one, 'DEBUG', 'POPULATE', '2000000', 'k', '100').catch(() => undefined);
+  await fixture.see(id, 'killed', 20_000, (t) => t.nodes[1]?.container?.state === 'exited');
+  await watch.expect(id, ['out-of-memory']);
+  await docker('update', '--memory', '0', '--memory-swap', '-1', containerOf(one).name).catch(
+    () => undefined,
+  );
+  await docker('update', '--memory', '500m', '--memory-swap', '500m', containerOf(one).name);
+  await docker('start', containerOf(one).name);
+  await fixture.see(id, 'running', 8000, (t) => t.nodes[1]?.container?.state === 'running');
+  await wellAgain();
+});
+
+test('a container that keeps restarting', { tags: ['docker', 'release'] }, async () => {
+  await docker('exec', containerOf(two).name, 'sh', '-c', 'echo no-such-directive 1 >> /data/redis.conf');
+  await docker('update', '--restart', 'always', containerOf(two).name);
+  await docker('restart', '-t', '1', containerOf(two).name);
+  await fixture.see(id, 'restarting', 30_000, (t) => t.nodes[2]?.container?.state === 'restarting');
+  const [found] = await watch.expect(id, ['restarting'], 30_000);
+  expect(found?.evidence[0]?.words).toContain('no-such-directive');
+  await docker('update', '--restart', 'no', containerOf(two).name);
+});

@@ -1,0 +1,22 @@
+import { homedir } from 'node:os';
+import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import type { Fault } from '../../../../src/core/model/observed/drill-report';
+import { render } from '../../../../src/core/model/text';
+import { drill } from '../../../../src/drills/drill/run-drill';
+import { createMonitor } from '../../../../src/features';
+import { testLog } from '../../../lab/test-log';
+
+/** A window that crashes: starts the drill that its arguments describe and prints its steps until the test kills it. */
+async function main(): Promise<void> {
+  const [, , topology = '', node = '', fault = ''] = process.argv;
+  const monitor = createMonitor({
+    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    log: testLog,
+  });
+  await monitor.refresh();
+  const tell = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
+  const work = { signal: new AbortController().signal, step: tell, report: tell };
+  await drill(monitor, topology, node, fault as Fault, work);
+}
+
+void main();

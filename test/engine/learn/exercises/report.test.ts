@@ -1,0 +1,177 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import type { ClosableApplication } from '../../../../src/core/application';
+import { type Document, markdownText } from '../../../../src/core/document';
+import { currentStep, type StepId } from '../../../../src/core/model/exercise-steps';
+import type { Shape } from '../../../../src/core/model/spec';
+import { render, type Text } from '../../../../src/core/model/text';
+import { keysOf, observedRole, selfPeer } from '../../../../src/core/model/topology';
+import { applicationOn } from '../../../../src/features';
+import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { transcriptOf } from '../../../../src/learn/exercises/transcript';
+import { htmlText } from '../../../../src/learn/report/exercise-html';
+import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
+import { choosePorts } from '../../../../src/topologies/create/choose-ports';
+import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import type { NodeActionName } from '../../../../src/topologies/start-stop/node-actions';
+import { proposeActionOn } from '../../../../src/topologies/start-stop/propose-node-action';
+import { Fixture, pollTopology, work } from '../../../fixtures/fixture';
+import { nextPorts } from '../../../lab/port-blocks';
+import { expectEvidence, inChinese } from '../../../lab/report-evidence';
+import { uniqueName } from '../../../lab/run-record';
+import { Typist } from '../console/typist';
+
+let fixture: Fixture;
+let app: ClosableApplication;
+let me: Typist;
+const learners: Typist[] = [];
+
+function openWindow(): void {
+  fixture = new Fixture();
+  app = applicationOn(fixture.monitor, 'a window', '0');
+}
+
+beforeEach(openWindow);
+afterEach(async () => {
+  await app.sessions.main.flush();
+  for (const { id, session } of learners.splice(0)) {
+    session.close();
+    await removeByLabel(await fixture.engine(), id);
+  }
+  await app.close();
+});
+
+async function begin(shape: Shape): Promise<void> {
+  const spec = { ...exerciseSpec(shape, uniqueName('t-learn'), 'redis:8.0'), ...nextPorts() };
+  me = new Typist(app, await startExercise(app, await choosePorts(await fixture.engine(), spec), work()));
+  learners.push(me);
+}
+
+/** Without a pause, as a paste does. */
+async function send(nodes: readonly number[], ...lines: string[]): Promise<void> {
+  for (const line of lines)
+    for (const i of nodes) await me.session.run(me.node(i).id, line, { isPasted: true });
+}
+
+async function press(action: NodeActionName, index: number): Promise<void> {
+  await (await proposeActionOn(app, action, [{ node: me.node(index), topology: fixture.get(me.id) }])).run(
+    work(),
+  );
+}
+
+const reach = (step: StepId | undefined): Promise<boolean> =>
+  fixture.see(me.id, step ?? 'the end', 90_000, (now) => currentStep(now) === step);
+
+const inEnglish = (words: Text): string => render(words);
+
+async function reportInNewWindow(): Promise<Document> {
+  await app.close();
+  openWindow();
+  for (const { id } of learners) await pollTopology(fixture.monitor, id);
+  const own = (await exercisesOn(app)).filter(({ topology }) =>
+    learners.some(({ id }) => id === topology.id),
+  );
+  return reportExercises(app, own, work());
+}
+
+test('after quick commands and a reload, the report has all evidence, and no key was added', {
+  timeout: 360_000,
+}, async () => {
+  await begin('replication');
+  await send([0], 'info replication');
+  await send([2, 1], `SLAVEOF ${me.address(0)}`);
+  await send([1], 'info replication');
+  await send([0], 'set course redis');
+  await send([0, 1, 2], 'get course');
+  await reach(undefined);
+
+  await begin('sentinel');
+  await send([1, 2], `SLAVEOF ${me.address(0)}`);
+  await send(
+    [3, 4, 5],
+    `sentinel monitor mymaster ${me.address(0)} 2`,
+    'sentinel set mymaster down-after-milliseconds 5000',
+    'sentinel set mymaster failover-timeout 9000',
+  );
+  await reach('failover');
+  await press('stop', 0);
+  await reach('rejoin');
+  await press('start', 0);
+  await reach('writeAgain');
+  await send([me.nodes.findIndex((node) => observedRole(node) === 'master')], 'set after failover');
+  await reach(undefined);
+
+  await begin('cluster');
+  await send([0], ...[1, 2, 3, 4, 5].map((i) => `cluster meet ${me.address(i)}`), 'cluster nodes');
+  for (const i of [0, 2, 4]) await send([i + 1], `cluster replicate ${selfPeer(me.node(i))?.id}`);
+  for (const [i, slots] of ['0 5460', '5461 10920', '10921 16383'].entries())
+    await send([2 * i], `cluster addslotsrange ${slots}`);
+  await send([0], 'cluster slots');
+  await reach('spread');
+
+  const document = await reportInNewWindow();
+  mkdirSync('test-results', { recursive: true });
+  writeFileSync('test-results/exercise-report.html', htmlText(document, inChinese, 'zh-cn'));
+  writeFileSync('test-results/exercise-report.md', markdownText(document, inChinese));
+  for (const say of [inEnglish, inChinese]) {
+    expectEvidence(markdownText(document, say));
+    expectEvidence(htmlText(document, say, 'en'));
+  }
+  const report = markdownText(document, inEnglish);
+  expect(report).toContain('sentinel failover-timeout mymaster 9000');
+  expect(report).not.toContain('No command was recorded');
+  expect(learners.map(({ id }) => fixture.get(id).nodes.map(keysOf).join(''))).toEqual([
+    '111',
+    '111000',
+    '000000',
+  ]);
+  expect(currentStep(fixture.get(me.id))).toBe('spread');
+});
+
+test('evidence outlasts its state, a refusal is no mistake, and what was typed stays text', async () => {
+  await begin('replication');
+  for (const action of ['pause', 'unpause', 'kill', 'start'] as const) await press(action, 2);
+  await send([1, 2], `replicaof ${me.address(0)}`);
+  await send([0], 'set <i> </pre><script>&amp;');
+  await send([1], 'set a 1');
+  await reach(undefined);
+  await send([0], 'del <i>');
+  await send([2], 'replicaof no one');
+  for (const action of ['kill', 'start'] as const) await press(action, 2);
+  const document = await reportInNewWindow();
+  const html = htmlText(document, inEnglish, 'en');
+  expectEvidence(html, ['replication']);
+  expect(html).not.toMatch(/<script|<i>|&amp;|Attempts that/);
+  const report = markdownText(document, inEnglish);
+  expect(report).toMatch(/docker pause.*docker unpause.*docker kill.*set a 1\n.*READONLY.*Verified/s);
+  // The second kill came after the last step.
+  expect(report.match(/docker kill/g)).toHaveLength(1);
+});
+
+test('a writable replica gets no key, and its refusal is said to be missing', {
+  tags: ['release'],
+}, async () => {
+  await begin('replication');
+  await send([1], 'config set replica-read-only no');
+  await send([1, 2], `replicaof ${me.address(0)}`);
+  expect(markdownText(await reportInNewWindow(), inEnglish)).toMatch(
+    /Not collected.*- Replicas refuse writes/s,
+  );
+  expect(await fixture.run(me.node(1), 'DBSIZE')).toBe(0);
+});
+
+test('the password in a sentinel’s file is not collected', { tags: ['release'] }, async () => {
+  await begin('sentinel');
+  await send(
+    [3, 4, 5],
+    `sentinel monitor mymaster ${me.address(0)} 2`,
+    'sentinel set mymaster auth-pass hunter22',
+    'sentinel set mymaster down-after-milliseconds 5000',
+  );
+  const all = JSON.stringify([
+    await reportInNewWindow(),
+    await transcriptOf(app.monitor, me.id).ofExercise(),
+  ]);
+  expect(all).toContain('sentinel down-after-milliseconds mymaster 5000');
+  expect(all).not.toContain('hunter22');
+});

@@ -1,0 +1,59 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { fieldsOf } from '../../../../src/core/model/parse/sentinel';
+import { sizesOf } from '../../../../src/core/model/sizes';
+import { ApplyFixture, only } from '../../../fixtures/apply-fixture';
+import { forRelease, testRows } from '../../../fixtures/variants';
+import { whileWriting } from '../scaling/cluster-writer';
+
+const fixture = new ApplyFixture();
+
+testRows<[string]>([forRelease(['redis:8.6']), forRelease(['valkey/valkey:9.1'])])(
+  'a cluster grows and shrinks without losing a write, on %s',
+  async (image) => {
+    await fixture.begin('cluster', image, { masters: 1, replicasPerMaster: 0 });
+    const kept = await whileWriting(fixture, fixture.id, async () => {
+      const { programs } = await fixture.apply(
+        only({ masters: 3, replicas: 1, nodeTimeoutMs: 15_000, maxmemoryMb: 200 }),
+      );
+      expect(programs).not.toEqual([]);
+      expect(sizesOf(fixture.get(fixture.id))).toMatchObject({ masters: 3, replicas: 3 });
+      expect(await fixture.setting('cluster-node-timeout')).toEqual(Array(6).fill('15000'));
+      await fixture.expectHealthy(fixture.id);
+      await fixture.apply(only({ masters: 1, replicas: 0, clients: 'host' }));
+    });
+    expect(await fixture.setting('cluster-announce-hostname')).toEqual(['127.0.0.1']);
+    expect(kept.acknowledged).toBeGreaterThan(0);
+    expect(kept.lost).toEqual([]);
+  },
+  300_000,
+);
+
+test('a single server becomes a Sentinel topology, whose size and timeouts then change', {
+  tags: ['release'],
+  timeout: 300_000,
+}, async () => {
+  await fixture.begin('replication', 'redis:8.0', { replicas: 0 });
+  const expectKept = await fixture.fill(5);
+  // For 1.6 s, the server reports the filling as its current rate, for which its backlog would be too small.
+  await sleep(2000);
+  const option = (name: string): Promise<unknown[]> =>
+    Promise.all(
+      fixture
+        .get(fixture.id)
+        .nodes.filter(({ intended }) => intended === 'sentinel')
+        .map(async (node) => fieldsOf(await fixture.run(node, 'SENTINEL', 'MASTER', 'mymaster'))?.get(name)),
+    );
+  await fixture.apply(
+    only({ shape: 'sentinel', replicas: 2, sentinels: 1, masterName: 'mymaster', downAfterMs: 20_000 }),
+  );
+  await fixture.apply(only({ sentinels: 3, failoverTimeoutMs: 90_000 }));
+  expect(await option('quorum')).toEqual(['2', '2', '2']);
+  expect(await option('failover-timeout')).toEqual(['90000', '90000', '90000']);
+  await fixture.expectHealthy(fixture.id);
+  await fixture.apply(only({ sentinels: 1, replicas: 1, downAfterMs: 15_000 }));
+  expect(await option('quorum')).toEqual(['1']);
+  expect(await option('num-slaves')).toEqual(['1']);
+  expect(await option('down-after-milliseconds')).toEqual(['15000']);
+  await expectKept();
+});

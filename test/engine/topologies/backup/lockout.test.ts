@@ -1,0 +1,296 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Redis, type RedisOptions } from 'ioredis';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { readFile } from '../../../../src/core/docker/files/files';
+import { readRestoreRecords } from '../../../../src/core/docker/records/restore-records';
+import { DATA_CONF } from '../../../../src/core/model/config/node-paths';
+import { Cancelled, errorMessage, existing } from '../../../../src/core/model/failure';
+import { LossRefused } from '../../../../src/core/model/loss';
+import type { OperationContext } from '../../../../src/core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../../../src/core/model/spec';
+import { render, type Text } from '../../../../src/core/model/text';
+import { containerOf, dataNodes, observedRole } from '../../../../src/core/model/topology';
+import type { NodeConnection } from '../../../../src/core/redis/connection';
+import { createBackup } from '../../../../src/topologies/backup/create-backup';
+import { exportBackup } from '../../../../src/topologies/backup/export-backup';
+import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { prepareSeed } from '../../../../src/topologies/backup/seed';
+import { bringUp } from '../../../../src/topologies/create/bring-up';
+import { setUpTopology } from '../../../../src/topologies/create/create';
+import { openTopology } from '../../../../src/topologies/find-topologies';
+import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
+import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
+import { endLockouts } from '../../../../src/ui/topologies/end-lockouts';
+import { AppFixture } from '../../../fixtures/app-fixture';
+import { deleteBackupsOf } from '../../../fixtures/backups';
+import { cli } from '../../../fixtures/command-line';
+import { node, work } from '../../../fixtures/fixture';
+import { pathOf } from '../../../fixtures/restore-path';
+import { forRelease, testRows } from '../../../fixtures/variants';
+import { mastersOf, send } from './every-kind';
+import { restoreAndDie } from './restore-and-die';
+
+const fixture = new AppFixture();
+
+const run = (at: NodeSnapshot, line: string): Promise<unknown> => fixture.run(at, ...line.split(' '));
+
+/** Up to Redis 7.0, the order of the commands varies. */
+const usersOf = (t: TopologySnapshot): Promise<string[][][]> =>
+  Promise.all(
+    dataNodes(t).map(async (one) =>
+      ((await run(one, 'ACL LIST')) as string[]).map((line) => line.split(/[ ()]+/).sort()),
+    ),
+  );
+
+function clientOf(at: NodeSnapshot): NodeConnection {
+  const connection = ownConnection(fixture.monitor, at, 'shop');
+  onTestFinished(() => connection.close());
+  return connection;
+}
+
+/** A topology whose keys are all on its first master, and have changed since its backup. */
+async function prepared(shape: Shape, image: string, changes: Partial<Spec> = {}, bytes = 1) {
+  const spec = await fixture.spec(shape, image, { ...(shape !== 'cluster' && { replicas: 1 }), ...changes });
+  const t = await fixture.create(spec, spec.auth === 'password' ? { password: 'a secret' } : {});
+  onTestFinished(async () => {
+    // The temporary server of a killed restore takes a moment to end, and mounts the backup until then.
+    await vi.waitFor(() => deleteBackupsOf(fixture.app, t), 30_000);
+    await removeByLabel(await fixture.engine(), t.id);
+  }, 60_000);
+  await send(fixture, t, [
+    ['SET', '{b}count', '1000'],
+    ['RPUSH', '{b}jobs', 'saved'],
+    ...Array.from({ length: 1000 }, (_, i) => ['SET', `{b}${i}`, randomBytes(bytes)]),
+  ]);
+  const backup = await createBackup(fixture.monitor, t.id, t.name, work());
+  await send(fixture, t, [
+    ['SET', '{b}count', '0'],
+    ['DEL', '{b}jobs'],
+  ]);
+  return { t, backup, master: node(t, (one) => one === mastersOf(t)[0]) };
+}
+
+/** Runs `probe` before each step that changes something, and tells it whether the safety backup has begun. */
+function probing(probe: (isBegun: boolean) => Promise<void>): OperationContext & ReturnType<typeof work> {
+  const operation = work();
+  const isBegun = (): boolean => operation.steps.some((step) => step.startsWith('Taking a consistent'));
+  return { ...operation, proveLock: () => probe(isBegun()) };
+}
+
+describe('clients are locked out while data is replaced', { timeout: 180_000 }, () => {
+  testRows<[Shape, string, 'keys' | 'snapshots', Partial<Spec>]>([
+    ['sentinel', 'redis:7.0', 'snapshots', { auth: 'password' }],
+    forRelease(['replication', 'redis:6.2', 'keys', {}]),
+    forRelease(['cluster', 'valkey/valkey:9.1', 'keys', { auth: 'users' }]),
+    forRelease(['cluster', 'redis:8.8', 'snapshots', {}]),
+    forRelease(['sentinel', 'valkey/valkey:8.1', 'keys', { auth: 'users', tls: true }]),
+  ])(
+    '%s of %s, by %s, %j: nothing is read or written, and all users are as before',
+    async (shape, image, path, changes) => {
+      const { t, backup, master } = await prepared(shape, image, changes);
+      const isOld = image === 'redis:6.2';
+      const selector = isOld ? [] : ['(~{b}* +get +incr)'];
+      for (const one of dataNodes(t))
+        await fixture.run(
+          one,
+          'ACL',
+          'SETUSER',
+          'shop:web',
+          'on',
+          '>web',
+          '~x*',
+          '+@read',
+          '-keys',
+          ...selector,
+        );
+      const users = await usersOf(t);
+      const clients = dataNodes(t).map(clientOf);
+      const [web, worker, transaction] = [clientOf(master), clientOf(master), clientOf(master)];
+      await web.run(['AUTH', 'shop:web', 'web']);
+      await transaction.batch([['MULTI'], ['INCR', '{b}count']]);
+      await worker.run(['PING']);
+      let job: Promise<unknown> | undefined;
+      const lines = ['GET {b}count', 'INCR {b}count', 'DBSIZE', 'SCAN 0', 'EVAL return 0', 'FLUSHALL'];
+      const commands = [...lines, ...(isOld ? [] : ['FCALL f 0', 'FUNCTION LIST'])].map((line) =>
+        line.split(' '),
+      );
+      const replies = new Set<string>();
+      let executed: Promise<unknown> | undefined;
+      const operation = probing(async (isBegun) => {
+        // Not earlier, because a blocked client would make the restore copy keys.
+        job ??= worker.run(['BLPOP', '{b}jobs', '0'], 60_000).catch(errorMessage);
+        if (!isBegun) return;
+        for (const client of [web, ...clients])
+          for (const reply of await client.batch(commands))
+            replies.add(errorMessage(reply).split(' ')[0] ?? '');
+        executed ??= transaction.run(['EXEC']).catch(errorMessage);
+        await executed;
+      });
+
+      const restored = await restoreBackup(
+        fixture.monitor,
+        backup,
+        t.id,
+        operation,
+        path === 'keys' ? 1e9 : 0,
+      );
+      expect([restored, pathOf(operation)]).toEqual([{ keys: 1002, expired: 0 }, path]);
+      expect([...replies]).toEqual(['NOPERM']);
+      expect(String(await executed)).toContain('NOPERM');
+      expect(await job).toContain('connection lost');
+      expect([await run(master, 'INCR {b}count'), await run(master, 'LPOP {b}jobs')]).toEqual([
+        1001,
+        'saved',
+      ]);
+      expect(await usersOf(t)).toEqual(users);
+      expect(await readRestoreRecords(await fixture.engine())).not.toContainEqual(
+        expect.objectContaining({ topology: t.id }),
+      );
+      await fixture.expectHealthy(t.id);
+      expect(observedRole(node(fixture.get(t.id), ({ id }) => id === master.id))).toBe('master');
+    },
+  );
+
+  test('a canceled restore keeps every acknowledged write', async () => {
+    const { t, backup, master } = await prepared('replication', 'redis:8.0');
+    const client = clientOf(master);
+    let acknowledged = 0;
+    let isWriting = true;
+    const writer = (async () => {
+      while (isWriting)
+        if (typeof (await client.batch([['INCR', '{b}count']], 30_000))[0] === 'number') acknowledged++;
+    })();
+    const operation = work((step, cancel) => step.startsWith('Checking keys') && cancel());
+    await expect(restoreBackup(fixture.monitor, backup, t.id, operation)).rejects.toThrow(Cancelled);
+    isWriting = false;
+    await writer;
+    expect(await run(master, 'INCR {b}count')).toBe(acknowledged + 1);
+  });
+
+  test('after a kill, the next command ends that, also in files and on a node that starts later', async () => {
+    const { t, backup, master } = await prepared('replication', 'redis:8.0', { auth: 'password' }, 10_000);
+    const replica = node(t, (one) => observedRole(one) === 'replica');
+    const users = await usersOf(t);
+    const open = async (): Promise<string> => {
+      const notes: string[] = [];
+      await openTopology(fixture.app, t.id, work(), (note) => notes.push(render(note)));
+      return notes.join();
+    };
+    await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
+    await expect(run(master, 'GET {b}count')).rejects.toThrow('NOPERM');
+    const remarks: string[] = [];
+    const onRemark = (what: Text): void => void remarks.push(render(what));
+    await bringUp(fixture.app, existing(t.spec), { ...work(), onRemark });
+    expect(remarks.join()).toMatch(/can read and write again\.$/);
+    expect(fixture.get(t.id).unfinishedRestore).toBeUndefined();
+    expect(await run(master, 'GET {b}count')).toBe('0');
+
+    await restoreAndDie(backup.id, t.id, 'is loading its snapshot');
+    expect(JSON.stringify(await readRestoreRecords(await fixture.engine()))).not.toMatch(/[\da-f]{48}/);
+    await expect.poll(() => run(replica, 'CONFIG GET rdbcompression')).toEqual(['rdbcompression', 'no']);
+    await expect(run(master, 'CONFIG REWRITE')).rejects.toThrow('NOPERM');
+    // As a sentinel may.
+    for (const one of t.nodes) {
+      await run(one, 'ACL SETUSER default +config|rewrite');
+      await expect.poll(() => run(one, 'CONFIG REWRITE')).toBe('OK');
+    }
+    await killNodes(fixture.monitor, [replica.id], work());
+    expect(await open()).toContain('the data may be incomplete');
+    expect(await open()).toBe('');
+    await bringUp(fixture.app, existing(t.spec), work());
+    expect(await usersOf(t)).toEqual(users);
+    for (const one of t.nodes) {
+      const file = String(await readFile(await fixture.engine(), containerOf(one).id, DATA_CONF));
+      expect(file).not.toMatch(/-@write|-restore-|rdbcompression no/);
+    }
+    expect(fixture.get(t.id).unfinishedRestore?.backup).toContain(`${t.name} before`);
+    for (const command of ['verify', 'repair'])
+      expect(await cli(command, t.name), command).toMatchObject({
+        code: 1,
+        stdout: expect.stringMatching(/✖ The restore or import of .* has not finished/),
+      });
+  });
+
+  test('the editor ends it without a command', async () => {
+    const { t, backup, master } = await prepared('replication', 'redis:8.0');
+    await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
+    await fixture.monitor.relist();
+    const notes: string[] = [];
+    await endLockouts({ monitor: fixture.monitor, notify: (note) => void notes.push(render(note)) });
+    expect(notes.join()).toContain('can read and write again');
+    expect(await run(master, 'INCR {b}count')).toBe(1);
+  });
+
+  testRows<[Shape, string, Partial<Spec>]>([
+    ['replication', 'redis:8.0', {}],
+    forRelease(['sentinel', 'redis:6.2', { auth: 'password' }]),
+    forRelease(['cluster', 'valkey/valkey:9.1', { auth: 'users' }]),
+  ])(
+    '%s of %s, %j: a client that waits for a new topology first sees all of its seed',
+    async (shape, image, changes) => {
+      const source = await prepared('replication', image);
+      const folder = mkdtempSync(join(tmpdir(), 'seed-'));
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const { files } = await exportBackup(fixture.monitor, source.backup, folder, work());
+      const spec = await fixture.spec(shape, image, {
+        ...(shape !== 'cluster' && { replicas: 1 }),
+        ...changes,
+      });
+      const login: RedisOptions =
+        spec.auth === 'none'
+          ? {}
+          : { password: 'a +secret', ...(spec.auth === 'users' && { username: 'app' }) };
+      const client = new Redis({
+        port: spec.firstPort,
+        ...login,
+        retryStrategy: () => 5,
+        maxRetriesPerRequest: 0,
+      });
+      client.on('error', (error: Error) => fixture.monitor.log.debug(error.message));
+      onTestFinished(() => client.disconnect());
+      const replies: (number | string)[] = [];
+      let isWriting = true;
+      const writer = (async () => {
+        while (isWriting) replies.push(await client.incr('{b}count').catch(errorMessage));
+      })();
+
+      const loadData = await prepareSeed(fixture.app, { paths: files });
+      const id = await setUpTopology(fixture.app, spec, login.password, work(), undefined, {
+        loadData,
+      }).finally(() => {
+        isWriting = false;
+      });
+      onTestFinished(async () => removeByLabel(await fixture.engine(), id), 60_000);
+      await writer;
+      expect(replies).toContainEqual(expect.stringContaining('NOPERM'));
+      const counts = [...replies.filter((reply) => typeof reply === 'number'), await client.incr('{b}count')];
+      expect(counts).toEqual(counts.map((_, i) => 1001 + i));
+      for (const one of dataNodes(fixture.get(id))) {
+        expect(one.answer.kind).toBe('data');
+        const file = String(await readFile(await fixture.engine(), containerOf(one).id, DATA_CONF));
+        expect(file).not.toMatch(/-@read|-@write|-restore-/);
+      }
+      await fixture.expectHealthy(id);
+    },
+  );
+
+  test('a server that rejects ACL is restored only if the loss is accepted', {
+    tags: ['release'],
+  }, async () => {
+    const { t, backup, master } = await prepared('replication', 'redis:8.0');
+    await run(master, 'ACL SETUSER default -acl|setuser');
+    await expect(restoreBackup(fixture.monitor, backup, t.id, work())).rejects.toThrow(LossRefused);
+    expect(await run(master, 'GET {b}count')).toBe('0');
+    const { remarks = [] } = await restoreBackup(fixture.monitor, backup, t.id, {
+      ...work(),
+      acceptLoss: true,
+    });
+    expect(remarks.map((one) => render(one)).join()).toContain('cannot be locked out');
+    expect(await run(master, 'GET {b}count')).toBe('1000');
+  });
+});

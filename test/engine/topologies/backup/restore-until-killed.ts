@@ -1,0 +1,23 @@
+import { homedir } from 'node:os';
+import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { listBackups } from '../../../../src/core/docker/volumes/volumes';
+import { render } from '../../../../src/core/model/text';
+import { createMonitor } from '../../../../src/features';
+import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { testLog } from '../../../lab/test-log';
+
+/** A window that crashes: restores a backup into a topology and prints its steps until the test kills it. */
+async function main(): Promise<void> {
+  const [, , savedId, topologyId = ''] = process.argv;
+  const monitor = createMonitor({
+    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    log: testLog,
+  });
+  const { saved: backups } = await listBackups(await monitor.connect());
+  const wanted = backups.find(({ id }) => id === savedId);
+  if (!wanted) throw new Error(`nothing is saved as ${savedId}`);
+  const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
+  await restoreBackup(monitor, wanted, topologyId, { signal: new AbortController().signal, step });
+}
+
+void main();

@@ -1,0 +1,36 @@
+// @module-tag posix
+import { expect } from 'vitest';
+import { connectionInfo, PASSWORD_VARIABLE } from '../../../../src/core/model/connection-info';
+import type { Shape } from '../../../../src/core/model/spec';
+import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import { work } from '../../../fixtures/fixture';
+import { forRelease, testRows } from '../../../fixtures/variants';
+import { clientFixture } from './client-fixture';
+import { AWKWARD, runCopiedCode } from './copied-code';
+
+const clients = clientFixture();
+const { fixture } = clients;
+
+testRows<[Shape, string, 'password' | 'users']>([
+  forRelease(['replication', 'redis:7.0', 'password']),
+  forRelease(['sentinel', 'redis:8.0', 'password']),
+  ['cluster', 'valkey/valkey:9.1', 'password'],
+  forRelease(['replication', 'valkey/valkey:9.1', 'users']),
+  ['sentinel', 'valkey/valkey:8.1', 'users'],
+  forRelease(['cluster', 'redis:7.0', 'users']),
+])(
+  'code for a client on this machine: works: %s, %s, %s',
+  async (shape, image, auth) => {
+    const spec = await fixture.spec(shape, image, { auth });
+    const topology = await fixture.create(spec, auth === 'password' ? { password: AWKWARD } : {});
+    const login = await fixture.monitor.credentials.loginOf(topology.id, 'app');
+    if (!login) throw new Error('nobody can log in');
+    expect(connectionInfo(topology, 'host', true).natMap).toHaveLength(
+      shape === 'replication' ? 0 : topology.nodes.filter((n) => n.intended !== 'sentinel').length,
+    );
+    const copied = await runCopiedCode(clients, topology.id, { [PASSWORD_VARIABLE]: login.password });
+    for (const code of copied) expect(code).not.toContain(login.password);
+    await removeTopology(fixture.monitor, topology.id, work());
+  },
+  120_000,
+);

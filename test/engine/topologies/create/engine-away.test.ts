@@ -1,0 +1,104 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { listBackups } from '../../../../src/core/docker/volumes/volumes';
+import { readPins } from '../../../../src/core/locks/run-lease';
+import { Failure } from '../../../../src/core/model/failure';
+import { applicationOn } from '../../../../src/features';
+import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
+import { createTopology } from '../../../../src/topologies/create/create-topology';
+import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import { createTemporary } from '../../../../src/topologies/temporary/temporary-topology';
+import { savedVolumes } from '../../../fixtures/backup-remains';
+import { EngineRelay } from '../../../fixtures/engine-relay';
+import { Fixture, work } from '../../../fixtures/fixture';
+
+const fixture = new Fixture();
+const relay = new EngineRelay();
+beforeAll(() => relay.listen());
+afterAll(async () => {
+  await relay.close();
+  await fixture.dispose();
+});
+
+test('the engine goes away in the middle of a creation and comes back: the cause is told, nothing is left', async () => {
+  const monitor = relay.monitor();
+  monitor.attention('test', 'all');
+  const spec = await fixture.spec('cluster', 'redis:8.0');
+  await monitor.connect();
+  const w = work((step) => {
+    if (!step.includes('(4 of 6)')) return;
+    relay.shut();
+    setTimeout(() => relay.reopen(), 2500);
+  });
+  const error = await createTopology(monitor, spec, {}, w).catch((e: unknown) => e);
+  expect(error).toBeInstanceOf(Failure);
+  expect(await fixture.leftovers(spec.name)).toEqual([]);
+  for (let i = 0; i < 100 && monitor.store.engine.kind !== 'ready'; i++)
+    await new Promise((r) => setTimeout(r, 100));
+  expect(monitor.store.engine.kind).toBe('ready');
+  monitor.dispose();
+});
+
+test('the engine goes away while a backup and its topology are deleted: deleting them again deletes the rest', async () => {
+  const monitor = relay.monitor();
+  const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { replicasPerMaster: 0 }));
+  const { id } = await createBackup(fixture.monitor, t.id, t.name, work());
+  const engine = await monitor.connect();
+  const getVolume = engine.docker.getVolume.bind(engine.docker);
+  let asked = 0;
+  engine.docker.getVolume = (name) => {
+    if (++asked === 2) relay.shut();
+    return getVolume(name);
+  };
+  await expect(deleteBackup(engine, id)).rejects.toBeInstanceOf(Failure);
+  const { saved, unfinished } = await listBackups(await fixture.engine());
+  const isIt = (backup: { readonly id: string }) => backup.id === id;
+  expect([saved.some(isIt), unfinished.some(isIt)]).toEqual([false, true]);
+  await deleteBackup(await fixture.engine(), id);
+  expect(await savedVolumes(await fixture.engine(), t.name)).toEqual([]);
+
+  relay.reopen();
+  const away = work(() => {
+    if (away.steps.length === 2) relay.shut();
+  });
+  await expect(removeTopology(monitor, t.id, away)).rejects.toBeInstanceOf(Failure);
+  expect(await fixture.leftovers(t.id)).not.toEqual([]);
+  await removeTopology(fixture.monitor, t.id, work());
+  expect(await fixture.leftovers(t.id)).toEqual([]);
+  relay.reopen();
+  monitor.dispose();
+});
+
+test('an engine that is away is said to be, and is used as soon as it answers, by itself', async () => {
+  relay.shut();
+  const monitor = relay.monitor();
+  monitor.attention('test', 'all');
+  await expect(monitor.connect()).rejects.toBeInstanceOf(Failure);
+  expect(monitor.store.engine.kind).toBe('unavailable');
+  relay.reopen();
+  for (let i = 0; i < 80 && monitor.store.engine.kind !== 'ready'; i++)
+    await new Promise((r) => setTimeout(r, 100));
+  expect(monitor.store.engine.kind).toBe('ready');
+  monitor.dispose();
+});
+
+test('a temporary topology outlives an interruption of its owner’s connection, whatever others clean up', async () => {
+  const [own, others] = [relay.monitor(), fixture.monitor].map((monitor) =>
+    applicationOn(monitor, 'a job', '1.1.0'),
+  );
+  if (!own || !others) throw new Error('no applications');
+  const temporary = await createTemporary(own, await fixture.spec('replication', 'redis:8.0'), {}, work());
+  const looksAbandoned = async () =>
+    (await readPins(await fixture.engine())).get(temporary.id)?.state === 'disconnected';
+  relay.shut();
+  await expect.poll(looksAbandoned, { timeout: 30_000 }).toBe(true);
+  relay.reopen();
+  await expect.poll(looksAbandoned, { timeout: 30_000 }).toBe(false);
+
+  const before = await fixture.leftovers(temporary.id);
+  const next = await createTemporary(others, await fixture.spec('replication', 'redis:8.0'), {}, work());
+  await next.remove(work());
+  expect((await fixture.leftovers(temporary.id)).sort()).toEqual(before.sort());
+  await temporary.remove(work());
+  expect(await fixture.leftovers(temporary.id)).toEqual([]);
+  await own.close();
+});

@@ -1,0 +1,103 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeEach, expect, test, vi } from 'vitest';
+import { Timelines } from '../../../../src/core/activity/timelines';
+import { TopologyLocks } from '../../../../src/core/locks/topology-locks';
+import { Cancelled } from '../../../../src/core/model/failure';
+import { observedRole } from '../../../../src/core/model/topology';
+import { EngineSession, EngineSessions } from '../../../../src/core/monitor/engine-sessions';
+import { ofName } from '../../../../src/core/monitor/known-topologies';
+import { FEATURES } from '../../../../src/features';
+import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import { topologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import type { CommandContext } from '../../../../src/ui/core/command-context';
+import { performTask } from '../../../../src/ui/topologies/topology-file-commands';
+import { Fixture, work } from '../../../fixtures/fixture';
+import { answers, asked, Uri } from '../../../fixtures/offline/fake-vscode';
+import { testLog } from '../../../lab/test-log';
+import { createAndDie } from './create-and-die';
+
+// Files share their modules, but not what the editor has shown.
+vi.hoisted(() => vi.resetModules());
+vi.mock('vscode', () => import('../../../fixtures/offline/fake-vscode'));
+
+const fixture = new Fixture();
+const folder = mkdtempSync(join(tmpdir(), 'from-file-'));
+afterAll(async () => {
+  rmSync(folder, { recursive: true });
+  await fixture.dispose();
+}, 60_000);
+beforeEach(() => {
+  asked.length = 0;
+});
+
+const remembered = new Map<string, unknown>();
+const context: CommandContext = {
+  monitor: fixture.monitor,
+  log: testLog,
+  locks: new TopologyLocks(() => 'this test'),
+  timeline: new Timelines(fixture.monitor),
+  at: () => context,
+  sessions: new EngineSessions(
+    (name) =>
+      new EngineSession(
+        {
+          asked: name,
+          monitor: fixture.monitor,
+          intervalMs: () => 1000,
+          isMoving: () => false,
+        },
+        FEATURES,
+      ),
+  ),
+  workspaceState: {
+    get: (key: string) => remembered.get(key),
+    update: async (key: string, value: unknown) => void remembered.set(key, value),
+  },
+} as unknown as CommandContext;
+
+test('a file’s task removes what the file made, and asks about another topology of its name', {
+  tags: ['core'],
+}, async () => {
+  const spec = await fixture.spec('replication', 'redis:8.8', { replicas: 1 });
+  const file = `${spec.name}.redis-topology.json`;
+  writeFileSync(join(folder, file), topologyFile(spec));
+  const perform = (action: 'up' | 'down') =>
+    performTask(context, { type: 'redisTopology', action, file }, Uri.file(folder) as never, work());
+
+  const byHand = await fixture.create(spec);
+  await expect(perform('down')).rejects.toBeInstanceOf(Cancelled);
+  expect(asked).toHaveLength(1);
+  await fixture.monitor.relist();
+  expect(fixture.get(byHand.id).nodes).toHaveLength(2);
+  await removeTopology(fixture.monitor, byHand.id, work());
+
+  answers.push('Create');
+  await perform('up');
+  const made = ofName(fixture.monitor, spec.name);
+  if (!made) throw new Error('it was not made');
+  fixture.adopt(made.id);
+  await perform('down');
+  expect(asked).toHaveLength(2);
+  expect(await fixture.leftovers(made.id)).toEqual([]);
+});
+
+test('a file’s task finishes a creation that was interrupted', async () => {
+  const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 1 });
+  const file = `${spec.name}.redis-topology.json`;
+  writeFileSync(join(folder, file), topologyFile(spec));
+  await createAndDie(spec, 'Connecting');
+  await fixture.monitor.refresh();
+  const { id = '', state } = ofName(fixture.monitor, spec.name) ?? {};
+  fixture.adopt(id);
+  expect(state).toBe('incomplete');
+  await performTask(
+    context,
+    { type: 'redisTopology', action: 'up', file },
+    Uri.file(folder) as never,
+    work(),
+  );
+  const finished = await fixture.monitor.query(id);
+  expect([finished.state, ...finished.nodes.map(observedRole)]).toEqual(['complete', 'master', 'replica']);
+});

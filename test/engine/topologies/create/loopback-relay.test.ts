@@ -1,0 +1,119 @@
+// @module-tag docker
+
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { exec } from '../../../../src/core/docker/exec/exec';
+import { startRelay } from '../../../../src/core/docker/networks/loopback-relay';
+import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
+import { NEVER } from '../../../../src/core/model/operation-context';
+import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
+import { containerOf } from '../../../../src/core/model/topology';
+import { portsSearchMisses } from '../../../../src/diagnosis/evidence/search-evidence';
+import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { searchCutOff } from '../../../../src/diagnosis/findings/servers/search';
+import { cliCommand } from '../../../../src/topologies/nodes/cli-command';
+import { succeed } from '../../../fixtures/command-line';
+import { Fixture } from '../../../fixtures/fixture';
+import { run } from '../../../lab/run';
+import { imageWithPerl, removeImage } from './derived-image';
+
+const fixture = new Fixture();
+let image = '';
+let id = '';
+
+beforeAll(async () => {
+  image = await imageWithPerl();
+  const changes = { clients: 'host', replicasPerMaster: 0, tls: true } as const;
+  ({ id } = await fixture.create(await fixture.spec('cluster', image, changes)));
+}, 300_000);
+
+afterAll(async () => {
+  await fixture.dispose();
+  await removeImage(image);
+});
+
+function nodeAt(index: number): NodeSnapshot {
+  const found = fixture.get(id).nodes[index];
+  if (!found) throw new Error(`no node ${index}`);
+  return found;
+}
+
+const shell = async ({ container }: NodeSnapshot, script: string, ...args: string[]): Promise<string> =>
+  (
+    await exec(await fixture.engine(), container?.id ?? '', ['sh', '-c', script, 'sh', ...args])
+  ).stdout.trim();
+
+/** Dials a node as the search module does. @returns the port of the server that responds, if any does */
+const dial = (from: NodeSnapshot, to: NodeSnapshot): Promise<string> =>
+  shell(from, 'timeout 5 "$@" CONFIG GET tls-port | tail -n 1', ...cliCommand(to, false));
+
+const relays = (node: NodeSnapshot): Promise<string> =>
+  shell(node, "grep -l '^loopback-relay' /proc/[0-9]*/cmdline | wc -l");
+
+/** The module in the images that can be built is older. */
+const missedBySearch = async (node: NodeSnapshot, searchVersion = 80_213): Promise<number[] | undefined> =>
+  portsSearchMisses(await fixture.engine(), node, {
+    searchVersion,
+    settings: { 'cluster-preferred-endpoint-type': 'hostname' },
+  });
+
+test('every node reaches every other one at 127.0.0.1 from the start', async () => {
+  for (const from of fixture.get(id).nodes) {
+    for (const to of fixture.get(id).nodes) expect(await dial(from, to)).toBe(String(to.port));
+    expect(await missedBySearch(from)).toEqual([]);
+  }
+});
+
+test('large values pass unchanged in both directions, for several clients at once', {
+  tags: ['release'],
+}, async () => {
+  const script = `for i in 1 2 3 4; do (
+    head -c 8000000 /dev/urandom > /tmp/$i; "$@" -x SET {a}$i < /tmp/$i > /dev/null
+    [ "$("$@" GET {a}$i | head -c 8000000 | cksum)" = "$(cksum < /tmp/$i)" ] && echo same; rm /tmp/$i
+  ) & done; wait`;
+  expect(await shell(nodeAt(0), script, ...cliCommand(nodeAt(2), false))).toBe('same\nsame\nsame\nsame');
+});
+
+test('a node that is disconnected is out of reach until it is connected again', {
+  tags: ['release'],
+}, async () => {
+  const { id: container, networkName = '', ip = '' } = containerOf(nodeAt(1));
+  await run('docker', ['network', 'disconnect', networkName, container], { timeoutMs: 30_000 });
+  expect(await dial(nodeAt(0), nodeAt(1))).toBe('');
+  expect(await dial(nodeAt(0), nodeAt(2))).toBe(String(nodeAt(2).port));
+  await run('docker', ['network', 'connect', '--ip', ip, networkName, container], { timeoutMs: 30_000 });
+  await expect.poll(() => dial(nodeAt(0), nodeAt(1)), { timeout: 30_000 }).toBe(String(nodeAt(1).port));
+});
+
+test('it is there again after a restart by someone else, and finds a node that is added', {
+  tags: ['release'],
+  timeout: 180_000,
+}, async () => {
+  await run('docker', ['restart', containerOf(nodeAt(0)).id], { timeoutMs: 60_000 });
+  await succeed('up', fixture.get(id).name);
+  await succeed('add', id, 'replica', '--of', nodeAt(1).name);
+  await fixture.see(id, 'the new node', 30_000, ({ nodes }) => nodes.length === 4);
+  const added = fixture.get(id).nodes.find(({ intended }) => intended === 'replica') ?? nodeAt(3);
+  await expect.poll(() => dial(nodeAt(0), added), { timeout: 30_000 }).toBe(String(added.port));
+  expect(await dial(added, nodeAt(0))).toBe(String(nodeAt(0).port));
+});
+
+test('without it, as in clusters of earlier releases, search is cut off, and “cli” starts one', {
+  tags: ['release'],
+}, async () => {
+  const node = nodeAt(0);
+  await shell(node, "kill $(grep -l '^loopback-relay' /proc/[0-9]*/cmdline | cut -d/ -f3)");
+  await expect.poll(() => relays(node)).toBe('0');
+  const searchMisses = await missedBySearch(node);
+  expect(searchMisses).toHaveLength(2);
+  const topology = await fixture.monitor.query(id);
+  const nodes = topology.nodes.map((one) =>
+    one.id === node.id ? { ...one, evidence: { searchMisses } as NodeEvidence } : one,
+  );
+  expect(evaluateNow({ ...topology, nodes }, 0, [searchCutOff])).toMatchObject([
+    { rule: 'search-cut-off', nodes: [node.id] },
+  ]);
+  expect(await missedBySearch(node, 81_000)).toBeUndefined();
+  expect(await succeed('cli', id, '--node', node.name, 'SET', 'a', '1')).toBe('OK\n');
+  expect(await startRelay(await fixture.engine(), containerOf(node).id, NEVER)).toBe(true);
+  expect(await relays(node)).toBe('1');
+});

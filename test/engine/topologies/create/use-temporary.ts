@@ -1,0 +1,23 @@
+// Creates a temporary Sentinel topology, and prints what a program on this machine gets.
+
+import { createApplication } from '../../../../src/cli/core/application';
+import { silentLog } from '../../../../src/core/model/log';
+import { createTemporary } from '../../../../src/topologies/temporary/temporary-topology';
+import { work } from '../../../fixtures/fixture';
+
+async function main(): Promise<void> {
+  const app = createApplication({}, silentLog);
+  const temporary = await createTemporary(
+    app,
+    JSON.parse(process.argv[2] ?? ''),
+    { firstPort: 'required' },
+    work(),
+  );
+  const { access, needsAddressMap } = temporary;
+  const mapped = Object.keys(JSON.parse(access.variables.REDIS_NAT_MAP ?? '')).length;
+  process.stdout.write(JSON.stringify({ mapped, needsAddressMap }));
+  await temporary.remove(work());
+  await app.close();
+}
+
+void main();

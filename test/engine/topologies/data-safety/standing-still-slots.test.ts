@@ -1,0 +1,72 @@
+import { describe } from 'vitest';
+import { forRelease } from '../../../fixtures/variants';
+import { checkFaults } from './check-faults';
+
+describe('slot moves', () =>
+  checkFaults([
+    forRelease(['cluster', 'sends keys', 'the engine', 'stops', 'while keys move']),
+    forRelease(['cluster', 'sends keys', 'the master', 'stands still', 'while keys move']),
+    ['cluster', 'sends keys', 'the master', 'stops', 'while keys move'],
+    forRelease(['cluster', 'sends keys', 'a replica', 'stands still', 'while keys move']),
+    forRelease([
+      'cluster',
+      'sends whole slots',
+      'the engine',
+      'stops',
+      'while slots move',
+      {},
+      'valkey/valkey:9.1',
+    ]),
+    forRelease([
+      'cluster',
+      'sends whole slots',
+      'the master',
+      'stands still',
+      'while slots move',
+      {},
+      'valkey/valkey:9.1',
+    ]),
+    forRelease([
+      'cluster',
+      'sends whole slots',
+      'the master',
+      'stops',
+      'while slots move',
+      {},
+      'valkey/valkey:9.1',
+    ]),
+    [
+      'cluster',
+      'sends whole slots',
+      'the target',
+      'stands still',
+      'while slots move',
+      {},
+      'valkey/valkey:9.1',
+    ],
+    forRelease(['cluster', 'sends whole slots', 'the target', 'stops', 'while slots move', {}, 'redis:8.6']),
+    forRelease([
+      'cluster',
+      'sends whole slots',
+      'a replica',
+      'stands still',
+      'while slots move',
+      {},
+      'redis:8.6',
+    ]),
+    forRelease([
+      'cluster',
+      'sends whole slots',
+      'the extension',
+      'stops',
+      'while slots move',
+      {},
+      'valkey/valkey:9.1',
+    ]),
+    forRelease(['cluster', 'takes slots back', 'the engine', 'stops', 'while keys move']),
+    forRelease(['cluster', 'takes slots back', 'the master', 'stands still', 'while keys move']),
+    forRelease(['cluster', 'takes slots back', 'the target', 'stands still', 'while keys move']),
+    forRelease(['cluster', 'takes slots back', 'a replica', 'stands still', 'while keys move']),
+    forRelease(['cluster', 'takes slots back', 'the extension', 'stops', 'while keys move']),
+    ['cluster', 'takes slots back', 'the target', 'stops', 'while keys move'],
+  ]));

@@ -1,0 +1,327 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { afterAll, expect, test } from 'vitest';
+import { Cancelled, errorMessage, Failure } from '../../../../src/core/model/failure';
+import { topologyHealth } from '../../../../src/core/model/health/topology-health';
+import { parseInfo } from '../../../../src/core/model/parse/info';
+import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
+import type { Shape } from '../../../../src/core/model/spec';
+import { containerOf, observedRole, topologyStructure } from '../../../../src/core/model/topology';
+import { planFailover } from '../../../../src/topologies/failover/plan-failover';
+import { promote } from '../../../../src/topologies/failover/promote';
+import { execute, runFailover } from '../../../../src/topologies/failover/run-failover';
+import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import {
+  killNodes,
+  pauseNodes,
+  startNodes,
+  unpauseNodes,
+} from '../../../../src/topologies/start-stop/lifecycle';
+import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
+import { underWrite } from '../../../bench/failover/under-write';
+import { Watch } from '../../../fixtures/findings-watch';
+import { Fixture, node, work } from '../../../fixtures/fixture';
+import { describeRows, forRelease, onEveryServer } from '../../../fixtures/variants';
+import { ensureImages } from '../../../lab/images';
+
+const run = promisify(execFile);
+const fixture = new Fixture();
+const watch = new Watch(fixture);
+afterAll(async () => {
+  watch.dispose();
+  await fixture.dispose();
+});
+
+/**
+ * For how long writers may wait, ms. The bench demands what we promise; here a busy machine may stall. What would be wrong
+ * lasts longer: a server's own failover of a replica that does not keep up holds writes for 5 s.
+ */
+const MAX_WAIT_MS = 4500;
+
+const failureOf = async (promise: Promise<unknown>): Promise<Failure> => {
+  const error = await promise.then(
+    () => undefined,
+    (e: unknown) => e,
+  );
+  if (!(error instanceof Failure)) throw new Error(`not a Failure: ${error && errorMessage(error)}`);
+  return error;
+};
+
+/** Drops every packet that comes from one node at another, as a network fault between the two would. */
+async function cutOff(at: NodeSnapshot, from: NodeSnapshot): Promise<{ undo(): Promise<void> }> {
+  const { State } = await (await fixture.engine()).docker.getContainer(containerOf(at).id).inspect();
+  const rule = (verb: string) =>
+    run('nsenter', [
+      '-t',
+      String(State.Pid),
+      '-n',
+      'iptables',
+      verb,
+      'INPUT',
+      '-s',
+      from.container?.ip ?? '',
+      '-j',
+      'DROP',
+    ]);
+  await rule('-I');
+  return { undo: async () => void (await rule('-D')) };
+}
+
+/** A replica of the first master, the last one: not the one that would be chosen by default. */
+const lastReplica = (id: string) => {
+  const found = topologyStructure(fixture.get(id)).shards[0]?.replicas.at(-1);
+  if (!found) throw new Error('no replica');
+  return found;
+};
+
+test('cluster: writers do not wait for the 10 s for which Redis 6.2 would pause them', {
+  tags: ['docker', 'release'],
+}, async () => {
+  await ensureImages(['redis:6.2'], () => {});
+  const t = await fixture.create(await fixture.spec('cluster', 'redis:6.2'));
+  const seen = await underWrite(fixture.monitor, t.id, 500, () =>
+    runFailover(fixture.monitor, t.id, lastReplica(t.id).id, work()),
+  );
+  expect(seen.lost).toBe(0);
+  expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
+});
+
+async function expectHandover(shape: Shape, image: string): Promise<void> {
+  const t = await fixture.create(await fixture.spec(shape, image));
+  await watch.expect(t.id, []);
+  expect(watch.told(t.id)).toEqual([]);
+  const chosen = lastReplica(t.id);
+  const seen = await underWrite(fixture.monitor, t.id, 500, () =>
+    runFailover(fixture.monitor, t.id, chosen.id, work()),
+  );
+  expect(seen.result.to).toBe(chosen.name);
+  expect(seen.result.lostBytes).toBe(0);
+  expect(seen.lost).toBe(0);
+  expect(seen.acknowledged).toBeGreaterThan(100);
+  // Nothing in `npm test` depends on the speed of the machine. Other tests in this file time the other shapes.
+  if (shape === 'sentinel') expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
+  expect(seen.result.checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
+  const after = await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok' && s);
+  expect(observedRole(node(after, (n) => n.id === chosen.id))).toBe('master');
+  const checks = await verifyTopology(fixture.monitor, t.id, work());
+  expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
+  if (shape === 'sentinel') {
+    // Once every sentinel has itself seen all nodes in their new roles, none has a reason for a second failover.
+    const views = async () =>
+      (await fixture.monitor.askAll(t.id))?.nodes
+        .flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []))
+        .map(({ masterPort, masterRunId, configEpoch, flags, replicas }) => ({
+          masterPort,
+          hasReachedMaster: Boolean(masterRunId),
+          configEpoch,
+          flags,
+          replicas: replicas.map((replica) => `${replica.flags.join()} ${replica.linkOk}`),
+        }));
+    const settled = {
+      masterPort: chosen.port,
+      hasReachedMaster: true,
+      configEpoch: 1,
+      flags: ['master'],
+      replicas: ['slave true', 'slave true'],
+    };
+    await expect.poll(views, { timeout: 30_000, interval: 250 }).toEqual([settled, settled, settled]);
+  }
+  await watch.expect(t.id, [], 45_000);
+  await removeTopology(fixture.monitor, t.id, work());
+}
+
+onEveryServer('redis:8.8', (image) => {
+  test(
+    'replication: the chosen replica is master, nothing is lost, and there is no finding',
+    { tags: ['core'] },
+    () => expectHandover('replication', image),
+  );
+  test('sentinel: the chosen replica is master, nothing is lost, writers wait within the bound, and there is no finding', () =>
+    expectHandover('sentinel', image));
+  test('cluster: the chosen replica is master, nothing is lost, and there is no finding', () =>
+    expectHandover('cluster', image));
+});
+
+test('cluster: handed there and back and there again at once', { tags: ['release'] }, async () => {
+  const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 4000 }));
+  for (let i = 0; i < 3; i++) {
+    const seen = await underWrite(fixture.monitor, t.id, 100, (master) =>
+      runFailover(fixture.monitor, t.id, master.id, work()),
+    );
+    expect(seen.lost).toBe(0);
+    expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
+  }
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('replication: a server that can only refuse writes loses none either, and takes them again', {
+  tags: ['release'],
+}, async () => {
+  const t = await fixture.create(await fixture.spec('replication', 'redis:7.0'));
+  const plan = planFailover(fixture.get(t.id));
+  if (plan.kind !== 'failover') throw new Error('a plan');
+  const old = node(t, (n) => observedRole(n) === 'master');
+  const seen = await underWrite(fixture.monitor, t.id, 300, () =>
+    execute(fixture.monitor, fixture.get(t.id), { ...plan, pauseMethod: 'refuse' }, work()),
+  );
+  expect(seen.lost).toBe(0);
+  expect(await fixture.run(old, 'CONFIG', 'GET', 'min-replicas-to-write')).toEqual([
+    'min-replicas-to-write',
+    '0',
+  ]);
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('a lone sentinel monitors the new master', { tags: ['release'] }, async () => {
+  const spec = await fixture.spec('sentinel', 'valkey/valkey:9.1', {
+    sentinels: 1,
+    quorum: 1,
+    auth: 'password',
+  });
+  const t = await fixture.create(spec, { password: 'p w' });
+  const seen = await underWrite(fixture.monitor, t.id, 500, (m) =>
+    runFailover(fixture.monitor, t.id, m.id, work()),
+  );
+  expect(seen.lost).toBe(0);
+  expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
+  const checks = await verifyTopology(fixture.monitor, t.id, work());
+  expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+describeRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['cluster']])(
+  '%s: nothing changes and writers go on',
+  (shape) => {
+    test('when the replica cannot catch up, and when it is cancelled', { tags: ['docker'] }, async () => {
+      const t = await fixture.create(await fixture.spec(shape, 'redis:8.0', { auth: 'password' }), {
+        password: 'p w"1',
+      });
+      const before = node(t, (n) => n.id === topologyStructure(t).shards[0]?.master?.id);
+      const chosen = lastReplica(t.id);
+      const unchanged = async () => {
+        const now = await fixture.monitor.askAll(t.id);
+        expect(now && observedRole(node(now, (n) => n.id === before.id))).toBe('master');
+        expect(now && observedRole(node(now, (n) => n.id === chosen.id))).toBe('replica');
+        expect(String(await fixture.run(before, 'INFO', 'clients'))).toMatch(/blocked_clients:0/);
+      };
+      const cancelled = work((step, cancel) => step.startsWith('Failing over') && cancel());
+      await expect(runFailover(fixture.monitor, t.id, chosen.id, cancelled)).rejects.toBeInstanceOf(
+        Cancelled,
+      );
+      await unchanged();
+
+      await pauseNodes(fixture.monitor, [chosen.id], work());
+      const paused = await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()));
+      expect(paused.message).toContain(chosen.name);
+      await unpauseNodes(fixture.monitor, [chosen.id], work());
+      await fixture.see(
+        t.id,
+        'answers again',
+        20_000,
+        (s) => node(s, (n) => n.id === chosen.id).answer.kind === 'data',
+      );
+      await unchanged();
+
+      // It answers us and says that its link is up, but nothing of its master comes through any more.
+      const cut = await cutOff(chosen, before);
+      const seen = await underWrite(fixture.monitor, t.id, 300, () =>
+        failureOf(runFailover(fixture.monitor, t.id, chosen.id, work())),
+      );
+      await cut.undo();
+      expect(seen.result.message).toContain(`${chosen.name} cannot take over`);
+      expect(seen.result.why).toMatch(/lacks \d+ bytes|link|no reply within/);
+      expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
+      expect(seen.lost).toBe(0);
+      await unchanged();
+      // TCP doubles its delay after each lost packet, so replication may resume as late as the fault was long.
+      const offsetOf = async (n: NodeSnapshot) =>
+        Number(parseInfo(String(await fixture.run(n, 'INFO', 'replication'))).get('master_repl_offset'));
+      const written = await offsetOf(before);
+      await expect.poll(() => offsetOf(chosen), { timeout: 40_000 }).toBeGreaterThanOrEqual(written);
+      await fixture.see(t.id, 'recovered', 30_000, (s) => topologyHealth(s).level === 'ok');
+      const after = await underWrite(fixture.monitor, t.id, 300, () =>
+        runFailover(fixture.monitor, t.id, chosen.id, work()),
+      );
+      expect([after.result.to, after.lost]).toEqual([chosen.name, 0]);
+      await removeTopology(fixture.monitor, t.id, work());
+    });
+  },
+);
+
+test('replication: the master is dead; a replica is promoted, and the master comes back as a replica', async () => {
+  const t = await fixture.create(await fixture.spec('replication', 'valkey/valkey:8.1'));
+  const old = node(t, (n) => observedRole(n) === 'master');
+  await killNodes(fixture.monitor, [old.id], work());
+  const now = await fixture.monitor.askAll(t.id);
+  if (!now) throw new Error('it is there');
+  const chosen = lastReplica(t.id);
+  const plan = planFailover(now, chosen.id);
+  expect(plan).toMatchObject({ kind: 'cannot', promotions: [{ method: 'promote', behindBytes: 0 }] });
+  expect((await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()))).message).toContain(
+    'unavailable',
+  );
+  const result = await promote(fixture.monitor, t.id, chosen.id, 'promote', work());
+  expect(result).toMatchObject({ to: chosen.name, from: old.name, lostBytes: undefined });
+  await startNodes(fixture.monitor, [old.id], work());
+  await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok');
+  expect(observedRole(node(fixture.get(t.id), (n) => n.id === old.id))).toBe('replica');
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('sentinel: the master is dead and nobody has noticed; a replica is promoted, the sentinels follow', async () => {
+  const t = await fixture.create(
+    await fixture.spec('sentinel', 'valkey/valkey:9.1', { downAfterMs: 60_000 }),
+  );
+  const old = node(t, (n) => observedRole(n) === 'master');
+  await killNodes(fixture.monitor, [old.id], work());
+  const chosen = lastReplica(t.id);
+  await promote(fixture.monitor, t.id, chosen.id, 'promote', work());
+  const named = await fixture.monitor.askAll(t.id);
+  const views = named?.nodes.flatMap((n) => (n.answer.kind === 'sentinel' ? n.answer.views : []));
+  expect(views?.map((v) => v.masterPort)).toEqual([chosen.port, chosen.port, chosen.port]);
+  await startNodes(fixture.monitor, [old.id], work());
+  await fixture.see(t.id, 'healthy', 30_000, (s) => topologyHealth(s).level === 'ok');
+  expect(observedRole(node(fixture.get(t.id), (n) => n.id === old.id))).toBe('replica');
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('replication: a replica that was stopped meanwhile comes back as one of the new master', {
+  tags: ['release'],
+}, async () => {
+  const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
+  const [chosen, other] = topologyStructure(t).shards[0]?.replicas ?? [];
+  if (!chosen || !other) throw new Error('two replicas');
+  await killNodes(fixture.monitor, [other.id], work());
+  const seen = await underWrite(fixture.monitor, t.id, 200, () =>
+    runFailover(fixture.monitor, t.id, chosen.id, work()),
+  );
+  expect(seen.lost).toBe(0);
+  await startNodes(fixture.monitor, [other.id], work());
+  await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok');
+  const { answer } = node(fixture.get(t.id), (n) => n.id === other.id);
+  expect(answer.kind === 'data' && answer.replication).toMatchObject({ masterPort: chosen.port });
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('cluster: the master is dead and FORCE is voted for; most are dead and only TAKEOVER is left', async () => {
+  const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0', { nodeTimeoutMs: 15_000 }));
+  const [one, two, three] = topologyStructure(t).shards;
+  if (!one?.master || !two?.master || !three?.master) throw new Error('three shards');
+  await killNodes(fixture.monitor, [one.master.id], work());
+  const chosen = one.replicas[0];
+  if (!chosen) throw new Error('a replica');
+  await fixture.monitor.askAll(t.id);
+  expect((await failureOf(promote(fixture.monitor, t.id, chosen.id, 'takeover', work()))).message).toContain(
+    chosen.name,
+  );
+  const forced = await promote(fixture.monitor, t.id, chosen.id, 'force', work());
+  expect(forced.to).toBe(chosen.name);
+  await killNodes(fixture.monitor, [two.master.id, three.master.id], work());
+  const next = two.replicas[0];
+  if (!next) throw new Error('a replica');
+  const now = await fixture.monitor.askAll(t.id);
+  expect(now && planFailover(now, next.id)).toMatchObject({ promotions: [{ method: 'takeover' }] });
+  const taken = await promote(fixture.monitor, t.id, next.id, 'takeover', work());
+  expect(taken.to).toBe(next.name);
+  await removeTopology(fixture.monitor, t.id, work());
+});

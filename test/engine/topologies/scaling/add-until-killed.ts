@@ -1,0 +1,24 @@
+import { homedir } from 'node:os';
+import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
+import { render } from '../../../../src/core/model/text';
+import { createMonitor } from '../../../../src/features';
+import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
+import { testLog } from '../../../lab/test-log';
+
+/**
+ * A window that crashes: adds a shard to the topology whose id is its argument and prints its steps until the test
+ * kills it.
+ */
+async function main(): Promise<void> {
+  const id = process.argv[2] ?? '';
+  const monitor = createMonitor({
+    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    log: testLog,
+  });
+  await monitor.refresh();
+  const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
+  const plan = await prepareAddition(monitor, id, { kind: 'shard', replicas: 1 });
+  await addNodes(monitor, plan, { signal: new AbortController().signal, step });
+}
+
+void main();

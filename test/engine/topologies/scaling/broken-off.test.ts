@@ -1,0 +1,193 @@
+import { execFileSync } from 'node:child_process';
+import { afterAll, expect, test } from 'vitest';
+import { Migrations } from '../../../../src/core/activity/running-migrations';
+import {
+  listTopologyContainers,
+  removeContainer,
+  startContainer,
+} from '../../../../src/core/docker/containers/containers';
+import { Cancelled, Failure } from '../../../../src/core/model/failure';
+import { topologyHealth } from '../../../../src/core/model/health/topology-health';
+import { render } from '../../../../src/core/model/text';
+import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
+import { createMonitor } from '../../../../src/features';
+import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import {
+  addNodes,
+  finishAddition,
+  prepareAddition,
+  removeAddition,
+} from '../../../../src/topologies/scaling/add-nodes';
+import { planRemoval } from '../../../../src/topologies/scaling/plan-removal';
+import { removeNode } from '../../../../src/topologies/scaling/remove-node';
+import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
+import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
+import { Fixture, node, work } from '../../../fixtures/fixture';
+import { testLog } from '../../../lab/test-log';
+import { addAndDie } from './add-and-die';
+
+const fixture = new Fixture();
+afterAll(() => fixture.dispose());
+
+/** A window opened ten minutes later: what is unfinished by then, nobody is at any more. */
+async function later(): Promise<EngineMonitor> {
+  const { endpoint } = await fixture.engine();
+  const now = () => Date.now() + 600_000;
+  const monitor = createMonitor({ endpoint: async () => endpoint, log: testLog, now });
+  await monitor.refresh();
+  return monitor;
+}
+
+const passes = async (monitor: EngineMonitor, id: string) =>
+  expect((await verifyTopology(monitor, id, work())).filter((c) => c.outcome !== 'passed')).toEqual([]);
+
+test('cluster: an addition that is cancelled when its nodes have met leaves nothing and nobody who knows them', async () => {
+  const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0'));
+  for (const at of ['Starting', 'synchronizes', 'Checking']) {
+    const cancelled = work((step, cancel) => step.includes(at) && cancel());
+    const plan = await prepareAddition(fixture.monitor, t.id, { kind: 'shard', replicas: 1 });
+    await expect(addNodes(fixture.monitor, plan, cancelled)).rejects.toBeInstanceOf(Cancelled);
+    const now = fixture.get(t.id);
+    expect([now.nodes.length, now.joining ?? [], now.state]).toEqual([6, [], 'complete']);
+    expect((await fixture.leftovers(t.id)).length).toBe(6 + 6 + 1);
+    for (const n of now.nodes)
+      expect(
+        String(await fixture.run(n, 'CLUSTER', 'NODES'))
+          .trim()
+          .split('\n'),
+      ).toHaveLength(6);
+  }
+  await passes(fixture.monitor, t.id);
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('an addition that fails because the master has died keeps the copy of its data', async () => {
+  const t = await fixture.create(
+    await fixture.spec('replication', 'redis:8.0', { replicas: 1, persistence: 'none' }),
+  );
+  const old = node(t, (n) => observedRole(n) === 'master');
+  await fixture.run(old, 'SET', 'k', 'v');
+  const plan = await prepareAddition(fixture.monitor, t.id, { kind: 'replica', of: old.id });
+  const dying = work((step) => {
+    if (step.includes('Checking')) execFileSync('docker', ['kill', containerOf(old).id]);
+  });
+  await expect(addNodes(fixture.monitor, plan, dying)).rejects.toThrow('may have the only copy');
+  const [added] = fixture.get(t.id).joining ?? [];
+  expect(added?.container.state).toBe('running');
+  await expect(removeAddition(fixture.monitor, t, added?.addition ?? '', work())).rejects.toThrow(
+    'only copy',
+  );
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('what another window has added completely is not removed as unfinished', {
+  tags: ['release'],
+}, async () => {
+  const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
+  const of = node(t, (n) => observedRole(n) === 'master').id;
+  await addNodes(
+    fixture.monitor,
+    await prepareAddition(fixture.monitor, t.id, { kind: 'replica', of }),
+    work(),
+  );
+  const rows = await listTopologyContainers(await fixture.engine());
+  const [addition] = rows.flatMap(({ labels }) => (labels?.topology === t.id ? (labels.addition ?? []) : []));
+  const other = await later();
+  await expect(removeAddition(other, t, addition ?? '', work())).rejects.toThrow('in the meantime');
+  other.dispose();
+  expect(fixture.get(t.id).nodes).toHaveLength(3);
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('a window that dies while adding leaves what another can finish, or remove', {
+  tags: ['release'],
+}, async () => {
+  const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:8.1'));
+  await addAndDie(t.id, 'Joining');
+  const monitor = await later();
+  const seen = monitor.store.get(t.id);
+  expect(seen).toMatchObject({
+    state: 'complete',
+    joining: [{ state: 'abandoned' }, { state: 'abandoned' }],
+  });
+  expect(seen?.nodes.length).toBe(6);
+  const [first] = seen?.joining ?? [];
+  await finishAddition(monitor, first?.id ?? '', work());
+  expect(monitor.store.get(t.id)?.nodes.length).toBe(8);
+  expect(monitor.store.get(t.id)?.joining ?? []).toEqual([]);
+  await passes(monitor, t.id);
+
+  await addAndDie(t.id, 'synchronizes');
+  await monitor.refresh();
+  const half = monitor.store.get(t.id);
+  const [left] = half?.joining ?? [];
+  if (!half || !left) throw new Error('nothing was left');
+  await removeAddition(monitor, half, left.addition, work());
+  await monitor.refresh();
+  expect(monitor.store.get(t.id)?.joining ?? []).toEqual([]);
+  await passes(monitor, t.id);
+
+  // As if the window had died between creating a volume and its container.
+  await addAndDie(t.id, 'Joining');
+  await monitor.refresh();
+  const incomplete = monitor.store.get(t.id);
+  const [created, lacking] = incomplete?.joining ?? [];
+  if (!incomplete || !created || !lacking) throw new Error('nothing was left');
+  await removeContainer(await fixture.engine(), lacking.container.id);
+  const error = await finishAddition(monitor, created.id, work()).catch((e: unknown) => e);
+  expect(error).toBeInstanceOf(Failure);
+  await removeAddition(monitor, incomplete, created.addition, work());
+  expect(await fixture.leftovers(t.id)).toHaveLength(8 + 8 + 1);
+  monitor.dispose();
+  await removeTopology(fixture.monitor, t.id, work());
+  expect(await fixture.leftovers(t.id)).toEqual([]);
+});
+
+test('the node with the mark of completeness goes, and the topology stays complete for every window', async () => {
+  const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
+  const first = node(t, (n) => n.index === 0);
+  await removeNode(fixture.monitor, new Migrations(), t.id, first.id, 'failover', work());
+  const monitor = await later();
+  expect(monitor.store.get(t.id)).toMatchObject({ state: 'complete', spec: { replicas: 1 } });
+  monitor.dispose();
+
+  // What cannot be told goes too, and what must stay is refused.
+  const now = fixture.get(t.id);
+  const dead = node(now, (n) => observedRole(n) === 'replica');
+  await killNodes(fixture.monitor, [dead.id], work());
+  await fixture.monitor.askAll(t.id);
+  await removeNode(fixture.monitor, new Migrations(), t.id, dead.id, 'leave', work());
+  const [last] = fixture.get(t.id).nodes;
+  const refused = planRemoval(fixture.get(t.id), last?.id ?? '');
+  expect(refused.kind === 'cannot' && render(refused.why)).toContain('no replica can take over');
+  await removeTopology(fixture.monitor, t.id, work());
+});
+
+test('cluster: a removal that is cancelled after draining goes on when it is asked for again', async () => {
+  const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:9.1'));
+  const migrations = new Migrations();
+  const gone = node(t, (n) => observedRole(n) === 'master');
+  const stopping = work((step, cancel) => step.includes('follows') && cancel());
+  await expect(
+    removeNode(fixture.monitor, migrations, t.id, gone.id, 'repoint', stopping),
+  ).rejects.toBeInstanceOf(Cancelled);
+  await fixture.see(t.id, 'all slots are served', 10_000, (s) => topologyHealth(s).level === 'ok');
+  const again = planRemoval(fixture.get(t.id), gone.id);
+  if (again.kind !== 'ways') throw new Error(render(again.why));
+  expect(again.plans[0]?.moves).toEqual([]);
+  await removeNode(fixture.monitor, migrations, t.id, gone.id, again.plans[0]?.way ?? 'leave', work());
+  await passes(fixture.monitor, t.id);
+  expect((await fixture.leftovers(t.id)).join()).not.toContain(containerOf(gone).name);
+
+  // A sentence of why, not a guess: the dead master's slots are nobody else's.
+  const owner = node(fixture.get(t.id), (n) => observedRole(n) === 'master' && n.shard === 1);
+  const engine = await fixture.engine();
+  await killNodes(fixture.monitor, [owner.id], work());
+  await fixture.monitor.askAll(t.id);
+  const dead = planRemoval(fixture.get(t.id), owner.id);
+  expect(dead.kind === 'cannot' && render(dead.why)).toContain('owns slots');
+  await startContainer(engine, containerOf(owner).id);
+  await removeTopology(fixture.monitor, t.id, work());
+  expect(await fixture.leftovers(t.id)).toEqual([]);
+});

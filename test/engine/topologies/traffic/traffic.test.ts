@@ -1,0 +1,345 @@
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { DEFAULT_TRAFFIC, SAMPLE_PREFIX, SENDER_KEY } from '../../../../src/core/model/sample-traffic';
+import { keySlot } from '../../../../src/core/model/slots/key-slot';
+import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
+import type { NodeSnapshot, ServerFacts } from '../../../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../../../src/core/model/spec';
+import { containerOf, masterOf, observedRole, selfPeer } from '../../../../src/core/model/topology';
+import { applicationOn } from '../../../../src/features';
+import { createBackup, discardBackup } from '../../../../src/topologies/backup/create-backup';
+import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { proposeFailover } from '../../../../src/topologies/failover/failover';
+import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
+import { readMemory } from '../../../../src/topologies/nodes/read-memory';
+import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import { proposeReshard } from '../../../../src/topologies/slots/migration';
+import { endAllTraffic } from '../../../../src/topologies/traffic/running-traffic';
+import { HOT_KEY } from '../../../../src/topologies/traffic/sample-data';
+import {
+  proposeTraffic,
+  type RunningTraffic,
+  removeTraffic,
+} from '../../../../src/topologies/traffic/traffic';
+import { ByHand } from '../../../fixtures/by-hand';
+import { cli, type Started, start, succeed } from '../../../fixtures/command-line';
+import { Fixture, node, work } from '../../../fixtures/fixture';
+
+const fixture = new Fixture();
+const app = applicationOn(fixture.monitor, 'test', '0');
+const WAIT = { timeout: 60_000 };
+let id: string;
+
+afterEach(endAllTraffic);
+afterAll(async () => {
+  await fixture.dispose();
+  await app.close();
+});
+
+function useTopology(shape: Shape, image: string, changes: Partial<Spec> = {}): void {
+  beforeAll(async () => {
+    ({ id } = await fixture.create(await fixture.spec(shape, image, changes)));
+    fixture.monitor.attention('test', id);
+  });
+  afterAll(async () => {
+    if (fixture.monitor.store.get(id)) await removeTopology(fixture.monitor, id, work());
+  });
+}
+
+const topology = () => fixture.get(id);
+const isMaster = (one: NodeSnapshot) => observedRole(one) === 'master';
+const master = () => node(topology(), isMaster);
+const servers = (): ServerFacts[] =>
+  topology().nodes.flatMap(({ answer }) => ('server' in answer ? answer.server : []));
+const total = (field: 'connectedClients' | 'opsPerSecond') =>
+  servers().reduce((sum, one) => sum + one[field], 0);
+const begin = (traffic = DEFAULT_TRAFFIC) => proposeTraffic(app, topology(), traffic).run(work());
+const shownTraffic = () => servers().find((one) => one.sampleTraffic)?.sampleTraffic;
+
+async function keys(): Promise<string[]> {
+  const masters = topology().nodes.filter(isMaster);
+  return (await Promise.all(masters.map((one) => fixture.run(one, 'KEYS', '*')))).flat().map(String);
+}
+
+async function goesOn({ counts }: RunningTraffic): Promise<void> {
+  const wanted = counts.succeeded + 200;
+  await expect.poll(() => counts.succeeded, WAIT).toBeGreaterThan(wanted);
+}
+
+/** Waits until every node has been polled again. */
+async function nextRound(): Promise<void> {
+  const after = Date.now() + 500;
+  await fixture.see(id, 'new answers', WAIT.timeout, ({ nodes }) =>
+    nodes.every(({ answer }) => 'at' in answer && answer.at > after),
+  );
+}
+
+async function expectUnused(): Promise<void> {
+  const otherWindow = new Fixture(undefined, { intervalMs: () => 250 });
+  onTestFinished(() => otherWindow.dispose());
+  await otherWindow.engine();
+  otherWindow.monitor.attention('test', id);
+  // Creating a topology ends with a test write.
+  await nextRound();
+  for (let round = 0; round < 5; round++) {
+    await nextRound();
+    expect([total('connectedClients'), total('opsPerSecond')]).toEqual([0, 0]);
+  }
+}
+
+async function startElsewhere(...options: string[]): Promise<Started> {
+  const sender = start('traffic', topology().name, '--json', ...options);
+  onTestFinished(() => void sender.child.kill('SIGKILL'));
+  for await (const line of sender.lines) if (line.startsWith('Sending to')) return sender;
+  throw new Error(JSON.stringify(await sender.ended));
+}
+
+const resultOf = async ({ ended }: Started): Promise<unknown> => JSON.parse((await ended).stdout);
+
+describe('replication', () => {
+  useTopology('replication', 'redis:7.0');
+  afterEach(async () => {
+    await fixture.run(master(), 'FLUSHALL');
+  });
+
+  test('unused, it has no clients and no commands, although two windows poll it', expectUnused);
+
+  test('traffic shows in the snapshot, and removing it leaves every other key', {
+    tags: ['core'],
+  }, async () => {
+    const own = ['mine', `${SAMPLE_PREFIX}mine`];
+    for (const key of own) await fixture.run(master(), 'SET', key, '1');
+    const running = await begin();
+    expect(await keys()).toHaveLength(1002);
+    await expect.poll(shownTraffic, WAIT).toEqual(DEFAULT_TRAFFIC);
+    await expect.poll(() => Math.abs(total('opsPerSecond') - 200), WAIT).toBeLessThan(20);
+    expect(total('connectedClients')).toBe(0);
+    expect(await removeTraffic(app, topology())).toBe(1000);
+    expect(await running.ended).toMatchObject({ reason: 'stopped' });
+    expect((await keys()).sort()).toEqual(own);
+  });
+
+  test('the command removes its keys on Ctrl-C, and keeps them if asked to', {
+    tags: ['posix', 'release'],
+  }, async () => {
+    const sender = await startElsewhere('--rate', '50', '--hot-key');
+    await expect.poll(shownTraffic, WAIT).toEqual({ rate: 50, hotKey: true });
+    sender.child.kill('SIGINT');
+    expect(await resultOf(sender)).toMatchObject({ reason: 'stopped', removedKeys: 1000 });
+    expect(await keys()).toEqual([]);
+    await succeed('traffic', topology().name, '--for', '100ms', '--keep');
+    expect(await keys()).toHaveLength(1000);
+  });
+
+  test('the data of a killed process is noticed and can be removed', async () => {
+    (await startElsewhere()).child.kill('SIGKILL');
+    await expect.poll(() => servers().some((one) => one.hasSampleData) && !shownTraffic(), WAIT).toBe(true);
+    expect(await succeed('traffic', topology().name, '--remove')).toBe('Sample data removed: 1,000 keys.\n');
+    expect(await keys()).toEqual([]);
+  });
+
+  test('a process that stood still during the removal brings no key back', {
+    tags: ['posix', 'release'],
+  }, async () => {
+    const sender = await startElsewhere('--rate', '2000');
+    sender.child.kill('SIGSTOP');
+    await removeTraffic(app, topology());
+    sender.child.kill('SIGCONT');
+    expect(await resultOf(sender)).toMatchObject({ reason: 'keysRemoved' });
+    expect(await keys()).toEqual([]);
+  });
+
+  test('new traffic takes over from that of another process', { tags: ['release'] }, async () => {
+    const sender = await startElsewhere();
+    const running = await begin();
+    expect(await resultOf(sender)).toMatchObject({ reason: 'replaced', removedKeys: 0 });
+    await goesOn(running);
+  });
+
+  test('a restore stops the traffic of another process, admits no new one, and finds no difference', async () => {
+    const sender = await startElsewhere();
+    const backup = await createBackup(fixture.monitor, id, 'with traffic', work());
+    onTestFinished(async () => discardBackup(fixture.monitor, await fixture.engine(), backup));
+    const proveLock = vi.fn(async () => {
+      await expect(begin()).rejects.toThrow('during a restore');
+      await expect(removeTraffic(app, topology())).rejects.toThrow('during a restore');
+    });
+    expect(await restoreBackup(fixture.monitor, backup, id, { ...work(), proveLock })).toEqual({
+      keys: 1000,
+      expired: 0,
+    });
+    expect(proveLock).toHaveBeenCalled();
+    expect(await resultOf(sender)).toMatchObject({ reason: 'restore' });
+  });
+
+  test('traffic leaves a cache that fills up before any key is evicted, and does not start again', {
+    tags: ['release'],
+  }, async () => {
+    const memory = async () => readMemory(await fixture.monitor.connectionTo(master().id));
+    const limit = 16 * 2 ** 20;
+    await fixture.run(
+      master(),
+      'CONFIG',
+      'SET',
+      'maxmemory',
+      String(limit),
+      'maxmemory-policy',
+      'allkeys-lru',
+    );
+    const running = await begin();
+    let own = 0;
+    while ((await memory()).used < limit * 0.92)
+      await fixture.run(master(), 'SETRANGE', `mine:${own++}`, '100000', 'x');
+    expect(await running.ended).toMatchObject({ reason: 'memory', removedKeys: 1000 });
+    await expect(begin()).rejects.toThrow('of its maxmemory of 16.0 MB');
+    expect(await keys()).toHaveLength(own);
+    expect((await memory()).evictedKeys).toBe(0);
+  });
+});
+
+describe('Sentinel with TLS and users', () => {
+  useTopology('sentinel', 'valkey/valkey:9.1', { tls: true, auth: 'users' });
+
+  test(
+    'unused, it has no clients and no commands, although two windows poll it',
+    { tags: ['release'] },
+    expectUnused,
+  );
+
+  test.each([['SET k v'], ['PUBLISH news hello'], ['PING']])(
+    'a client that sends %s is counted once',
+    { tags: ['release'] },
+    async (line) => {
+      const client = ownConnection(fixture.monitor, master(), 'shop');
+      onTestFinished(() => client.close());
+      await client.run(['PING']);
+      await expect.poll(() => [total('connectedClients'), total('opsPerSecond')], WAIT).toEqual([1, 0]);
+      await nextRound();
+      // Adds up rate times interval, so that the speed of the machine does not matter.
+      const last = new Map(topology().nodes.map(({ id, answer }) => [id, 'at' in answer ? answer.at : 0]));
+      let counted = 0;
+      const unsubscribe = fixture.monitor.store.subscribe(() => {
+        for (const { id, answer } of topology().nodes) {
+          const ms = answer.kind === 'data' ? answer.at - (last.get(id) ?? 0) : 0;
+          if (answer.kind !== 'data' || ms < 500) continue;
+          counted += (answer.server.opsPerSecond * ms) / 1000;
+          last.set(id, answer.at);
+        }
+      });
+      onTestFinished(unsubscribe);
+      await client.batch(Array.from({ length: 1000 }, () => line.split(' ')));
+      await nextRound();
+      expect(counted).toBeCloseTo(1000, -2);
+    },
+  );
+
+  test('traffic goes on after a failover, and ends with the topology', { tags: ['release'] }, async () => {
+    const running = await begin();
+    const former = master().id;
+    await proposeFailover(app, topology()).run(work());
+    await goesOn(running);
+    await fixture.see(id, 'commands on the new master', WAIT.timeout, ({ nodes }) =>
+      nodes.every(
+        ({ id, answer }) =>
+          answer.kind !== 'data' ||
+          answer.server.opsPerSecond > 100 === (id !== former && answer.replication.role === 'master'),
+      ),
+    );
+    await removeTopology(fixture.monitor, id, work());
+    expect((await running.ended).reason).toMatch(/^topology/);
+  });
+});
+
+describe('cluster', () => {
+  useTopology('cluster', 'redis:8.6');
+  const slot = keySlot(HOT_KEY);
+  const hotMaster = () => node(topology(), (one) => one.id === slotOwners(topology()).owner[slot]);
+  const otherMaster = () => node(topology(), (one) => isMaster(one) && one.id !== hotMaster().id);
+
+  test(
+    'unused, it has no clients and no commands, although two windows poll it',
+    { tags: ['release'] },
+    expectUnused,
+  );
+
+  test('through tunnels alone, traffic follows a reshard and a failover', { tags: ['release'] }, async () => {
+    const targetTo = fixture.monitor.targetTo.bind(fixture.monitor);
+    const routes = vi.spyOn(fixture.monitor, 'targetTo').mockImplementation((nodeId) => {
+      const target = targetTo(nodeId);
+      return target && { ...target, address: undefined, published: undefined };
+    });
+    onTestFinished(() => routes.mockRestore());
+    const running = await begin({ rate: 400, hotKey: true });
+    await proposeReshard(app, topology(), { how: 'move', to: otherMaster().name, slots: 1000 }).run(work());
+    await goesOn(running);
+    await proposeFailover(app, topology(), { node: hotMaster().name }).run(work());
+    await fixture.see(id, 'most commands on the new master of the hot key', WAIT.timeout, () => {
+      const { answer } = hotMaster();
+      return answer.kind === 'data' && answer.server.opsPerSecond > total('opsPerSecond') / 2;
+    });
+    expect(await removeTraffic(app, topology())).toBe(1000);
+    expect(await keys()).toEqual([]);
+  });
+
+  test('traffic goes on while a master is dead, and finds the replica that takes over', {
+    tags: ['release'],
+  }, async () => {
+    const running = await begin({ rate: 400, hotKey: true });
+    const dead = hotMaster();
+    const replica = node(topology(), (one) => masterOf(one, topology()) === dead);
+    await expect.poll(() => fixture.run(replica, 'DBSIZE'), WAIT).toBe(await fixture.run(dead, 'DBSIZE'));
+    await (await fixture.engine()).docker.getContainer(containerOf(dead).id).kill();
+    await expect.poll(() => running.counts.failed, WAIT).toBeGreaterThan(0);
+    await goesOn(running);
+    await fixture.run(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
+    await fixture.run(replica, 'CONFIG', 'RESETSTAT');
+    await expect
+      .poll(() => fixture.run(replica, 'INFO', 'commandstats'), WAIT)
+      .toMatch(/cmdstat_set:calls=\d{3}/);
+  });
+
+  test('keys are written and removed in a slot that is being migrated', { tags: ['release'] }, async () => {
+    const [from, to] = [hotMaster(), otherMaster()];
+    await fixture.run(to, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', selfPeer(from)?.id ?? '');
+    await fixture.run(from, 'CLUSTER', 'SETSLOT', String(slot), 'MIGRATING', selfPeer(to)?.id ?? '');
+    const imported = () => fixture.run(to, 'CLUSTER', 'GETKEYSINSLOT', String(slot), '10');
+    await begin();
+    expect(await imported()).toContain(HOT_KEY);
+    expect(await removeTraffic(app, topology())).toBe(1000);
+    expect(await imported()).toEqual([]);
+  });
+
+  test('a removal that a master refuses still stops the traffic, and can be repeated', {
+    tags: ['release'],
+  }, async () => {
+    const sender = await startElsewhere();
+    const senderShard = slotOwners(topology()).owner[keySlot(SENDER_KEY)];
+    const refusing = node(topology(), (one) => isMaster(one) && one.id !== senderShard);
+    await fixture.run(refusing, 'CONFIG', 'SET', 'min-replicas-to-write', '9');
+    await expect(removeTraffic(app, topology())).rejects.toThrow(/could not be removed: NOREPLICAS/);
+    expect(await resultOf(sender)).toMatchObject({ reason: 'stopped' });
+    await fixture.run(refusing, 'CONFIG', 'SET', 'min-replicas-to-write', '0');
+    await removeTraffic(app, topology());
+    expect(await keys()).toEqual([]);
+  });
+});
+
+test('a server that was created elsewhere is written to only with --yes', {
+  tags: ['docker', 'release'],
+}, async () => {
+  const hand = new ByHand();
+  onTestFinished(() => hand.dispose());
+  await hand.run('server', 'redis:8.0');
+  await hand.until('it responds', async () => (await hand.cli('server', 'PING')) === 'PONG');
+  const args = ['traffic', hand.name('server'), '--for', '100ms', '--keep'];
+  expect(await succeed(...args)).toContain('To do it, add --yes.');
+  expect(await hand.cli('server', 'DBSIZE')).toBe('0');
+  await succeed(...args, '--yes');
+  expect(await hand.cli('server', 'DBSIZE')).toBe('1000');
+});
+
+test('a rate out of range is a usage error', async () => {
+  expect(await cli('traffic', 'shop', '--rate', '0')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('from 1 to 10000'),
+  });
+});

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import { UNDER_WAY } from '../../../../src/core/activity/grouped-events';
+import { Timeline } from '../../../../src/core/activity/timeline';
+import type { TimelineEvent } from '../../../../src/core/activity/timeline-event';
+import { render, text } from '../../../../src/core/model/text';
+
+const event = (at: number, about: string, more: Partial<TimelineEvent>): TimelineEvent => ({
+  at,
+  about,
+  kind: 'operation',
+  severity: 'good',
+  state: 'told',
+  what: text('{0}', about),
+  nodes: [],
+  ...more,
+});
+
+const moved = (at: number, from: string, first: number): TimelineEvent =>
+  event(at, `${from} → c`, {
+    kind: 'cluster',
+    state: 'moved',
+    nodes: [`t/${from}`, 't/c'],
+    moved: [[first, first + 9]],
+    part: { role: 'step', shard: 2 },
+  });
+
+/** A migration of one second, of which polling sees the second half only afterwards. */
+const migration = (at: number, first: number): TimelineEvent[] => [
+  event(at, `migration ${at}`, { gathers: [], topic: 'slots', state: UNDER_WAY }),
+  moved(at + 500, 'a', first),
+  event(at + 1000, `migration ${at}`, { gathers: [], topic: 'slots', insteadOf: [UNDER_WAY] }),
+  moved(at + 1500, 'b', first + 100),
+];
+
+function entriesOf(...events: TimelineEvent[]) {
+  const timeline = new Timeline();
+  for (const one of events) timeline.add(one);
+  return timeline.latest(10);
+}
+
+test('each migration is one entry with its own slots, also right after a failover or another migration', () => {
+  const promotion = event(0, 'role c', {
+    kind: 'role',
+    part: { role: 'promotion', shard: 2, node: 't/c', old: 't/d' },
+  });
+  const entries = entriesOf(promotion, ...migration(1000, 0), ...migration(4000, 10));
+  expect(entries.map(({ steps = [] }) => steps.map(({ what }) => render(what).replace(/ \(.*/, '')))).toEqual(
+    [['role c'], ['a → c: 10 slots', 'b → c: 10 slots'], ['a → c: 10 slots', 'b → c: 10 slots']],
+  );
+});
+
+test('the report on programs is part of the migration, unless it is a warning', () => {
+  const programs = { at: 1100, cause: text('moving'), shape: 'cluster', programs: [] } as const;
+  const after = (severity: 'good' | 'warning') =>
+    entriesOf(...migration(1000, 0), event(9000, 'programs', { programs, severity }));
+  expect(after('good')).toMatchObject([{ topic: 'slots', programs }]);
+  expect(after('warning')).toMatchObject([{ topic: 'slots' }, { severity: 'warning', programs }]);
+});

@@ -1,0 +1,87 @@
+import { readFileSync } from 'node:fs';
+import { aboutContainer, engineTimelineEvent } from '../../../../src/core/activity/engine-events';
+import type { TimelineEntry } from '../../../../src/core/activity/entry';
+import { sentinelTimelineEvent } from '../../../../src/core/activity/sentinel-events';
+import { Timeline } from '../../../../src/core/activity/timeline';
+import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { render } from '../../../../src/core/model/text';
+import { observed, sentinel, topology } from '../../../fixtures/offline/observed';
+
+/** A failover after a master was killed, its return, and a manual failover, recorded on real servers. */
+export interface Recording {
+  readonly image: string;
+  readonly nodes: readonly {
+    name: string;
+    ip: string;
+    port: number;
+    intended: NodeSnapshot['intended'];
+    index: number;
+    containerId: string;
+  }[];
+  readonly events: readonly { action: string; node: string; exitCode?: number; at: number }[];
+  readonly messages: readonly (readonly [sentinel: string, at: number, channel: string, payload: string])[];
+}
+
+export const RECORDINGS = ['redis-7.0', 'redis-8.0', 'valkey-9.1'].map(
+  (name): Recording =>
+    JSON.parse(readFileSync(new URL(`fixtures/sentinel-${name}.json`, import.meta.url), 'utf8')),
+);
+
+const says = sentinel({ masterName: 'sessions', downAfterMs: 1000 });
+
+const withRunId = (answer: Answer, myId: string): Answer =>
+  answer.kind === 'sentinel' ? { ...answer, myId } : answer;
+
+/** The recorded topology, with sentinels that responded. */
+export function snapshotOf({ nodes, messages }: Recording): TopologySnapshot {
+  const leaders = messages.flatMap(([, , channel, payload]) =>
+    channel === '+config-update-from' ? [payload.split(' ')] : [],
+  );
+  const runIdAt = (ip: string) => leaders.find(([, , address]) => address === ip)?.[1] ?? '';
+  return topology(
+    'sentinel',
+    nodes.map(({ name, ip, port, intended, index, containerId }) =>
+      observed(index, intended === 'sentinel' ? withRunId(says, runIdAt(ip)) : { kind: 'pending' }, {
+        id: `t/${name}`,
+        name,
+        port,
+        intended,
+        shard: intended === 'sentinel' ? undefined : 0,
+        container: { id: containerId, name, ip },
+      }),
+    ),
+  );
+}
+
+/** Replays a recording's events and messages in chronological order. */
+export function play(recording: Recording, until = Number.POSITIVE_INFINITY): Timeline {
+  const snapshot = snapshotOf(recording);
+  const timeline = new Timeline();
+  const node = (name: string) => {
+    const found = snapshot.nodes.find((n) => n.name === name);
+    if (!found) throw new Error(`no node ${name}`);
+    return found;
+  };
+  const events = recording.events.map((event) => ({
+    at: event.at,
+    note: () =>
+      engineTimelineEvent(event, node(event.node), timeline.stateOf(aboutContainer(`t/${event.node}`))),
+  }));
+  const messages = recording.messages.map(([by, at, channel, payload]) => ({
+    at,
+    note: () => sentinelTimelineEvent(snapshot, node(by), channel, payload, at),
+  }));
+  for (const { at, note } of [...events, ...messages].sort((a, b) => a.at - b.at)) {
+    const made = at <= until ? note() : undefined;
+    if (made) timeline.add(made);
+  }
+  return timeline;
+}
+
+/** An entry as a user reads it when expanded. */
+export function read(entry: TimelineEntry): string[] {
+  return [
+    `${entry.kind}: ${render(entry.what)}`,
+    ...(entry.steps ?? []).map((s) => `+${s.offsetMs} ${render(s.what)}`),
+  ];
+}

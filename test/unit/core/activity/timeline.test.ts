@@ -1,0 +1,250 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import {
+  eventsSince,
+  KEPT_MS,
+  MAX_DRILLS,
+  MAX_ENTRIES,
+  Timeline,
+} from '../../../../src/core/activity/timeline';
+import type { TimelineEvent } from '../../../../src/core/activity/timeline-event';
+import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
+import { slotsInBoth, slotsWithout, uniteSlots } from '../../../../src/core/model/slot-ranges';
+import { render, text } from '../../../../src/core/model/text';
+import { isTimelineEntry } from '../../../../src/core/stored/activity';
+import { play, RECORDINGS } from './recorded';
+
+const note = (n: number, change: Partial<TimelineEvent> = {}): TimelineEvent => ({
+  at: n * 1000,
+  kind: 'operation',
+  severity: 'info',
+  what: text('number {0}', n),
+  nodes: ['t/n0'],
+  about: `about ${n}`,
+  state: 's',
+  ...change,
+});
+const said = (timeline: Timeline, most = 10) => timeline.latest(most).map((e) => render(e.what));
+
+describe('what is kept', () => {
+  test('never more than its limit; who follows it is told what went', () => {
+    const timeline = new Timeline();
+    for (let n = 0; n < MAX_ENTRIES; n++) timeline.add(note(n));
+    const [oldest] = timeline.latest(MAX_ENTRIES);
+    const { revision } = timeline;
+    timeline.add(note(MAX_ENTRIES));
+    expect(timeline.size).toBe(MAX_ENTRIES);
+    const change = timeline.since(revision);
+    expect(change.removed).toEqual([oldest?.id]);
+    expect(change.changed.map((e) => render(e.what))).toEqual([`number ${MAX_ENTRIES}`]);
+  });
+
+  test('not longer than a day', () => {
+    const timeline = new Timeline();
+    timeline.add(note(1));
+    timeline.add(note(2));
+    timeline.add(note(3, { at: KEPT_MS + 1500 }));
+    expect(said(timeline)).toEqual(['number 2', 'number 3']);
+  });
+
+  test('drills for as long as there are not too many of them, whatever comes after them', () => {
+    const timeline = new Timeline();
+    const drilled = (n: number) => note(n, { drill: { at: n } as DrillReport });
+    for (let n = 0; n <= MAX_DRILLS; n++) timeline.add(drilled(n));
+    timeline.add(note(MAX_DRILLS + 1));
+    timeline.add(note(0, { at: KEPT_MS * 7 }));
+    const kept = timeline.latest(MAX_ENTRIES);
+    expect(kept.map((entry) => entry.drill?.at)).toEqual([
+      ...Array.from({ length: MAX_DRILLS }, (_, i) => i + 1),
+      undefined,
+    ]);
+    for (let n = 0; n < MAX_ENTRIES; n++) timeline.add(note(n, { at: KEPT_MS * 7 + n }));
+    expect(timeline.size).toBe(MAX_ENTRIES);
+    expect(timeline.latest(MAX_ENTRIES).filter((entry) => entry.drill)).toHaveLength(MAX_DRILLS);
+  });
+
+  test('no more steps in one failover than any failover has', () => {
+    const timeline = new Timeline();
+    const part = { role: 'begin', shard: 0, old: 't/n0' } as const;
+    for (let n = 0; n < 5000; n++) timeline.add(note(n, { at: n, part }));
+    expect(timeline.size).toBe(1);
+    expect(timeline.latest(1)[0]?.steps?.length).toBeLessThanOrEqual(150);
+  });
+});
+
+describe('putting together', () => {
+  const cause = (n: number, node = 't/n0') => note(n, { part: { role: 'cause', shard: 0, node } });
+  const begin = (n: number, old = 't/n0') => note(n, { part: { role: 'begin', shard: 0, old } });
+
+  test('a cause goes into its failover; the cause of another shard or node does not', () => {
+    const timeline = new Timeline();
+    timeline.add(cause(1));
+    timeline.add(cause(2, 't/n5'));
+    timeline.add(note(3, { part: { role: 'cause', shard: 1, node: 't/n0' } }));
+    const { revision } = timeline;
+    const [absorbed] = timeline.latest(10);
+    timeline.add(begin(4));
+    expect(said(timeline)).toEqual(['number 2', 'number 3', 'Failover of n0: no new master yet']);
+    expect(timeline.since(revision).removed).toEqual([absorbed?.id]);
+  });
+
+  test('a trouble that was over has caused nothing', () => {
+    const timeline = new Timeline();
+    timeline.add(cause(1));
+    timeline.add(note(2, { part: { role: 'recovery', shard: 0, node: 't/n0' } }));
+    timeline.add(begin(3));
+    expect(timeline.latest(10).at(-1)?.steps?.length).toBe(1);
+    expect(timeline.size).toBe(3);
+  });
+
+  test('the next failover of a shard is another one', () => {
+    const timeline = new Timeline();
+    timeline.add(begin(1));
+    timeline.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
+    timeline.add(cause(3, 't/n1'));
+    timeline.add(begin(4, 't/n1'));
+    expect(said(timeline)).toEqual([
+      'n0 → n1: failed over within 1.0 s',
+      'Failover of n1: no new master yet',
+    ]);
+  });
+
+  test('an operation that leads one says what came of it', () => {
+    const timeline = new Timeline();
+    timeline.add(begin(1));
+    timeline.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
+    timeline.add(note(3, { what: text('writers waited {0}', '12 ms'), part: { role: 'result', shard: 0 } }));
+    expect(said(timeline)).toEqual(['writers waited 12 ms']);
+    expect(timeline.latest(1)[0]?.steps?.length).toBe(2);
+    // What a node tells a moment later is still of this one; another result is not.
+    timeline.add(note(4, { part: { role: 'follows', shard: 0, node: 't/n2' } }));
+    expect(said(timeline)).toEqual(['writers waited 12 ms']);
+    expect(timeline.latest(1)[0]?.steps?.length).toBe(3);
+    timeline.add(note(5, { part: { role: 'result', shard: 0 } }));
+    expect(said(timeline)).toEqual(['writers waited 12 ms', 'number 5']);
+  });
+});
+
+describe('following along', () => {
+  test('applying each change to what was there gives what is there', () => {
+    const [recording] = RECORDINGS;
+    if (!recording) throw new Error('no recording');
+    const page = new Map<string, unknown>();
+    for (const [, at] of recording.messages) {
+      const timeline = play(recording, at);
+      const { changed, removed } = timeline.since(0);
+      for (const id of removed) page.delete(id);
+      for (const e of changed) page.set(e.id, e);
+      expect([...page.values()]).toEqual(expect.arrayContaining([...timeline.latest(200)]));
+      expect(page.size).toBe(timeline.size);
+    }
+  });
+
+  test('what was restored stands before, and is not doubled', () => {
+    const [old, timeline] = [new Timeline(), new Timeline()];
+    old.add(note(1));
+    old.add(note(2));
+    timeline.add(note(3));
+    expect(timeline.join(old.kept())).toBe(true);
+    expect(timeline.join(old.kept())).toBe(false);
+    expect(said(timeline)).toEqual(['number 1', 'number 2', 'number 3']);
+  });
+});
+
+test('an entry survives storage and messages; what is none of ours is refused', () => {
+  const entries = RECORDINGS.flatMap((r) => play(r).latest(200));
+  expect(JSON.parse(JSON.stringify(entries)).every(isTimelineEntry)).toBe(true);
+  const [good] = JSON.parse(JSON.stringify(entries));
+  for (const bad of [
+    null,
+    'x',
+    {},
+    { ...good, at: null },
+    { ...good, kind: 'other' },
+    { ...good, severity: 'fatal' },
+    { ...good, what: '<b>' },
+    { ...good, what: { key: 'x', args: [null] } },
+    { ...good, nodes: [1] },
+    { ...good, steps: [{}] },
+    { ...good, steps: 'x' },
+  ])
+    expect(isTimelineEntry(bad), JSON.stringify(bad)).toBe(false);
+});
+
+test('slots are added and taken away by ranges', () => {
+  expect(
+    uniteSlots(
+      [
+        [5, 9],
+        [0, 1],
+      ],
+      [
+        [2, 3],
+        [9, 12],
+      ],
+    ),
+  ).toEqual([
+    [0, 3],
+    [5, 12],
+  ]);
+  expect(
+    slotsWithout(
+      [
+        [0, 10],
+        [20, 30],
+      ],
+      [
+        [3, 5],
+        [8, 22],
+      ],
+    ),
+  ).toEqual([
+    [0, 2],
+    [6, 7],
+    [23, 30],
+  ]);
+  expect(
+    slotsInBoth(
+      [[0, 10]],
+      [
+        [5, 6],
+        [9, 20],
+      ],
+    ),
+  ).toEqual([
+    [5, 6],
+    [9, 10],
+  ]);
+});
+
+test('entries that 1.0.0 stored are read as they are', () => {
+  const stored: unknown[] = JSON.parse(
+    readFileSync(new URL('fixtures/timeline-of-1.0.0.json', import.meta.url), 'utf8'),
+  );
+  expect(stored.length).toBeGreaterThan(1);
+  expect(stored.filter(isTimelineEntry)).toEqual(stored);
+});
+
+test.each([true, false])(
+  'sentinels that notice a failure later are not named with the first (failover: %s)',
+  (failsOver) => {
+    const timeline = new Timeline();
+    const part = { role: 'suspicion', shard: 0, node: 't/n0' } as const;
+    const down = (second: number, by: string) =>
+      timeline.add(
+        note(second, { kind: 'sentinel', about: 'seen n0', what: text('{0} is down', 'n0'), by, part }),
+      );
+    down(5, 's1');
+    if (failsOver)
+      timeline.add(note(6, { part: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0' } }));
+    down(14, 's2');
+    down(14.5, 's3');
+    const lines = eventsSince(timeline.latest(10), 0).map(
+      ({ afterMs, what }) => `${afterMs} ${render(what)}`,
+    );
+    expect(lines.filter((line) => line.endsWith('down'))).toEqual([
+      '5000 s1: n0 is down',
+      '14000 s2, s3: n0 is down',
+    ]);
+  },
+);

@@ -1,0 +1,304 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { KEPT_MS } from '../../../../src/core/activity/timeline';
+import { Debouncer, Timelines } from '../../../../src/core/activity/timelines';
+import type { EngineEvent } from '../../../../src/core/docker/events';
+import { silentLog } from '../../../../src/core/model/log';
+import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { render, text } from '../../../../src/core/model/text';
+import { containerOf } from '../../../../src/core/model/topology';
+import { Store } from '../../../../src/core/monitor/store';
+import { parseToPage } from '../../../../src/protocol';
+import { PageFeed } from '../../../../src/ui/core/panel/page-feed';
+import { TimelineStorage } from '../../../../src/ui/core/panel/timeline-storage';
+import { NO_RECORDS } from '../../../fixtures/offline/no-records';
+import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
+import { sentinelDrill } from '../../../page/snapshots/drill';
+import { cutOff } from '../../../page/snapshots/states';
+
+beforeEach(() => void vi.useFakeTimers({ now: 1_000_000_000 }));
+afterEach(() => void vi.useRealTimers());
+
+const nodes = [observed(0, master()), observed(1, replica(0))];
+
+function setUp(state: 'complete' | 'creating' = 'complete', origin: TopologySnapshot['origin'] = 'created') {
+  const store = new Store();
+  const listeners = new Set<(event: EngineEvent) => void>();
+  const timelines = new Timelines({
+    store,
+    log: silentLog,
+    now: Date.now,
+    isLookedAt: () => false,
+    targetTo: () => undefined,
+    askAll: async () => undefined,
+    onAttention: () => () => {},
+    onEvent: (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+  });
+  store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  store.setTopologies([{ ...topology('replication', nodes, state), origin }]);
+  const happen = (action: string, change: Partial<EngineEvent> = {}) => {
+    const event = {
+      action,
+      containerId: 'c0',
+      containerName: 'n0',
+      topology: 't',
+      node: 'n0',
+      at: Date.now(),
+    };
+    for (const listener of listeners) listener({ ...event, ...change });
+  };
+  const said = () => timelines.latest('t', 50).map((e) => render(e.what));
+  return { store, timelines, happen, said, listeners };
+}
+
+test('events, answers and operations of ours go into one timeline, and those who listen are told', () => {
+  const { store, timelines, happen, said } = setUp();
+  const told = vi.fn();
+  timelines.onChange(told);
+  happen('pause');
+  store.setNodes('t', [observed(1, replica(0, 'down'))]);
+  timelines.note('t', { severity: 'info', what: text('done'), nodes: [] });
+  expect(said()).toEqual(['n0 paused', 'n1: the connection to n0 is down', 'done']);
+  expect(told).toHaveBeenCalledTimes(3);
+  expect(told).toHaveBeenLastCalledWith('t');
+});
+
+test('an operation is one entry: begun, with what the engine tells meanwhile, and ended', () => {
+  const { timelines, happen } = setUp();
+  const end = timelines.begin('t', { what: text('Pausing'), nodes: ['t/n0'], gathers: ['pause'] });
+  happen('pause');
+  end({ severity: 'good', what: text('Paused') });
+  const [entry, ...others] = timelines.latest('t', 50);
+  expect(others).toEqual([]);
+  expect(entry).toMatchObject({ what: text('Paused'), severity: 'good', kind: 'operation' });
+  expect(entry?.steps?.map((s) => render(s.what))).toEqual(['n0 paused']);
+});
+
+test('a node that the engine says is ending is not also told to be silent', () => {
+  const { store, happen, said } = setUp();
+  happen('kill');
+  store.setNodes('t', [observed(0, { kind: 'unreachable', since: 1, cause: 'closed', reason: 'timeout' })]);
+  store.setNodes('t', [observed(1, replica(0, 'down'))]);
+  happen('die', { exitCode: 0 });
+  happen('stop');
+  expect(said()).toEqual(['n0 stopped']);
+});
+
+test('a node that was disconnected from its network is not also told to be silent', () => {
+  const { store, happen, said } = setUp();
+  happen('network disconnect');
+  store.setNodes('t', [cutOff(observed(0, master()))]);
+  happen('network connect');
+  store.setNodes('t', [observed(0, master())]);
+  expect(said()).toEqual(['n0 was disconnected from its network', 'n0 was reconnected to its network']);
+});
+
+test('network events name no node: it is found by its container', () => {
+  const { happen, said } = setUp();
+  happen('network disconnect', { topology: undefined, node: undefined, containerName: '' });
+  expect(said()).toEqual(['n0 was disconnected from its network']);
+});
+
+test('what happens to a container with several servers is told of each, in its own topology', () => {
+  const { store, happen, said, timelines } = setUp();
+  const inIt = (n: number) => {
+    const node = observed(n, master());
+    return { ...node, id: `u/n${n}`, container: { ...containerOf(node), id: 'c0' } };
+  };
+  const other = { ...topology('replication', [inIt(5), inIt(6)]), id: 'u', name: 'u' };
+  store.setTopologies([topology('replication', nodes), other]);
+  happen('pause', { topology: undefined, node: undefined });
+  expect(said()).toEqual(['n0 paused']);
+  const [entry] = timelines.latest('u', 50);
+  expect(entry && render(entry.what)).toBe('2 nodes paused');
+  expect(entry?.nodes).toEqual(['u/n5', 'u/n6']);
+});
+
+test('nothing is told while a topology is made, or of one that nobody knows', () => {
+  const { happen, said, timelines } = setUp('creating');
+  happen('start');
+  happen('start', { topology: 'other', containerId: 'x' });
+  expect(said()).toEqual([]);
+  expect(timelines.topologies).toEqual([]);
+});
+
+test('what nodes said while a topology was made is not compared with what they say afterwards', () => {
+  const { store, said } = setUp('creating');
+  store.setNodes('t', [observed(0, replica(1)), observed(1, master())]);
+  store.setTopologies([topology('replication', store.get('t')?.nodes ?? [])]);
+  vi.advanceTimersByTime(1000);
+  const answers = [observed(0, master()), observed(1, replica(0))];
+  store.setNodes(
+    't',
+    answers.map((n) => ({ ...n, answer: { ...n.answer, at: Date.now() } })) as typeof answers,
+  );
+  expect(said()).toEqual([]);
+});
+
+test('a container that takes the place of another is its node; one made from a copy of its image is not', () => {
+  const { happen, said } = setUp();
+  happen('die', { containerId: 'x', containerName: 'copy' });
+  expect(said()).toEqual([]);
+  happen('pause', { containerId: 'y' });
+  expect(said()).toEqual(['n0 paused']);
+});
+
+test('after the end nothing is heard any more', () => {
+  const { store, timelines, happen, listeners, said } = setUp();
+  timelines.dispose();
+  happen('pause');
+  store.setNodes('t', [observed(1, replica(0, 'down'))]);
+  expect(listeners.size).toBe(0);
+  expect(said()).toEqual([]);
+});
+
+test('a topology that is gone is forgotten a day after its last entry', () => {
+  const { store, timelines, happen } = setUp();
+  happen('pause');
+  store.setTopologies([]);
+  expect(timelines.topologies).toEqual(['t']);
+  vi.setSystemTime(Date.now() + KEPT_MS + 1);
+  store.setTopologies([]);
+  expect(timelines.topologies).toEqual([]);
+});
+
+test('a page gets the timeline whole, then what changed, as the protocol has it', () => {
+  const { store, timelines, happen } = setUp();
+  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, timeline: timelines });
+  const next = () =>
+    feed
+      .next({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
+      .map((m) => parseToPage(JSON.parse(JSON.stringify(m))));
+  happen('pause');
+  const [hydration, ...rest] = next();
+  expect(hydration?.kind === 'hydrate' && hydration.timeline.map((e) => render(e.what))).toEqual([
+    'n0 paused',
+  ]);
+  expect(rest).toEqual([]);
+  expect(next()).toEqual([]);
+  happen('unpause');
+  const [change] = next();
+  expect(change?.kind === 'timeline' && change.changed.map((e) => render(e.what))).toEqual(['n0 unpaused']);
+});
+
+test('malformed histories and timelines are refused', () => {
+  const good = { kind: 'hydrate', snapshot: { nodes: [] }, translations: {}, history: {}, timeline: [] };
+  expect(parseToPage(good)).toBeDefined();
+  for (const bad of [
+    { ...good, timeline: [{}] },
+    { ...good, timeline: 'x' },
+    { ...good, history: [] },
+    { ...good, history: { n: 1 } },
+    { kind: 'timeline', changed: [{}], removed: [] },
+    { kind: 'timeline', changed: [], removed: [1] },
+  ])
+    expect(parseToPage(bad), JSON.stringify(bad)).toBeUndefined();
+});
+
+function memento(stored: Record<string, unknown> = {}) {
+  return {
+    stored,
+    keys: () => Object.keys(stored),
+    get: (key: string) => stored[key],
+    update: vi.fn(async (key: string, value: unknown) => {
+      if (value === undefined) delete stored[key];
+      else stored[key] = JSON.parse(JSON.stringify(value));
+    }),
+  };
+}
+
+test('storage: written once for many changes, restored when the topology is listed, also after a reload', async () => {
+  const first = setUp('complete', 'discovered');
+  const kept = memento();
+  const storage = new TimelineStorage(kept as never, first.timelines, first.store, silentLog);
+  first.happen('pause');
+  first.happen('unpause');
+  vi.advanceTimersByTime(900);
+  expect(kept.update).not.toHaveBeenCalled();
+  vi.advanceTimersByTime(200);
+  expect(kept.update).toHaveBeenCalledOnce();
+  first.happen('pause');
+  await storage.flush();
+  expect(kept.update).toHaveBeenCalledTimes(2);
+
+  const second = setUp();
+  new TimelineStorage(kept as never, second.timelines, second.store, silentLog);
+  second.store.setTopologies(second.store.topologies);
+  expect(second.said()).toEqual(['n0 paused', 'n0 unpaused', 'n0 paused']);
+});
+
+test('the report of a drill outlives a day and a reload, and a page is given it however much came after it', async () => {
+  const first = setUp('complete', 'discovered');
+  const kept = memento();
+  const storage = new TimelineStorage(kept as never, first.timelines, first.store, silentLog);
+  first.happen('pause');
+  const drill = sentinelDrill;
+  first.timelines.note('t', { severity: 'warning', what: text('drilled'), nodes: [], drill });
+  await storage.flush();
+  vi.setSystemTime(Date.now() + 7 * KEPT_MS);
+
+  const { store, timelines } = setUp();
+  new TimelineStorage(kept as never, timelines, store, silentLog);
+  store.setTopologies(store.topologies);
+  for (let i = 0; i < 300; i++)
+    timelines.note('t', { severity: 'info', what: text('number {0}', i), nodes: [] });
+  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, timeline: timelines });
+  const [hydration] = feed
+    .next({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
+    .map((m) => parseToPage(JSON.parse(JSON.stringify(m))));
+  const entries = hydration?.kind === 'hydrate' ? hydration.timeline : [];
+  expect(entries).toHaveLength(201);
+  expect(entries[0]?.drill).toEqual(JSON.parse(JSON.stringify(drill)));
+});
+
+test('storage: what is malformed is left out; topologies gone for a day are dropped, with a drill for a month', () => {
+  const { timelines, store, said } = setUp();
+  const entry = { id: 'a', at: Date.now(), kind: 'role', severity: 'info', what: text('old'), nodes: [] };
+  const kept = memento({
+    'timeline:t': [entry, { id: 'b' }, null],
+    'timeline:recent': [entry],
+    'timeline:gone': [{ ...entry, at: Date.now() - KEPT_MS - 1 }],
+    'timeline:on another engine': [{ ...entry, at: Date.now() - 29 * KEPT_MS, drill: sentinelDrill }],
+    'timeline:gone for long': [{ ...entry, at: Date.now() - 31 * KEPT_MS, drill: sentinelDrill }],
+    other: 'stays',
+  });
+  const log = { ...silentLog, warn: vi.fn() };
+  new TimelineStorage(kept as never, timelines, store, log);
+  store.setTopologies(store.topologies);
+  expect(said()).toEqual(['old']);
+  expect(log.warn).toHaveBeenCalledOnce();
+  expect(Object.keys(kept.stored)).toEqual([
+    'timeline:t',
+    'timeline:recent',
+    'timeline:on another engine',
+    'other',
+  ]);
+});
+
+test('nudges are gathered, and one that comes meanwhile is not lost', () => {
+  const asked: number[] = [];
+  const nudges = new Debouncer(() => asked.push(Date.now() - 1_000_000_000));
+  for (let i = 0; i < 5; i++) nudges.nudge('t', Date.now());
+  vi.advanceTimersByTime(10);
+  nudges.nudge('t', Date.now());
+  nudges.nudge('t', Date.now());
+  vi.advanceTimersByTime(1000);
+  expect(asked).toEqual([0, 120]);
+  nudges.nudge('t', Date.now());
+  nudges.dispose();
+  vi.advanceTimersByTime(1000);
+  expect(asked.length).toBe(2);
+});
+
+test('a removed container is counted even if the list has lost it before its last event', () => {
+  const { store, happen, said } = setUp('complete', 'discovered');
+  const second = { containerId: 'c1', containerName: 'n1', node: 'n1' };
+  for (const action of ['stop', 'destroy']) {
+    happen(action);
+    if (action === 'destroy') store.setTopologies([]);
+    happen(action, second);
+  }
+  expect(said()).toEqual(['2 nodes stopped', '2 containers removed']);
+});

@@ -1,0 +1,187 @@
+import { expect, test } from 'vitest';
+import { engineTimelineEvent } from '../../../../src/core/activity/engine-events';
+import { LogTimes } from '../../../../src/core/activity/log-times';
+import { ServerClock } from '../../../../src/core/activity/server-clock';
+import { Timeline } from '../../../../src/core/activity/timeline';
+import type { FailoverPart, TimelineEvent } from '../../../../src/core/activity/timeline-event';
+import { troublesOver } from '../../../../src/core/activity/troubles';
+import { render, text } from '../../../../src/core/model/text';
+import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
+import { read } from './recorded';
+
+const event = (
+  at: number,
+  about: string,
+  state: string,
+  more: Partial<TimelineEvent> = {},
+): TimelineEvent => ({
+  at,
+  about,
+  state,
+  kind: 'role',
+  severity: 'info',
+  what: text('{0}', `${about} ${state}`),
+  nodes: [],
+  ...more,
+});
+
+const part = (role: 'suspicion' | 'recovery' | 'follows', node: string): { part: FailoverPart } => ({
+  part: { role, shard: 0, node },
+});
+
+const promotion = (at: number, node: string, old: string): TimelineEvent =>
+  event(at, `role ${node}`, 'master', { part: { role: 'promotion', shard: 0, node, old } });
+
+const begin = (at: number, isPlanned: boolean): TimelineEvent =>
+  event(at, 'try', `${at}`, { part: { role: 'begin', shard: 0, old: 't/n0', isPlanned } });
+
+function engine(at: number, action: string, name: string): TimelineEvent {
+  const told = engineTimelineEvent({ action, at }, { id: `t/${name}`, name, shard: 0 }, undefined);
+  if (!told) throw new Error(`${action} is not told`);
+  return told;
+}
+
+function timelineOf(...events: TimelineEvent[]): Timeline {
+  const timeline = new Timeline(`.${events.length}`);
+  for (const one of events) timeline.add(one);
+  return timeline;
+}
+
+const said = (timeline: Timeline): string[] => timeline.latest(50).map(({ what }) => render(what));
+
+const healthy = topology('replication', [observed(0, master(100, [[1, 100]])), observed(1, replica(0))]);
+
+test('a link that breaks after a planned failover is closed in sight, and does not time the next outage', () => {
+  const timeline = timelineOf(
+    begin(1000, true),
+    promotion(1100, 't/n1', 't/n0'),
+    event(1200, 'follows t/n0', 'new', part('follows', 't/n0')),
+    event(4000, 'follows t/n0', 'lost', part('follows', 't/n0')),
+    event(5000, 'follows t/n0', 'again', part('follows', 't/n0')),
+    engine(85_000, 'die', 'n1'),
+    promotion(92_000, 't/n0', 't/n1'),
+  );
+  expect(said(timeline).slice(1)).toEqual([
+    'follows t/n0 lost',
+    'follows t/n0 again',
+    'n1 → n0: a new master after 7.0 s',
+  ]);
+});
+
+test('an outage is timed from the kill, also when the command line’s entry has replaced ours', () => {
+  const died = engine(1000, 'die', 'n0');
+  const window = timelineOf(died);
+  const killed = event(900, 'operation', 'told', { kind: 'operation', gathers: ['end'], nodes: ['t/n0'] });
+  window.join(timelineOf(killed, died).kept());
+  window.add(event(5900, 'seen n0', 'down', part('suspicion', 't/n0')));
+  window.add(promotion(6400, 't/n1', 't/n0'));
+  expect(said(window)).toEqual(['operation told', 'n0 → n1: a new master after 5.4 s']);
+});
+
+test('an election that came to nothing is over when its master fails again', () => {
+  const timeline = timelineOf(
+    engine(1000, 'pause', 'n0'),
+    begin(4000, false),
+    engine(5000, 'unpause', 'n0'),
+    engine(20_000, 'die', 'n0'),
+    begin(23_000, false),
+    promotion(24_000, 't/n1', 't/n0'),
+  );
+  expect(said(timeline)).toEqual(['Failover of n0 aborted', 'n0 → n1: a new master after 4.0 s']);
+});
+
+test('a promotion that the command line polls only after a pause is still of its failover', () => {
+  const late = event(1100, 'role t/n1', 'master', {
+    isExact: true,
+    part: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0', afterPause: true },
+  });
+  const result = event(12_000, 'result', 'told', { kind: 'operation', part: { role: 'result', shard: 0 } });
+  const window = timelineOf(promotion(1100, 't/n1', 't/n0'));
+  window.join(timelineOf(begin(1000, true), result, late).kept());
+  expect(said(window)).toEqual(['result told']);
+});
+
+test('what nodes report about the next failure is no step of an earlier start', () => {
+  const timeline = timelineOf(
+    event(1000, 'operation', 'told', { kind: 'operation', gathers: ['start'] }),
+    engine(2000, 'pause', 'n0'),
+    event(4000, 'cluster', 'fail', { happening: 'settling' }),
+  );
+  expect(said(timeline)).toEqual(['operation told', 'n0 paused', 'cluster fail']);
+});
+
+test('what happens again is not merged with its first time', () => {
+  const cluster = (at: number, state: string) =>
+    event(at, 'cluster', state, { part: { role: 'step', shard: 0 } });
+  const states = ['fail', 'ok', 'fail', 'ok'];
+  const timeline = timelineOf(begin(0, false), ...states.map((state, i) => cluster(1000 + i * 500, state)));
+  expect(timeline.latest(1).flatMap(read).slice(2)).toEqual(
+    states.map((state, i) => `+${1000 + i * 500} cluster ${state}`),
+  );
+});
+
+test('once the topology is healthy, what a process that has exited left open is closed, and only once', () => {
+  const window = timelineOf(begin(500, false));
+  window.join(
+    timelineOf(
+      event(1000, 'follows t/n1', 'lost'),
+      event(2000, 'seen n0', 'down'),
+      event(3000, 'seen n1', 'down'),
+      event(4000, 'seen n1', 'up'),
+    ).kept(),
+  );
+  for (const at of [9000, 12_000]) window.close(troublesOver(healthy, at));
+  expect(said(window)[0]).toBe('Failover of n0 aborted');
+  expect(said(window).slice(5)).toEqual(['n0 responds again', 'n1 is connected to n0 again']);
+});
+
+test('a server’s clock is followed as far as its answers prove a difference', () => {
+  const clock = new ServerClock();
+  clock.compare(1000, 900, 6000);
+  expect(clock.ours(2000), 'a slow answer').toBe(2000);
+  clock.compare(10_000, 3_610_000, 3_610_004);
+  expect(clock.ours(11_000), 'an hour behind').toBe(3_611_000);
+  clock.compare(3_622_000, 3_620_000, 3_620_004);
+  expect(clock.ours(3_623_000), 'set, and now ahead').toBe(3_621_004);
+});
+
+test('events get the times and the order of their log lines, also of one that is stored late', async () => {
+  const line = (at: number, message: string) => ({ level: 'notice', at, message }) as const;
+  const first = [line(100, '+sdown'), line(1000, '+sdown'), line(2000, '-sdown')];
+  const logs = { a: [first, [...first, line(3000, '+sdown')]], b: [[line(2500, '+odown')]], c: [] };
+  const dated: TimelineEvent[] = [];
+  const times = new LogTimes(
+    async (node) => logs[node as keyof typeof logs].shift(),
+    (_, events) => dated.push(...events),
+  );
+  const heard = [
+    ['c', 'no log'],
+    ['b', '+odown'],
+    ['a', '+sdown'],
+    ['a', '-sdown'],
+    ['a', '+sdown'],
+  ] as const;
+  for (const [node, message] of heard)
+    times.add('t', [
+      event(9000, node, message, { kind: 'sentinel', logged: { node, line: message, since: 500 } }),
+    ]);
+  await times.idle();
+  expect(dated.map(({ at, state }) => `${at} ${state}`)).toEqual([
+    '1000 +sdown',
+    '2000 -sdown',
+    '2500 +odown',
+    '3000 +sdown',
+    '9000 no log',
+  ]);
+});
+
+test('reports are merged only if they say the same', () => {
+  const monitors = (at: number, by: string, node: string) =>
+    event(at, 'watch', 'begun', { kind: 'sentinel', by, sentinelCount: 3, what: text('monitors {0}', node) });
+  const follows = (at: number, node: string) =>
+    event(at, 'follows t/n4', 'new', { what: text('n4 follows {0}', node) });
+  expect(said(timelineOf(monitors(1, 's1', 'n0'), monitors(2, 's2', 'n1'), monitors(3, 's3', 'n1')))).toEqual(
+    ['s1: monitors n0', 's2, s3: monitors n1'],
+  );
+  expect(said(timelineOf(follows(1, 'n0'), follows(3000, 'n1')))).toEqual(['n4 follows n0', 'n4 follows n1']);
+});

@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { parseServerAccess } from '../../../../../src/core/model/config/acl';
+import {
+  entranceWords,
+  type LoginFault,
+  loginFault,
+  type ServerAccess,
+} from '../../../../../src/core/model/observed/evidence';
+
+const HASH = `#${'5e88489'.padEnd(64, '0')}`;
+
+test.each<[string, readonly string[], ServerAccess]>([
+  [
+    'as installed',
+    ['user default on nopass sanitize-payload ~* &* +@all'],
+    { unnamed: 'open', users: ['default'] },
+  ],
+  ['requirepass', [`user default on ${HASH} ~* &* +@all`], { unnamed: 'password', users: ['default'] }],
+  [
+    'users: who is off, or has no password, cannot log in',
+    [
+      'user default off resetchannels -@all',
+      `user app on ${HASH} ~* +@read`,
+      `user former off ${HASH} ~* +@all`,
+      'user empty on ~* -@all',
+      'user guest on nopass -@all +ping',
+    ],
+    { unnamed: 'closed', users: ['app', 'guest'] },
+  ],
+  ['a default user without a password', ['user default on ~* +@all'], { unnamed: 'closed', users: [] }],
+])('ACL LIST: %s', (_, lines, access) => {
+  expect(parseServerAccess(lines)).toEqual(access);
+  expect(entranceWords(parseServerAccess(lines))).not.toContain('5e88489');
+});
+
+const open: ServerAccess = { unnamed: 'open', users: ['default'] };
+const guarded: ServerAccess = { unnamed: 'password', users: undefined };
+const byName: ServerAccess = { unnamed: 'closed', users: ['app'] };
+const [nobody, nameless, app, other] = [undefined, { user: undefined }, { user: 'app' }, { user: 'other' }];
+
+test.each<[ServerAccess, { user: string | undefined } | undefined, LoginFault | undefined]>([
+  [open, nobody, undefined],
+  [guarded, nobody, 'noPassword'],
+  [guarded, nameless, undefined],
+  // A server that does not tell its users may have this one.
+  [guarded, app, undefined],
+  [byName, nobody, 'noPassword'],
+  [byName, nameless, 'noName'],
+  [byName, app, undefined],
+  [byName, other, 'unknownName'],
+])('%j, for %j: %s', (access, login, fault) => {
+  expect(loginFault(access, login)).toBe(fault);
+});

@@ -1,0 +1,113 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import {
+  addModulesOf,
+  avoidsDuplicates,
+  bundledLines,
+  cleaningEntryPoint,
+  loadedBy,
+  moduleConf,
+  scriptedStart,
+  withoutBundled,
+} from '../../../../src/core/model/config/bundled-modules';
+
+const FROM = ['/usr/local/lib/redis/modules'];
+
+test.each<[string, string[], string | undefined]>([
+  ['the official image', ['docker-entrypoint.sh', 'redis-server', '/data/redis.conf'], '/data/redis.conf'],
+  ['a file alone', ['docker-entrypoint.sh', 'my.conf', '--port', '7000'], 'my.conf'],
+  ['a script of its own', ['sh', '/start.sh', '/usr/bin/valkey-server', 'a.conf'], 'a.conf'],
+  ['options alone', ['docker-entrypoint.sh', 'redis-server', '--port', '7000'], undefined],
+  ['nothing but the server', ['docker-entrypoint.sh', 'redis-server'], undefined],
+  ['a sentinel', ['docker-entrypoint.sh', 'redis-sentinel', '/data/sentinel.conf'], undefined],
+  ['a sentinel by option', ['docker-entrypoint.sh', 'redis-server', 's.conf', '--sentinel'], undefined],
+  [
+    'a shell, which entry points leave alone',
+    ['docker-entrypoint.sh', 'sh', '-c', 'redis-server x'],
+    undefined,
+  ],
+  ['no script', ['redis-server', '/data/redis.conf'], undefined],
+])('the configuration file that a scripted start may load modules beside: %s', (_, command, file) => {
+  expect(scriptedStart(command)?.configFile).toBe(file);
+});
+
+test.each<[string, string, string[]]>([
+  [
+    'from a folder',
+    'modules_dir="/usr/local/lib/redis/modules/"\nfor m in "$modules_dir"/*.so; do set -- "$@" --loadmodule "$m"; done',
+    FROM,
+  ],
+  ['one by one', 'exec "$@" --loadmodule /opt/a.so --loadmodule "/opt/b.so"', ['/opt/a.so', '/opt/b.so']],
+  ['none', 'exec "$@"', []],
+])('a script loads modules %s', (_, script, from) => {
+  expect(loadedBy(script)).toEqual(from);
+});
+
+test('what a command loads is loaded by a configuration file, too', () => {
+  const script = `server \\
+--loadmodule /opt/lib/search.so MAXSEARCHRESULTS 10000 \${SEARCH_ARGS} \\
+--loadmodule /opt/lib/json.so --loadmodule /opt/lib/gears.so v8-plugin-path /opt/lib/v8.so  \${GEARS_ARGS} \\
+--port 1`;
+  expect(moduleConf(script)).toBe(`loadmodule /opt/lib/search.so MAXSEARCHRESULTS 10000
+loadmodule /opt/lib/json.so
+loadmodule /opt/lib/gears.so v8-plugin-path /opt/lib/v8.so
+`);
+  expect(moduleConf('redis-server')).toBe('');
+});
+
+test('some entry points avoid duplicates by themselves: ours, and that of newer Valkey images', () => {
+  const ours = cleaningEntryPoint(['docker-entrypoint.sh'], { from: FROM, configFile: '/data/redis.conf' });
+  expect(scriptedStart([...ours, 'redis-server', '/data/redis.conf'])?.scripts.some(avoidsDuplicates)).toBe(
+    true,
+  );
+  expect(avoidsDuplicates('grep "loadmodule $m" "$CONFIG" || ARGS="$ARGS --loadmodule $m"')).toBe(true);
+  expect(avoidsDuplicates('grep x "$1"\nexec "$@" --loadmodule /a.so')).toBe(false);
+});
+
+test('bundled modules leave a configuration file, and nothing else does: here, and in the shell', {
+  tags: ['linux'],
+}, () => {
+  const own = 'port 1\nloadmodule /usr/local/lib/redis/modules-mine/a.so x\nuser a on >loadmodule\n';
+  const bundled = ['loadmodule /usr/local/lib/redis/modules//search.so', 'loadmodule /opt/a.so 1 2'];
+  const conf = `${own}${bundled.join('\n')}\nmaxmemory 5\n`;
+  const from = [...FROM, '/opt/a.so'];
+  expect(bundledLines(conf, from)).toEqual(bundled);
+  expect(withoutBundled(conf, from)).toBe(`${own}maxmemory 5\n`);
+
+  const folder = mkdtempSync(join(tmpdir(), 'bundled modules '));
+  try {
+    const configFile = join(folder, 'redis.conf');
+    writeFileSync(configFile, conf, { mode: 0o600 });
+    const [program = '', ...args] = cleaningEntryPoint(['printf', '%s|'], { from, configFile });
+    expect(execFileSync(program, [...args, 'the server', '"$1"'], { encoding: 'utf8' })).toBe(
+      'the server|"$1"|',
+    );
+    expect(readFileSync(configFile, 'utf8')).toBe(`${own}maxmemory 5\n`);
+    expect(statSync(configFile).mode & 0o777).toBe(0o600);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test('a file gets each module of a script once, with its arguments, unless it cannot be loaded', {
+  tags: ['linux'],
+}, () => {
+  const folder = mkdtempSync(join(tmpdir(), 'modules-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, 'all'));
+  for (const name of ['gears', 'json', 'plugin', 'all/bloom', 'all/search'])
+    writeFileSync(join(folder, `${name}.so`), '', { mode: 0o755 });
+  writeFileSync(join(folder, 'all/off.so'), '', { mode: 0o644 });
+  const own = `loadmodule ${folder}/json.so 1\nloadmodule ${folder}/all//search.so\n`;
+  writeFileSync(join(folder, 'a.conf'), own);
+  const script = `MODULE_DIR="${folder}/all"
+server --loadmodule ${folder}/gears.so plugin ${folder}/plugin.so $ARGS --loadmodule ${folder}/json.so \\
+  --loadmodule ${folder}/mounted.so`;
+  execFileSync('sh', ['-c', addModulesOf(script, 'a.conf')], { cwd: folder });
+  expect(readFileSync(join(folder, 'a.conf'), 'utf8')).toBe(
+    `${own}loadmodule ${folder}/gears.so plugin ${folder}/plugin.so\nloadmodule ${folder}/all/bloom.so\n`,
+  );
+});

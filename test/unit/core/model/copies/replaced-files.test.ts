@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { endOf, UNKNOWN_COPY } from '../../../../../src/core/model/copies/copy';
+import { NO_HISTORY } from '../../../../../src/core/model/copies/data-history';
+import { stoppedCopy } from '../../../../../src/core/model/copies/examined-copy';
+import { descendsFrom } from '../../../../../src/core/model/copies/proofs';
+
+const at = (replicationId: string, offset: number) => ({ replicationId, offset });
+
+test.each([
+  ['its last one', at('x', 500), false, true],
+  ['an earlier one of the same stream', at('x', 100), false, false],
+  ['one of another stream', at('w', 900), false, false],
+  ['not the one that we noted', at('x', 500), true, false],
+])(
+  'whether a master has all of its stream, as its log says, if its snapshot is %s',
+  (_, position, areFilesReplaced, hasAll) => {
+    const master = stoppedCopy(
+      { kind: 'whole', at: 2000, wasMaster: true, wasEmptied: false, areFilesReplaced },
+      {
+        files: { kind: 'rdb', path: '', parts: [], content: 'unknown', changedAt: 1000, bytes: 1, position },
+        history: { ...NO_HISTORY, reaches: [endOf('x')], endsAt: [endOf('x')] },
+        stopRecord: undefined,
+      },
+    );
+    const replica = { ...UNKNOWN_COPY, reaches: [at('x', 300)], endsAt: [endOf('x')] };
+    expect(descendsFrom(master, replica, [])).toBe(hasAll);
+  },
+);

@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest';
+import { Cancelled, type Failure, failureSentence } from '../../../../src/core/model/failure';
+import { LossRefused } from '../../../../src/core/model/loss';
+import { afterChanges, NOTHING_CHANGED, nothingChanged } from '../../../../src/core/model/partly-done';
+import { type Text, text } from '../../../../src/core/model/text';
+import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
+import { templateCalls } from '../../project/manifest/templates';
+
+const LOSS = text('b would lose its keys.');
+const DONE = [text('Already restarted: a.')];
+
+test.each<[string, Text, Text | undefined, string]>([
+  ['alone', LOSS, text('Nothing was changed.'), 'b would lose its keys. Already restarted: a.'],
+  [
+    'before advice',
+    LOSS,
+    nothingChanged(text('Stop b.')),
+    'b would lose its keys. Stop b.\nAlready restarted: a.',
+  ],
+  [
+    'after the cause',
+    text('{0} {1}', LOSS, NOTHING_CHANGED),
+    undefined,
+    'b would lose its keys. Already restarted: a.',
+  ],
+  ['absent', LOSS, text('Stop {0}.', 'b'), 'b would lose its keys. Stop b.\nAlready restarted: a.'],
+])('a later refusal says what was done, if the claim that nothing was is %s', (_, what, next, sentence) => {
+  const error = afterChanges(new LossRefused(what, { ...(next && { next }) }), DONE);
+  expect(error).toBeInstanceOf(LossRefused);
+  expect(failureSentence(error as Failure)).toBe(sentence);
+});
+
+test('a first refusal and a cancellation stay as they are', () => {
+  const first = afterChanges(new LossRefused(LOSS, { next: NOTHING_CHANGED }), []);
+  expect(failureSentence(first as Failure)).toBe('b would lose its keys. Nothing was changed.');
+  expect(afterChanges(new Cancelled(), DONE)).toEqual(new Cancelled());
+});
+
+test('steps that can follow others make the claim only in a sentence that can be taken back', () => {
+  // A restore is refused before anything else happens, or else its new topology is removed again.
+  const isFirstStep = /^src\/(operations\/backup\/|domain\/topologies\/apply\/apply-plan)/;
+  const claims = sourceFiles('src/domain', 'src/operations')
+    .filter((file) => !isFirstStep.test(file))
+    .flatMap((file) => templateCalls(readText(file)).map(({ template = '' }) => template))
+    .filter((template) => /nothing (was|has been) (changed|done)/i.test(template));
+  expect(new Set(claims)).toEqual(new Set([NOTHING_CHANGED.key]));
+});

@@ -1,0 +1,46 @@
+import { Duplex } from 'node:stream';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { directRoutes, type Target } from '../../../../src/core/redis/dial';
+import { RouteProofs } from '../../../../src/core/redis/route-proofs';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+const published = { host: '127.0.0.1', port: 7000 };
+const at = (host: string): Target => ({ key: 'k', name: 'n', published, address: { host, port: 6379 } });
+const stream = () => new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
+
+test('a container’s address is dialled only from within its network', { tags: ['linux'] }, () => {
+  expect(directRoutes(at('127.9.9.9')).map(({ route }) => route)).toEqual(['address', 'published']);
+  expect(directRoutes(at('203.0.113.9')).map(({ route }) => route)).toEqual(['published']);
+});
+
+test('a route is proven for as long as a connection over it stands, and a moment longer', async () => {
+  const proofs = new RouteProofs();
+  const isProven = () => directRoutes({ ...at('203.0.113.9'), proofs })[0]?.isProven;
+  expect(isProven()).toBe(false);
+  proofs.prove('k 127.0.0.1:7000');
+  const connection = stream();
+  proofs.follow('k 127.0.0.1:7000', connection);
+  vi.advanceTimersByTime(60_000);
+  expect(isProven()).toBe(true);
+  connection.destroy();
+  await new Promise((closed) => connection.once('close', closed));
+  vi.advanceTimersByTime(4000);
+  expect(isProven(), 'a cut connection').toBe(true);
+  vi.advanceTimersByTime(2000);
+  expect(isProven(), 'whoever listens there now may be another').toBe(false);
+});
+
+test('what led elsewhere is left alone for a moment; who connects meanwhile waits for one search', async () => {
+  const proofs = new RouteProofs();
+  proofs.refute('r');
+  expect(proofs.isDue('r')).toBe(false);
+  vi.advanceTimersByTime(1000);
+  expect(proofs.isDue('r')).toBe(true);
+  const search = proofs.search('s', () => Promise.reject(new Error('none')));
+  const waiting = proofs.underWay('s');
+  await expect(search).rejects.toThrow('none');
+  await expect(waiting).resolves.toBeUndefined();
+  expect(proofs.underWay('s')).toBeUndefined();
+});

@@ -1,0 +1,88 @@
+import { afterEach, expect, test } from 'vitest';
+import type { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
+import { findSession, findTopology } from '../../../../src/core/monitor/lookup';
+import { on, put, sessionsWith as unreachable } from '../../../fixtures/offline/unreachable-sessions';
+
+const made: EngineSessions[] = [];
+afterEach(() => {
+  for (const sessions of made.splice(0)) sessions.dispose();
+});
+
+function sessionsWith(...asked: string[]): EngineSessions {
+  const sessions = unreachable(...asked);
+  made.push(sessions);
+  return sessions;
+}
+
+test('the current engine comes first and stays; the others are those that are asked for, in their order', () => {
+  const sessions = sessionsWith('a', 'b', 'a');
+  const [current, a, b] = sessions.all;
+  expect(sessions.all.map((s) => s.asked)).toEqual([undefined, 'a', 'b']);
+  sessions.fit(['c', 'b']);
+  expect(sessions.all.map((s) => s.asked)).toEqual([undefined, 'c', 'b']);
+  expect([sessions.all[0], sessions.all[2]]).toEqual([current, b]);
+  expect(sessions.all).not.toContain(a);
+  sessions.fit([]);
+  expect(sessions.several).toBe(false);
+});
+
+test('what is done for each engine is done for those that come later, and ends with those that go', () => {
+  const sessions = sessionsWith('a');
+  const told: string[] = [];
+  const all = sessions.each(({ asked = 'current' }) => {
+    told.push(`+${asked}`);
+    return { dispose: () => told.push(`-${asked}`) };
+  });
+  sessions.fit(['b']);
+  all.dispose();
+  sessions.fit(['c']);
+  expect(told).toEqual(['+current', '+a', '-a', '+b', '-current', '-b']);
+});
+
+test('changes of all stores are told, and that an engine came or went', () => {
+  const sessions = sessionsWith('a');
+  const told: (string | undefined)[] = [];
+  const end = sessions.subscribe((change) => told.push(change?.kind));
+  put(sessions.all[1], on('t1', 'c1'));
+  sessions.fit(['a', 'b']);
+  put(sessions.all[2], on('t2', 'c2'));
+  sessions.fit([]);
+  expect(told).toEqual(['list', undefined, 'list', undefined, undefined]);
+  end();
+  put(sessions.main, on('t3', 'c3'));
+  expect(told).toHaveLength(5);
+});
+
+test('it is known on which engine a row is: an engine’s, a topology’s, a node’s, a group’s', () => {
+  const sessions = sessionsWith('a');
+  const [current, a] = sessions.all;
+  put(current, on('t1', 'c1'));
+  put(a, on('t2', 'c2'));
+  for (const id of ['t2', 't2/n0', 't2#sentinels', a?.id, `${a?.id}#saved/x`])
+    expect(sessions.of(id)).toBe(a);
+  for (const id of ['t1', 't1/n0', current?.id]) expect(sessions.of(id)).toBe(current);
+  for (const id of ['t3', '', undefined, 7]) expect(sessions.of(id)).toBeUndefined();
+});
+
+test('an engine that is reached by two ways shows its topologies once', () => {
+  const sessions = sessionsWith('a', 'b');
+  const [current, a, b] = sessions.all;
+  put(current, on('t1', 'c1'));
+  // A found topology has another id on each way; the container is the same.
+  put(a, on('t1', 'c1'), on('found-x', 'c9'));
+  put(b, on('found-y', 'c9'), on('t4', 'c4'));
+  const shown = sessions.topologies.map((one) => `${one.session.asked} ${one.topology.id}`);
+  expect(shown).toEqual(['undefined t1', 'a found-x', 'b t4']);
+});
+
+test('an engine is named as the user named it, and one that is not shown is refused with those that are', () => {
+  const sessions = sessionsWith('a');
+  expect(findSession(sessions, 'a')).toBe(sessions.all[1]);
+  sessions.main.monitor.store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  expect(findSession(sessions, 'default')).toBe(sessions.main);
+  expect(() => findSession(sessions, 'z')).toThrow('known: default, a');
+});
+
+test('when no engine can be asked, who looks for a topology is told why', async () => {
+  await expect(findTopology(sessionsWith('a'), 't1')).rejects.toThrow('no engine current');
+});

@@ -1,0 +1,110 @@
+import { expect, test } from 'vitest';
+import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
+import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
+import { topologiesOf } from '../../../../src/core/monitor/listing/topologies-from-labels';
+import { Store, type StoreChange } from '../../../../src/core/monitor/store';
+import { master, observed, topology } from '../../../fixtures/offline/observed';
+
+test('the store tells just what changed, and never of a topology that is gone', () => {
+  const store = new Store();
+  const seen: StoreChange[] = [];
+  const stop = store.subscribe((c) => seen.push(c));
+  store.setTopologies([topology('replication', [observed(0, { kind: 'pending' })])]);
+  store.setNodes('t', [observed(0, master())]);
+  store.setNodes('gone', [observed(0, master())]);
+  store.setNodes('t', []);
+  expect(seen).toEqual([{ kind: 'list' }, { kind: 'topology', id: 't', nodes: ['t/n0'] }]);
+  expect(store.get('t')?.revision).toBe(2);
+  expect(store.findNode('t/n0')?.node.answer.kind).toBe('data');
+  stop();
+  store.setTopologies([]);
+  expect(seen.length).toBe(2);
+});
+
+const row = (change: Partial<ContainerRow['facts']> = {}): ContainerRow => ({
+  facts: { ...observed(0, { kind: 'pending' }).container, ...change },
+  labels: {
+    topology: 't',
+    name: 't',
+    shape: 'replication',
+    node: 'n0',
+    role: 'master',
+    index: 0,
+    shard: 0,
+    port: 6379,
+    nodes: 3,
+    spec: undefined,
+  },
+  rawLabels: {},
+  addresses: [],
+  ports: [],
+  networks: [],
+  hostNetwork: false,
+  command: '',
+  createdAt: 0,
+});
+const known = {
+  complete: new Set<string>(),
+  making: new Set<string>(),
+  joined: new Set<string>(),
+  adding: new Set<string>(),
+  isAbandoned: () => false,
+  engine: 'e',
+  unseenMachines: [] as string[],
+  now: 1_000_000,
+  remains: [],
+};
+
+test('an answer is kept while the same container runs, and never longer', () => {
+  const previous = new Map([['t', topology('replication', [observed(0, master())])]]);
+  const answer = (r: ContainerRow) => topologiesOf([r], { ...known, previous })[0]?.nodes[0]?.answer.kind;
+  expect(answer(row())).toBe('data');
+  expect(answer(row({ id: 'another' }))).toBe('pending');
+  expect(answer(row({ state: 'exited' }))).toBe('notRunning');
+  expect(answer(row({ state: 'paused' }))).toBe('notRunning');
+  expect(answer(row({ cutOffFrom: 't' }))).toBe('unreachable');
+});
+
+test('unfinished: being made while somebody is at it, incomplete after that; finished only with the mark', () => {
+  const spec = { ...defaultSpec('replication', 't', 'redis:8.0'), replicas: 1 } as Spec;
+  const two = ['a', 'b'].map((id) => {
+    const one = row({ id });
+    return { ...one, labels: one.labels && { ...one.labels, node: id, spec } };
+  });
+  const state = (change = {}, rows = two) =>
+    topologiesOf(rows, { ...known, previous: new Map(), isAbandoned: () => true, ...change })[0]?.state;
+  expect(state({ isAbandoned: () => false })).toBe('creating');
+  expect(state()).toBe('incomplete');
+  expect(state({}, two.slice(1))).toBe('partial');
+  expect(state({ complete: new Set(['t']) })).toBe('complete');
+  expect(state({ making: new Set(['t']) })).toBe('creating');
+});
+
+test('fewer nodes than were created may be on machines that were down when we connected', () => {
+  const complete = new Set(['t']);
+  const unseen = (rows: ContainerRow[], unseenMachines = ['b']) =>
+    topologiesOf(rows, { ...known, previous: new Map(), complete, unseenMachines })[0]?.unseenMachines;
+  const named = (node: string, addition?: string) => {
+    const one = row({ id: node });
+    return { ...one, labels: one.labels && { ...one.labels, node, addition, nodes: addition ? 1 : 3 } };
+  };
+  const three = ['a', 'b', 'c'].map((node) => named(node));
+  expect(unseen(three)).toBeUndefined();
+  expect(unseen(three.slice(1))).toEqual(['b']);
+  expect(unseen(three.slice(1), [])).toBeUndefined();
+});
+
+test('a network or volume without containers is shown, so that it can be removed; not while it is being made', () => {
+  const remains = [
+    { topology: 'u', name: 'left' },
+    { topology: 'u', name: 'left' },
+    { topology: 't', name: 't' },
+  ];
+  const seen = topologiesOf([row()], { ...known, previous: new Map(), remains, isAbandoned: () => true });
+  expect(seen.map((s) => `${s.name} ${s.state} ${s.nodes.length}`)).toEqual([
+    't partial 1',
+    'left partial 0',
+  ]);
+  const making = topologiesOf([], { ...known, previous: new Map(), remains, making: new Set(['u', 't']) });
+  expect(making).toEqual([]);
+});

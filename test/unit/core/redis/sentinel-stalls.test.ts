@@ -1,0 +1,30 @@
+import { expect, test, vi } from 'vitest';
+import { SentinelStalls } from '../../../../src/core/redis/sentinel-stalls';
+
+function inTilt(isWaitingForDns: () => Promise<boolean>): SentinelStalls {
+  const stalls = new SentinelStalls({ key: 's', name: 's', isSentinel: true, isWaitingForDns });
+  stalls.observe(true);
+  return stalls;
+}
+
+test('a sentinel that is waiting for a DNS server is asked no more until it has replied', async () => {
+  const stalls = inTilt(async () => true);
+  let reply = (_: string) => {};
+  const first = new Promise<string>((resolve) => {
+    reply = resolve;
+  });
+  await expect(stalls.briefly(() => first)).rejects.toThrow('waiting for a DNS server');
+  const next = vi.fn(async () => 'PONG');
+  await expect(stalls.briefly(next)).rejects.toThrow('waiting for a DNS server');
+  expect(next).not.toHaveBeenCalled();
+  reply('PONG');
+  await vi.waitFor(async () => expect(await stalls.briefly(next)).toBe('PONG'));
+});
+
+test.each([
+  ['is not waiting for one', async () => false],
+  ['cannot be examined', () => Promise.reject(new Error('no shell'))],
+])('a slow sentinel gets its full time if it %s', async (_, isWaitingForDns) => {
+  const slowly = () => new Promise((resolve) => setTimeout(resolve, 400, 'PONG'));
+  expect(await inTilt(isWaitingForDns).briefly(slowly)).toBe('PONG');
+});

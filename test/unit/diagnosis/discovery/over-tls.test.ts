@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { topologyCapabilities } from '../../../../src/core/model/capabilities';
+import { connectionInfo } from '../../../../src/core/model/connection-info';
+import { nodeHealth } from '../../../../src/core/model/health/node-health';
+import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { render, text } from '../../../../src/core/model/text';
+import { requiresClientCertificates, usesTls } from '../../../../src/core/model/topology';
+import { foundCliCommand } from '../../../../src/learn/redis-cli/redis-cli';
+import { specToRepeat } from '../../../../src/topologies/export/current-spec';
+import { master, observed, topology } from '../../../fixtures/offline/observed';
+
+/** Made by somebody else: no spec says that it speaks TLS. */
+const found = (tls: 'server' | 'mutual' | undefined): TopologySnapshot => ({
+  ...topology('replication', [observed(0, master(), tls && { tls })]),
+  origin: 'discovered',
+});
+
+test('what clients are told, exports and files follow from how its nodes are spoken to', () => {
+  for (const tls of ['server', 'mutual', undefined] as const) {
+    const snapshot = found(tls);
+    expect(usesTls(snapshot)).toBe(tls !== undefined);
+    expect(requiresClientCertificates(snapshot)).toBe(tls === 'mutual');
+    expect(connectionInfo(snapshot, 'host', false).tls).toBe(tls !== undefined);
+    expect(specToRepeat(snapshot).tls).toBe(tls === undefined ? undefined : true);
+    expect(topologyCapabilities(snapshot).includes('certified')).toBe(tls !== undefined);
+  }
+});
+
+test('its redis-cli is given names of files, and no secret', () => {
+  const own = { certificate: '/c.crt', key: '/c.key', passphrase: 's3cret' };
+  const login = { user: 'ann', password: 's3cret' };
+  const tls = { authority: '/ca.crt', own, mutual: true };
+  const [node] = found('mutual').nodes;
+  const command = node && foundCliCommand(node, true, { login, tls });
+  const files = ['--tls', '--cacert', '/ca.crt', '--cert', '/c.crt', '--key', '/c.key'];
+  expect(command?.slice(3)).toEqual(['redis-cli', '-p', '6379', '--user', 'ann', ...files, '-c']);
+  expect(JSON.stringify(command)).not.toContain('s3cret');
+});
+
+test('where our part failed, what, why and what next are said', () => {
+  const why = 'no such file';
+  const failure = {
+    what: text('The CA certificate of {0} could not be read', 'n0'),
+    why,
+    next: text('Put it back.'),
+  };
+  const answer: Answer = { kind: 'unreachable', since: 1, reason: 'protocol', cause: 'x', failure };
+  const node = observed(0, answer);
+  expect(render(nodeHealth(node, topology('replication', [node])).sentence)).toBe(
+    'The CA certificate of n0 could not be read: no such file. Put it back.',
+  );
+});

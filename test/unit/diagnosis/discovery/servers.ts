@@ -1,0 +1,186 @@
+import type { Socket } from 'node:net';
+import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
+import type { ClusterPeer, SentinelView } from '../../../../src/core/model/snapshot';
+import {
+  idsIn,
+  kindOfAnswer,
+  type LiveAnswer,
+  type ServerRecord,
+} from '../../../../src/diagnosis/discovery/grouping/sighting';
+
+const SERVER = {
+  version: '8.0.2',
+  product: 'redis',
+  uptimeSeconds: 1,
+  loading: false,
+  usedMemory: 1,
+  maxMemory: 0,
+  opsPerSecond: 0,
+  keys: 0,
+  connectedClients: 1,
+  appendOnlyFile: true,
+} as const;
+const times = { at: 1, tookMs: 1 };
+
+/** A container on the default bridge, or in the host's network if `ip` is undefined. */
+export function row(
+  name: string,
+  ip: string | undefined,
+  change: Partial<ContainerRow> & { state?: 'running' | 'exited' } = {},
+): ContainerRow {
+  const { state = 'running', ...rest } = change;
+  return {
+    facts: {
+      id: `id-${name}`,
+      name,
+      image: 'redis',
+      state,
+      status: '',
+      ip,
+      publishedPort: undefined,
+      networkName: ip ? 'bridge' : 'host',
+      volumeName: undefined,
+    },
+    labels: undefined,
+    rawLabels: {},
+    addresses: ip && state === 'running' ? [{ network: 'bridge', ip, gateway: '172.17.0.1' }] : [],
+    networks: [ip ? 'bridge' : 'host'],
+    ports: [],
+    hostNetwork: ip === undefined,
+    command: '',
+    createdAt: 0,
+    ...rest,
+  };
+}
+
+/** A server that responds with these facts, or does not respond if there are none. */
+export function server(
+  where: ServerRecord['row'],
+  told: LiveAnswer | undefined,
+  change: Partial<ServerRecord> = {},
+): ServerRecord {
+  return {
+    row: where,
+    port: 6379,
+    id: where.facts.name,
+    name: where.facts.name,
+    kind: told ? kindOfAnswer(told) : 'data',
+    aliases: [],
+    ours: false,
+    told,
+    ids: told ? idsIn(told) : [],
+    before: undefined,
+    ...change,
+  };
+}
+
+export function master(
+  replicationId: string,
+  replicas: readonly [ip: string, port: number][] = [],
+): LiveAnswer {
+  return {
+    kind: 'data',
+    ...times,
+    server: { ...SERVER, runId: `run-${replicationId}` },
+    replication: {
+      role: 'master',
+      replicationId,
+      former: undefined,
+      offset: 0,
+      replicas: replicas.map(([ip, port]) => ({ ip, port, state: 'online', offset: 0, lagSeconds: 0 })),
+      backlogHeld: 0,
+      backlogSize: 0,
+    },
+    cluster: undefined,
+  };
+}
+
+export function replica(
+  masterHost: string,
+  masterPort: number,
+  { replicationId = 'r', up = true, runId = '', offset = 0 } = {},
+): LiveAnswer {
+  return {
+    kind: 'data',
+    ...times,
+    server: { ...SERVER, runId },
+    replication: {
+      role: 'replica',
+      replicationId,
+      former: undefined,
+      masterHost,
+      masterPort,
+      link: up ? 'up' : 'down',
+      linkDownSeconds: up ? undefined : 5,
+      lastIoSeconds: up ? 0 : undefined,
+      syncInProgress: false,
+      sync: undefined,
+      offset,
+      readOnly: true,
+      priority: 100,
+    },
+    cluster: undefined,
+  };
+}
+
+export function clusterNode(
+  myId: string,
+  peers: readonly (Pick<ClusterPeer, 'id' | 'ip' | 'port'> & Partial<ClusterPeer>)[],
+): LiveAnswer {
+  const answer = master(myId);
+  if (answer.kind !== 'data') throw new Error('a master is a data node');
+  const line = { busPort: 1, hostname: undefined, flags: ['master'], masterId: undefined, configEpoch: 1 };
+  return {
+    ...answer,
+    cluster: {
+      myId,
+      state: 'ok',
+      slotsAssigned: 0,
+      currentEpoch: 1,
+      peers: peers.map((p) => ({ ...line, linkConnected: true, slots: [], ...p })),
+      open: [],
+    },
+  };
+}
+
+export function sentinel(
+  myId: string,
+  ...views: (Partial<SentinelView> & { masterName: string })[]
+): LiveAnswer {
+  return {
+    kind: 'sentinel',
+    ...times,
+    server: { ...SERVER, runId: `run-${myId}` },
+    myId,
+    tilt: false,
+    views: views.map((view) => ({
+      masterIp: '172.17.0.2',
+      masterPort: 6379,
+      flags: ['master'],
+      quorum: 2,
+      replicas: [],
+      otherSentinels: [],
+      configEpoch: 0,
+      quorumVerdict: 'OK',
+      downAfterMs: 1000,
+      failoverState: undefined,
+      ...view,
+    })),
+  };
+}
+
+const INFO = '# Server\r\nredis_version:8.0.2\r\n';
+
+const REPLIES: Readonly<Record<string, string>> = {
+  AUTH: '+OK\r\n',
+  PING: '+PONG\r\n',
+  SETNAME: '+OK\r\n',
+  INFO: `$${INFO.length}\r\n${INFO}\r\n`,
+};
+
+/** Replies to each command as a server does. */
+export const replyLikeRedis = (socket: Socket): Socket =>
+  socket.on('data', (asked) => {
+    for (const [command] of String(asked).matchAll(/AUTH|PING|SETNAME|INFO/g))
+      socket.write(REPLIES[command] ?? '');
+  });

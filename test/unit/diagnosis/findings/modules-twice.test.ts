@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import type { ModulesEvidence } from '../../../../src/core/model/observed/evidence';
+import type { Repair } from '../../../../src/core/model/rules/remedy';
+import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
+import { containerOf } from '../../../../src/core/model/topology';
+import { modulesTwice } from '../../../../src/diagnosis/findings/containers/containers';
+import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
+import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { changed, replication, stopped, withEvidence } from '../../../fixtures/offline/broken';
+
+const modules: ModulesEvidence = {
+  from: ['/modules'],
+  configFile: '/data/redis.conf',
+  lines: ['loadmodule /modules/a.so'],
+  ended: undefined,
+};
+const affected = withEvidence({ modules });
+const ended = (n: NodeSnapshot) =>
+  withEvidence({ modules: { ...modules, ended: "Can't load module" } })(stopped(n));
+const restarting = (n: NodeSnapshot): NodeSnapshot => ({
+  ...ended(n),
+  container: { ...containerOf(n), state: 'restarting' },
+});
+const repairs = (changes: Parameters<typeof changed>[1]) =>
+  modulesTwice.find(changed(replication(), changes)).map(({ severity, remedy }) => ({ severity, remedy }));
+const by = (repair: Repair) => ({ kind: 'action', repair });
+
+test('nodes that run are told of together; one that has ended is started, or replaced where the engine starts it', () => {
+  expect(repairs({ n0: affected, n1: affected, n2: ended })).toEqual([
+    { severity: 'error', remedy: by({ kind: 'startNodes', nodes: ['t/n2'] }) },
+    { severity: 'warning', remedy: by({ kind: 'loadModulesOnce', nodes: ['t/n0', 't/n1'] }) },
+  ]);
+  expect(repairs({ n2: restarting })).toEqual([
+    { severity: 'error', remedy: by({ kind: 'loadModulesOnce', nodes: ['t/n2'] }) },
+  ]);
+  // Somebody stopped it.
+  expect(repairs({ n2: (n) => affected(stopped(n)) })).toEqual([]);
+});
+
+test('the repair recreates the containers that need it, with an entry point that cleans the file', () => {
+  const plan = (snapshot: ReturnType<typeof replication>) =>
+    planRepair({ kind: 'loadModulesOnce', nodes: ['t/n1', 't/n2'] }, snapshot, new Map());
+  const planned = plan(changed(replication(), { n1: affected }));
+  const shown = planned.kind === 'repair' ? planned.steps.map((s) => [s.node.name, ...shownStep(s)]) : [];
+  expect(shown).toHaveLength(1);
+  expect(shown[0]?.join('\n')).toContain('sed -i "\\|^loadmodule /modules/|d" /data/redis.conf; exec "$@"');
+  expect(plan(replication())).toMatchObject({ kind: 'cannot' });
+});

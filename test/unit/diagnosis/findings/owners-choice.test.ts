@@ -1,0 +1,98 @@
+import { expect, test } from 'vitest';
+import type { StartsWith } from '../../../../src/core/model/observed/evidence';
+import { isOwnersChoice, startsWithIn } from '../../../../src/core/model/rules/owners-choice';
+import { findingToRepair } from '../../../../src/core/model/rules/rule';
+import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { recheck } from '../../../../src/diagnosis/findings/repairs/remaining';
+import { findingsToRepair } from '../../../../src/diagnosis/repair/plans/rounds';
+import {
+  changed,
+  cluster,
+  evidence,
+  findingsOf,
+  replication,
+  replicaWith,
+  watched,
+} from '../../../fixtures/offline/broken';
+
+const discovered = (t: TopologySnapshot): TopologySnapshot => ({ ...t, origin: 'discovered' });
+
+const started =
+  (startsWith: StartsWith | undefined, answer?: Answer) =>
+  (node: NodeSnapshot): NodeSnapshot => ({
+    ...node,
+    answer: answer ?? node.answer,
+    evidence: evidence({ startsWith }),
+  });
+
+const WRITABLE = replicaWith(0, { readOnly: false });
+
+const writable = (startsWith: StartsWith | undefined): TopologySnapshot =>
+  changed(replication(), { n1: started(startsWith, WRITABLE) });
+
+const chained = (t: TopologySnapshot, replicaof: string): TopologySnapshot =>
+  changed(t, { n2: started({ replicaof }, replicaWith(1, {})) });
+
+const neverFailingOver = (startsWith: StartsWith): TopologySnapshot =>
+  changed(cluster({ peer: (p) => (p.id === 'b' ? { ...p, flags: [...p.flags, 'nofailover'] } : p) }), {
+    n1: started(startsWith),
+  });
+
+const impatient = changed(watched(), {
+  n3: (node) => ({
+    ...node,
+    evidence: {
+      ...node.evidence,
+      at: 1,
+      monitored: [{ name: 't', quorum: 2, downAfterMs: 300, failoverTimeoutMs: 3000 }],
+    },
+  }),
+});
+
+test.each<[string, string, TopologySnapshot]>([
+  ['a replica that is started writable', 'writable-replica', writable({ 'replica-read-only': 'no' })],
+  ['a writable replica whose files cannot be read', 'writable-replica', writable(undefined)],
+  ['a replica that is started below another', 'chained-replica', chained(replication(), '10.0.0.3 6380')],
+  [
+    'a replica that is started never to take over',
+    'failover-disabled',
+    neverFailingOver({ 'cluster-replica-no-failover': 'yes' }),
+  ],
+  ['the timeout of a sentinel', 'sentinel-timeouts', impatient],
+])('%s is repaired only by name, and is no remaining problem', (_, rule, ours) => {
+  const t = discovered(ours);
+  const findings = findingsOf(t);
+  const choices = findings.filter(isOwnersChoice);
+  expect(choices.map((one) => one.rule)).toEqual([rule]);
+  expect(findingsToRepair(findings)).toEqual([]);
+  expect(findingToRepair(findings, choices[0]?.id ?? '')?.rule).toBe(rule);
+  expect(recheck(t, t, findings, []).resolved).toBe(true);
+  expect(recheck(t, t, findings, choices).resolved).toBe(false);
+  // No file of the user belongs to a topology that was created here.
+  expect(findingsToRepair(findingsOf(ours)).map((one) => one.rule)).toEqual([rule]);
+});
+
+test.each<[string, string, TopologySnapshot]>([
+  ['a replica that was made writable while it ran', 'writable-replica', writable({})],
+  ['a replica that was moved below another', 'chained-replica', chained(replication(), '10.0.0.2 6379')],
+  ['a replica that the sentinels cannot see', 'chained-replica', chained(watched(), '10.0.0.3 6380')],
+  ['a replica whose failover was turned off while it ran', 'failover-disabled', neverFailingOver({})],
+])('%s is repaired without being named', (_, rule, t) => {
+  expect(findingsToRepair(findingsOf(discovered(t))).map((one) => one.rule)).toContain(rule);
+});
+
+test('of two writable replicas, only the one that is not started so is repaired', () => {
+  const t = changed(writable({ 'replica-read-only': 'no' }), { n2: started({}, WRITABLE) });
+  expect(findingsToRepair(findingsOf(discovered(t))).map(({ remedy }) => remedy.repair)).toEqual([
+    { kind: 'makeReadOnly', nodes: ['t/n2'] },
+  ]);
+});
+
+test('the last line counts, under any of its names, unless a file is included', () => {
+  const lines = [
+    ['replica-read-only', 'yes'],
+    ['SLAVE-READ-ONLY', 'No'],
+  ];
+  expect(startsWithIn(lines)).toEqual({ 'replica-read-only': 'no' });
+  expect(startsWithIn([...lines, ['include', 'more.conf']])).toBeUndefined();
+});

@@ -1,0 +1,124 @@
+import { expect, test } from 'vitest';
+import { diagnosedHealth, shortDiagnosis } from '../../../../src/core/model/health/topology-health';
+import { render } from '../../../../src/core/model/text';
+import { ALL_RULES, evaluateNow, evaluateRules } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { diagnosticsReport } from '../../../../src/diagnosis/reports/diagnostics-report';
+import {
+  answering,
+  changed,
+  cluster,
+  replication,
+  replicaWith,
+  stopped,
+  watched,
+  withEvidence,
+} from '../../../fixtures/offline/broken';
+import { master } from '../../../fixtures/offline/observed';
+
+const twoMasters = () => changed(replication(), { n2: answering(master()) });
+const writable = { n1: answering(replicaWith(0, { readOnly: false })) };
+
+test('rules have names of their own', () => {
+  expect(new Set(ALL_RULES.map((r) => r.id)).size).toBe(ALL_RULES.length);
+});
+
+test('what may pass by itself is told only when it has lasted, and begins anew when it ceased', () => {
+  const first = evaluateRules(twoMasters(), new Map(), 1000);
+  expect(first.findings).toEqual([]);
+  const soon = evaluateRules(twoMasters(), first.since, 20_999);
+  expect(soon.findings).toEqual([]);
+  const late = evaluateRules(twoMasters(), soon.since, 21_000);
+  expect(late.findings.map((f) => [f.rule, f.since])).toEqual([['two-masters', 1000]]);
+  const well = evaluateRules(replication(), late.since, 22_000);
+  expect([well.findings, well.since.size]).toEqual([[], 0]);
+});
+
+test('nothing else is wrong with what is unfinished, and nothing with what is stopped as a whole', () => {
+  expect(evaluateNow({ ...twoMasters(), state: 'incomplete' }, 1)).toMatchObject([
+    { rule: 'unfinished-creation', remedy: { repair: { kind: 'finishCreation' } } },
+  ]);
+  const t = replication();
+  expect(evaluateNow({ ...t, nodes: t.nodes.map(stopped) }, 1)).toEqual([]);
+});
+
+test('a topology with an unfinished change is not healthy', () => {
+  const unfinishedChange = {
+    fields: ['image'],
+    directives: [],
+    restarting: true,
+    leaving: [],
+    rebalance: false,
+  };
+  const t = { ...replication(), unfinishedChange };
+  const findings = evaluateNow(t, 1);
+  expect(findings).toMatchObject([{ rule: 'unfinished-change' }]);
+  expect(diagnosedHealth(t, findings).level).toBe('warning');
+});
+
+test('the worst comes first, and into the health', () => {
+  const t = changed(twoMasters(), writable);
+  const found = evaluateNow(t, 1);
+  expect(found.map((f) => f.severity)).toEqual(['error', 'warning']);
+  const { level, sentence } = diagnosedHealth(t, found);
+  expect([level, render(sentence)]).toEqual([
+    'error',
+    '2 nodes claim to be master: n0, n2 (and 1 other problem)',
+  ]);
+  expect(render(shortDiagnosis(t, found))).toBe('2 nodes claim to be master: n0, n2 (and 1 other problem)');
+});
+
+test('what is not well and no finding tells of is said too, once', () => {
+  const t = changed(replication(), { ...writable, n2: stopped });
+  expect(render(diagnosedHealth(t, evaluateNow(t, 1)).sentence)).toBe(
+    'n1 is a replica but accepts writes; n2: stopped',
+  );
+  const down = changed(replication(), {
+    n1: answering(replicaWith(0, { link: 'down', linkDownSeconds: 9 })),
+  });
+  expect(render(diagnosedHealth(down, evaluateNow(down, 1)).sentence)).toBe(
+    'n1 is not connected to its master 10.0.0.2:6379, although the master responds',
+  );
+});
+
+test('only findings count as other problems; what only the nodes show is named', () => {
+  const found = evaluateNow(changed(replication(), writable), 1);
+  const unlinked = changed(replication(), {
+    ...writable,
+    n2: answering(replicaWith(0, { link: 'down', linkDownSeconds: 1 })),
+  });
+  expect(render(diagnosedHealth(unlinked, found).sentence)).toBe(
+    'n1 is a replica but accepts writes; n2: disconnected from its master',
+  );
+  const two = [...found, ...found.map((one) => ({ ...one, id: 'another' }))];
+  expect(render(diagnosedHealth(changed(unlinked, { n2: stopped }), two).sentence)).toBe(
+    'n1 is a replica but accepts writes (and 1 other problem); n2: stopped',
+  );
+});
+
+test('a diagnosis tells of versions, nodes, findings and views, and of no secret', () => {
+  const t = changed(cluster(), {
+    n1: (n) => ({
+      ...withEvidence({})(n),
+      answer: replicaWith(0, { link: 'down', linkDownSeconds: 3 }),
+      evidence: { at: 1, linkError: 'requirepass s3cret redis://me:s3cret@h' },
+    }),
+  });
+  const yes = { answer: 'yes', isTried: true } as const;
+  const access = { machine: 'vm', host: yes, container: { ...yes, isTried: false }, remote: yes };
+  const told = diagnosticsReport(t, evaluateNow(t, 1), {
+    now: 0,
+    engine: 'Docker 27',
+    extension: '0.1.0',
+    access,
+  });
+  expect(told).toContain('A client on this machine: can connect (tried from vm)');
+  expect(told).toContain('# t\n');
+  expect(told).toContain('1970-01-01T00:00:00.000Z · Docker 27 · Topology Lab 0.1.0');
+  expect(told).toContain('✖ n1 is not connected to its master');
+  expect(told).toContain('| n0 | master · slots 0–5460 | redis 8.0.2 | 10.0.0.2:6379 |');
+  expect(told).toContain('a 10.0.0.2:6379@16379 master - 1 connected 0-5460');
+  expect(told).not.toContain('s3cret');
+  expect(diagnosticsReport(watched(), [], { now: 0, engine: '', extension: '' })).toContain(
+    'n3: t 10.0.0.2:6379 master; quorum 2',
+  );
+});

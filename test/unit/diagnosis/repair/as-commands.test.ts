@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { asCommands } from '../../../../src/diagnosis/findings/repairs/repair-commands';
+import { replication, replicaWith } from '../../../fixtures/offline/broken';
+
+function orphan(replicationId: string, offset: number): Answer {
+  const answer = replicaWith(0, {
+    link: 'down',
+    linkDownSeconds: 9,
+    lastIoSeconds: undefined,
+    replicationId,
+    offset,
+  });
+  return answer.kind === 'data' ? { ...answer, server: { ...answer.server, keys: 5 } } : answer;
+}
+
+/** The first finding about a dead master and two replicas. */
+function withoutMaster(...replicas: Answer[]) {
+  const dead: Answer = { kind: 'unreachable', since: 0, reason: 'refused', cause: '' };
+  const nodes = replication().nodes.map((n, i) => ({
+    ...n,
+    host: n.container?.ip,
+    container: undefined,
+    answer: replicas[i - 1] ?? dead,
+  }));
+  const t: TopologySnapshot = { ...replication(), origin: 'address', nodes };
+  return evaluateNow(t, 0).map((finding) => asCommands(finding, t, (id) => ['-h', id]))[0];
+}
+
+test('the commands promote the replica that is ahead', () => {
+  expect(withoutMaster(orphan('x', 10), orphan('x', 20))?.commands).toEqual([
+    'redis-cli -h t/n2 REPLICAOF NO ONE',
+    'redis-cli -h t/n1 REPLICAOF 10.0.0.4 6381',
+  ]);
+});
+
+test('there are no commands if only the keys could show which replica is ahead', () => {
+  const found = withoutMaster(orphan('x', 10), orphan('y', 20));
+  expect([found?.rule, found?.remedy.kind, found?.commands]).toEqual(['no-master', 'advice', undefined]);
+});

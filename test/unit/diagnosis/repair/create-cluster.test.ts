@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
+import { createsOnlyMasters } from '../../../../src/diagnosis/repair/plans/create-cluster';
+import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
+import { cluster, clusterPeer, evidence } from '../../../fixtures/offline/broken';
+import { master } from '../../../fixtures/offline/observed';
+
+const SIX = 'a:1 b:1 c:1 d:1 e:1 f:1';
+
+test.each([
+  [`redis-cli --cluster create ${SIX} --cluster-replicas 0 --cluster-yes`, true],
+  [`sh -c 'sleep 3; echo yes | valkey-cli --cluster create ${SIX}'`, true],
+  ['sh -c "redis-cli --cluster create $NODES --cluster-replicas 0"', true],
+  ['sh -c "redis-cli --cluster create $NODES"', false],
+  [`redis-cli --cluster create ${SIX} --cluster-replicas 1`, false],
+  [`sh -c "redis-cli --cluster create ${SIX} --cluster-replicas $N"`, false],
+  ['redis-cli --cluster create a:1 b:1 c:1 --cluster-replicas 0', false],
+  ['redis-server --cluster-enabled yes', false],
+])('whether %s makes six masters', (command, expected) => {
+  expect(createsOnlyMasters(command, 6)).toBe(expected);
+});
+
+test.each([
+  [true, 'masters-only'],
+  [false, 'with-replicas'],
+])('if the owner’s command makes only masters is %s, the default is %s', (isMeantAsMaster, preferred) => {
+  const t = cluster();
+  const nodes = t.nodes.map((node, i): NodeSnapshot => {
+    const myId = 'abcdef'.charAt(i);
+    const self = clusterPeer(myId, { flags: ['myself', 'master'], masterId: undefined, slots: [] });
+    const view = { myId, state: 'fail' as const, slotsAssigned: 0, currentEpoch: 0, open: [], peers: [self] };
+    const answer = master(0, [], view);
+    return {
+      ...node,
+      answer: answer.kind === 'data' ? { ...answer, server: { ...answer.server, keys: 0 } } : answer,
+      evidence: evidence({ isMeantAsMaster }),
+    };
+  });
+  expect(planRepair({ kind: 'createCluster' }, { ...t, nodes }, new Map())).toMatchObject({ preferred });
+});

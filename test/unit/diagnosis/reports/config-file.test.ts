@@ -1,0 +1,58 @@
+import { describe, expect, test } from 'vitest';
+import { MASK } from '../../../../src/core/model/mask';
+import { changedSince, linesThatSay } from '../../../../src/diagnosis/reports/config-section';
+
+const file = `# comment
+port 7000
+
+maxmemory 64mb
+dir "/data"
+save 900 1 300 10
+client-output-buffer-limit replica 256mb 64mb 60
+requirepass "s3cret word"
+`;
+
+test('a file’s comments and empty lines say nothing', () => {
+  expect(linesThatSay(file)).toEqual([
+    'port 7000',
+    'maxmemory 64mb',
+    'dir "/data"',
+    'save 900 1 300 10',
+    'client-output-buffer-limit replica 256mb 64mb 60',
+    `requirepass ${MASK}`,
+  ]);
+});
+
+describe('changes since', () => {
+  const same = new Map([
+    ['port', '7000'],
+    ['maxmemory', String(64 * 1024 ** 2)],
+    ['dir', '/data'],
+    ['save', '900 1 300 10'],
+    ['client-output-buffer-limit', 'normal 0 0 0 replica 268435456 67108864 60 pubsub 0 0 0'],
+    ['requirepass', 's3cret word'],
+    ['maxclients', '10000'],
+    ['unheard-of', '7'],
+  ]);
+
+  test('the same in other words is no change', () => expect(changedSince(file, same)).toEqual([]));
+
+  test('a change of what the file says, and of a known default, is told', () => {
+    const running = new Map([...same, ['maxmemory', '100'], ['maxclients', '50']]);
+    expect(changedSince(file, running)).toEqual([
+      { directive: 'maxmemory', inFile: true, expected: '64mb', running: '100' },
+      { directive: 'maxclients', inFile: false, expected: '10000', running: '50' },
+    ]);
+  });
+
+  test('a changed password is told without either of them', () => {
+    const [change] = changedSince(file, new Map([...same, ['requirepass', 'other']]));
+    expect(change).toEqual({ directive: 'requirepass', inFile: true, expected: MASK, running: MASK });
+  });
+});
+
+test('a password that reads like prose or like a placeholder is hidden too', () => {
+  expect(
+    linesThatSay('requirepass "<abc>"\nsentinel auth-pass m failed\nsentinel sentinel-pass pair'),
+  ).toEqual(['requirepass •••', 'sentinel auth-pass m •••', 'sentinel sentinel-pass •••']);
+});

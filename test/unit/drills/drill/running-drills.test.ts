@@ -1,0 +1,59 @@
+import { expect, test, vi } from 'vitest';
+import { NEVER } from '../../../../src/core/model/operation-context';
+import { text } from '../../../../src/core/model/text';
+import { Store } from '../../../../src/core/monitor/store';
+import { runningDrills, trackedBy } from '../../../../src/drills/drill/running-drills';
+import { sampledPositions } from '../../../../src/drills/programs/forwarded/program-positions';
+import type { ProgramRecord } from '../../../../src/drills/programs/sampled/program-log';
+import { ShownDrill } from '../../../../src/ui/drills/shown-drill';
+import { master, observed, topology } from '../../../fixtures/offline/observed';
+
+test('the start of a program and its drill are shown and canceled as one', async () => {
+  const step = vi.fn();
+  await runningDrills.track(
+    't',
+    { stage: 'starting', fault: 'kill', command: 'npm start' },
+    async (outer) => {
+      const { signal } = trackedBy(outer, { signal: NEVER, step });
+      await runningDrills.track('t', { stage: 'preparing', fault: 'kill', victim: 'a' }, async (inner) => {
+        trackedBy(inner, { signal: NEVER, step }).step(text('Killing {0}', 'a'));
+        runningDrills.cancel('t');
+      });
+      expect(signal.aborted).toBe(true);
+      expect(runningDrills.of('t')).toMatchObject({
+        stage: 'preparing',
+        command: 'npm start',
+        isCanceling: true,
+        activity: step.mock.lastCall?.[0],
+      });
+    },
+  );
+  expect(runningDrills.of('t')).toBeUndefined();
+});
+
+test('a drill of another process is shown, but the record of one that has ended here is not taken for that', async () => {
+  const store = new Store();
+  const node = observed(0, master());
+  const snapshot = topology('replication', [node]);
+  store.setTopologies([snapshot]);
+  const shown = new ShownDrill(store, snapshot.id);
+  const list = (id: string) =>
+    store.setLiveDrills([{ id, node: node.id, container: 'c', fault: 'freeze', networks: [], keys: [] }]);
+  list('first');
+  expect(shown.current()).toEqual({ fault: 'freeze', victim: node.name, pausesInstead: false });
+  await runningDrills.track(snapshot.id, { stage: 'fault', fault: 'freeze' }, async () => {
+    list('second');
+    expect(shown.current()?.stage).toBe('fault');
+  });
+  expect(shown.current()).toBeUndefined();
+});
+
+test('a sampled program stays at a silent master until it uses another one instead', () => {
+  const nodesOf = (...spans: [node: string, seenAt: number, to: number][]) => {
+    const served = spans.map(([node, seenAt, to]) => ({ node, seenAt, to }));
+    return sampledPositions([{ program: {}, served, connections: new Map() } as unknown as ProgramRecord])[0]
+      ?.nodes;
+  };
+  expect(nodesOf(['a', 0, 10], ['b', 0, 50])).toEqual(['a', 'b']);
+  expect(nodesOf(['a', 0, 10], ['b', 0, 50], ['c', 40, 50])).toEqual(['b', 'c']);
+});

@@ -1,0 +1,185 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import type { Memento } from 'vscode';
+import { Failure } from '../../../../src/core/model/failure';
+import { render, text } from '../../../../src/core/model/text';
+import { type DrillPlan, planDrill } from '../../../../src/drills/drill/plan-drill';
+import { chooseDrill } from '../../../../src/ui/drills/choose-drill';
+import {
+  connectionAdvice,
+  type DrillChoice,
+  setbackOf,
+  usualChoice,
+  victimOf,
+} from '../../../../src/ui/drills/drill-choice';
+import { needsConsent } from '../../../../src/ui/drills/drill-consent';
+import { beginShowing, type FakeInput, input, Uri, workspace } from '../../../fixtures/offline/fake-vscode';
+import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
+import { contextWith } from '../../ui/commands/context';
+
+const shop = topology('sentinel', [
+  observed(0, master(100, [[1, 100]])),
+  observed(1, replica(0)),
+  observed(2, sentinel(), { intended: 'sentinel' }),
+]);
+
+const stateWith = (programs: readonly object[] = []): Memento =>
+  ({ get: () => programs }) as unknown as Memento;
+
+async function plan(choice: DrillChoice): Promise<DrillPlan> {
+  const planned = planDrill(shop, victimOf(shop, choice), choice.fault, 'none');
+  if ('steps' in planned) return planned;
+  throw new Failure(planned);
+}
+
+function openFolder(files: Readonly<Record<string, string>>): string {
+  const folder = mkdtempSync(join(tmpdir(), 'drill-summary-'));
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
+  Object.assign(workspace, { workspaceFolders: [{ uri: Uri.file(folder) }] });
+  onTestFinished(() => {
+    Object.assign(workspace, { workspaceFolders: undefined, isTrusted: true });
+    rmSync(folder, { recursive: true });
+  });
+  return folder;
+}
+
+async function summary(changes: Partial<DrillChoice> = {}): Promise<DrillChoice> {
+  const state = stateWith();
+  const first = { ...(await usualChoice(state, shop)), ...changes };
+  return chooseDrill({ topology: shop, state, isEndpointInUse: false, plan }, first);
+}
+
+let seen = 0;
+const next = (): Promise<FakeInput> => input(++seen);
+
+beforeEach(() => {
+  beginShowing();
+  seen = 0;
+});
+
+test('one Enter freezes the master under the workspace’s server', async () => {
+  const folder = openFolder({ 'server.js': '' });
+  const done = summary();
+  const shown = await next();
+  expect(
+    JSON.stringify(shown.items.map(({ label, description, detail }) => [label, description, detail])),
+  ).not.toMatch(/endpoint/i);
+  shown.enter();
+  expect(await done).toEqual({
+    program: { line: 'node server.js', folder },
+    connection: 'endpoint',
+    oldConnections: 'keep',
+    fault: 'freeze',
+  });
+});
+
+test.each([
+  [{ test: 'x', dev: 'x', start: 'x' }, 'npm start'],
+  [{ 'dev:reset': 'x', dev: 'x' }, 'npm run dev'],
+  [{ 'dev:reset': 'x', test: 'x' }, undefined],
+])('of the scripts %j, the default is %s', async (scripts, line) => {
+  openFolder({ 'package.json': JSON.stringify({ scripts }) });
+  expect((await usualChoice(stateWith(), shop)).program?.line).toBe(line);
+});
+
+test('Restricted Mode proposes no program', async () => {
+  openFolder({ 'server.js': '' });
+  workspace.isTrusted = false;
+  expect((await usualChoice(stateWith(), shop)).program).toBeUndefined();
+});
+
+test('the default is the latest program that got as far as a drill, with its answers', async () => {
+  const worked = { line: 'npm start', folder: '/shop', url: 'http://localhost/' };
+  const state = stateWith([
+    { line: 'npm start', folder: '/shop', drills: [] },
+    { ...worked, drills: [{ at: 1, oldConnections: 'close' }] },
+  ]);
+  expect(await usualChoice(state, shop)).toMatchObject({ program: worked, oldConnections: 'close' });
+});
+
+test('each answer leads back to the summary, and no input closes before the next is open', async () => {
+  const folder = openFolder({});
+  const done = summary();
+  (await next()).choose('Program');
+  (await next()).choose('Enter a Command');
+  const box = await next();
+  const closed = vi.spyOn(box, 'dispose');
+  const shown = vi.spyOn(Object.getPrototypeOf(box), 'show');
+  onTestFinished(() => shown.mockRestore());
+  box.type('python app.py');
+  box.enter();
+  (await next()).choose('Connects to');
+  expect(closed.mock.invocationCallOrder[0]).toBeGreaterThan(Number(shown.mock.invocationCallOrder[0]));
+  (await next()).choose('Sentinels');
+  (await next()).choose('Fault');
+  (await next()).escape();
+  const last = await next();
+  const lastClosed = vi.spyOn(last, 'dispose');
+  expect(last.items.map(({ label }) => label).join()).not.toContain('old master');
+  last.enter();
+  expect(await done).toMatchObject({
+    program: { line: 'python app.py', folder },
+    connection: 'nodes',
+    fault: 'freeze',
+  });
+  expect(lastClosed).toHaveBeenCalled();
+});
+
+test('a drill that is not possible says why, and Enter does not start it', async () => {
+  const done = summary({ fault: 'restart' });
+  const refused = await next();
+  expect(refused.items[0]).toMatchObject({
+    label: expect.stringContaining('cannot start'),
+    detail: expect.stringMatching(/data|persist/),
+  });
+  refused.enter();
+  (await next()).choose('Node');
+  (await next()).choose('n1');
+  (await next()).enter();
+  expect(await done).toMatchObject({ victim: 't/n1', fault: 'restart' });
+});
+
+test('after a setback, Enter changes the answer that is to blame', async () => {
+  const program = { line: 'npm start', folder: '/shop' };
+  const done = summary({ program, setback: { field: 'url', url: 'http://localhost:1/' } });
+  (await next()).enter();
+  const box = await next();
+  expect([box.kind, box.value]).toEqual(['text', '']);
+  box.type('http://localhost:1/visits');
+  box.enter();
+  (await next()).enter();
+  expect((await done).program).toEqual({ ...program, url: 'http://localhost:1/visits' });
+});
+
+test('a program that exits without the variables for sentinels is led to the row that sets them', async () => {
+  const choice = {
+    ...(await usualChoice(stateWith(), shop)),
+    program: { line: 'npm start', folder: '/shop' },
+  };
+  const advice = connectionAdvice('sentinel', choice);
+  expect(advice && render(advice)).toMatch(/REDIS_SENTINELS.*“Connects to”.*“Sentinels”/);
+  expect(connectionAdvice('replication', choice)).toBeUndefined();
+  expect(setbackOf('sentinel', { ...choice, connection: 'nodes' }, false)).toEqual({ field: 'program' });
+
+  const done = summary({ ...choice, setback: setbackOf('sentinel', choice, false) });
+  const rows = await next();
+  await vi.waitFor(() =>
+    expect(rows.items.find(({ label }) => label.includes('Connects to'))?.detail).toContain(
+      'REDIS_SENTINELS',
+    ),
+  );
+  rows.enter();
+  (await next()).choose('Sentinels');
+  (await next()).enter();
+  expect((await done).connection).toBe('nodes');
+});
+
+test('a dialog follows for other people’s servers and for warnings, and otherwise not', async () => {
+  const context = contextWith();
+  const usual = await plan(await usualChoice(stateWith(), shop));
+  expect(needsConsent(context, shop, usual)).toBe(false);
+  expect(needsConsent(context, { ...shop, origin: 'discovered' }, usual)).toBe(true);
+  expect(needsConsent(context, shop, { ...usual, remarks: [text('None')] })).toBe(true);
+});

@@ -1,0 +1,174 @@
+// docs/client-libraries.md lists what a report prints for each entry of the catalog. Update it with `-u`.
+import { expect, test } from 'vitest';
+import type { ProgramImpact, WaitedWork } from '../../../../src/core/model/observed/program-impact';
+import { render } from '../../../../src/core/model/text';
+import {
+  CLIENT_LIBRARIES,
+  FRAMEWORKS,
+  type Recognized,
+} from '../../../../src/drills/programs/advice/catalog';
+import { stepsFor } from '../../../../src/drills/programs/advice/program-advice';
+import type { CatalogEntry } from '../../../../src/topologies/connection-code/libraries/client-library';
+import {
+  FAILURE_KINDS,
+  type FailureKind,
+} from '../../../../src/topologies/connection-code/libraries/failure-kinds';
+import { isIndirect } from '../../../fixtures/offline/indirect-advice';
+import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
+
+type Seen = Partial<ProgramImpact>;
+
+interface Step {
+  readonly words: readonly string[];
+  readonly line: string | undefined;
+}
+
+const hung = (via: Seen['via'], waited: Omit<WaitedWork, 'on'> = { kind: 'command' }): Seen => ({
+  via,
+  ending: 'silent',
+  waited: [{ ...waited, on: 'oldMaster' }],
+});
+
+const refused = (via: Seen['via'], code: string): Seen => ({
+  via,
+  ending: 'refused',
+  refusals: [{ node: 'a', code, times: 9 }],
+});
+
+const EXAMPLES: Record<FailureKind, Seen> = {
+  silentEndpoint: hung('endpoint'),
+  blocking: hung('endpoint', { kind: 'blocking', work: 'BLPOP jobs', blockMs: 3000 }),
+  subscription: hung('endpoint', { kind: 'subscription', work: 'SUBSCRIBE news' }),
+  readOnly: refused('endpoint', 'READONLY'),
+  silentSentinel: hung('forwarder'),
+  silentCluster: hung('forwarder'),
+  fixedSentinel: { ...refused('forwarder', 'READONLY'), lostWrites: 1 },
+  fixedCluster: { ...refused('forwarder', 'MOVED'), lostWrites: 1 },
+  script: refused('endpoint', 'NOSCRIPT'),
+  exit: { via: 'endpoint', ending: 'disconnected' },
+  stopped: { ...refused('endpoint', 'UNBLOCKED'), ending: 'stopped', work: ['XREADGROUP jobs'] },
+};
+
+const inline = (line: string): string => `\`${line}\``;
+
+/** The only line of `code` that `listing` does not have at that place, if all others are the same. */
+function onlyChangedLine(code: string, listing: string): string | undefined {
+  const [lines, listed] = [code.split('\n'), listing.split('\n')];
+  const changed = lines.filter((line, i) => line !== listed[i]);
+  return lines.length === listed.length && changed.length === 1 ? changed[0] : undefined;
+}
+
+/** @param listings receives the code that is too long for a list */
+function code(line: string, listings: string[]): string {
+  const lines = line.split('\n');
+  if (lines.length === 1 || line.startsWith('spring.')) return lines.map(inline).join(', ');
+  for (const [i, listing] of listings.entries()) {
+    const changed = onlyChangedLine(line, listing);
+    if (changed) return `*Listing ${i + 1}*, but with ${inline(changed.trim())}`;
+  }
+  if (!listings.includes(line)) listings.push(line);
+  return `*Listing ${listings.indexOf(line) + 1}*`;
+}
+
+const listed = (listings: readonly string[]): string[] =>
+  listings.flatMap((listing, i) => [`\nListing ${i + 1}:\n`, '```', listing, '```']);
+
+/** The page's introduction says the first, and the failure and the code show the others. */
+const EVIDENT = [
+  'Add this to the options of its client.',
+  'Let it ask the sentinels for the master.',
+  'Use a cluster client.',
+  'Call the script like this.',
+];
+
+const DOUBT = /^(?:It seems|This is for .* itself|If it takes a ready-made)/;
+
+function cure(entry: CatalogEntry, failure: FailureKind, recognized: Recognized): Step[] {
+  if (entry.tested?.survives?.includes(failure)) return [];
+  const program: ProgramImpact = {
+    ...{ name: 'api', library: '', user: '', host: '', connections: 1, perSecond: 1, refusals: [] },
+    ...{ outcome: 'gone', ending: undefined, node: 'a', silentMs: 9000, fromMs: 0, ...EXAMPLES[failure] },
+  };
+  const steps = stepsFor(program, failure.endsWith('Cluster') ? 'cluster' : 'sentinel', recognized);
+  return steps
+    .filter(({ line = '' }) => !(recognized.library?.indirect && isIndirect(line)))
+    .map(({ sentences, line }) => ({
+      line,
+      words: sentences.map((one) => render(one)).filter((one) => !DOUBT.test(one)),
+    }))
+    .filter(({ line, words }) => line || words[0]?.startsWith('No cure'));
+}
+
+/** One item for all failures that have the same cure. Each sentence on a piece of code is said only once. Long code follows the items. */
+function itemsOf(entry: CatalogEntry, failures: readonly FailureKind[], recognized: Recognized): string[] {
+  const cured = failures
+    .map((failure) => ({ name: FAILURE_KINDS[failure], steps: cure(entry, failure, recognized) }))
+    .filter(({ steps }) => steps.length > 0);
+  const said = new Set<string>();
+  const listings: string[] = [];
+  const stepText = ({ words: [instruction = '', ...remarks], line }: Step): string => {
+    const isFirst = (key: string) => !said.has(key) && said.add(key);
+    return [
+      !EVIDENT.includes(instruction) && isFirst(`${instruction} ${line}`) && instruction,
+      ...remarks.filter((remark) => isFirst(`${instruction} ${remark}`)),
+      line && code(line, listings),
+    ]
+      .filter(Boolean)
+      .join(' ');
+  };
+  const items = [...Map.groupBy(cured, ({ steps }) => JSON.stringify(steps)).values()].map(
+    (same) => `- *${same.map(({ name }) => name).join('; ')}:* ${same[0]?.steps.map(stepText).join('<br>')}`,
+  );
+  return [...items, ...listed(listings)];
+}
+
+function section(entry: CatalogEntry, failures: readonly FailureKind[], recognized: Recognized): string {
+  const { title, tested } = entry;
+  const items = itemsOf(entry, failures, recognized);
+  const untested = `This was not tested with ${title}.`;
+  const survives = tested?.survives?.map((failure) => FAILURE_KINDS[failure]).join('; ');
+  return [
+    `### ${title}${tested ? ` ${tested.version}` : ''}\n`,
+    ...(survives ? [`Its defaults prevent these: ${survives}.\n`] : []),
+    ...(tested ? [] : [`${untested}\n`]),
+    ...(tested ? items : items.map((item) => item.replaceAll(`${untested} `, ''))),
+  ].join('\n');
+}
+
+const indirectRows = CLIENT_LIBRARIES.flatMap(({ title, endpoint, indirect = [] }) =>
+  [endpoint?.timeout ?? '', endpoint?.readOnly ?? ''].flatMap((option) => {
+    const forms = indirect
+      .filter(({ carries }) => carries.test(option))
+      .map(({ line }) => `\`${line(option)}\``);
+    return forms.length > 0 ? [`| ${title} | \`${/\w+/.exec(option)}\` | ${forms.join('<br>')} |`] : [];
+  }),
+);
+
+const INDIRECT_HEAD = '| Client | Option | Use one of |\n|---|---|---|';
+
+const ALL = Object.keys(FAILURE_KINDS) as FailureKind[];
+
+test('the manual lists the catalog', async () => {
+  const frameworks = FRAMEWORKS.map((framework) => {
+    const own = ALL.filter((one) => framework.cures[one] || framework.tested?.cures.includes(one));
+    const library = framework.client ?? CLIENT_LIBRARIES.find(({ title }) => framework.reportsAs.test(title));
+    return section(framework, own, { framework, library, lookalikes: [] });
+  });
+  const clients = CLIENT_LIBRARIES.map((library) =>
+    section(library, library.tested?.cures ?? ALL, { library, framework: undefined, lookalikes: [] }),
+  );
+  const [introduction] = readText('docs/client-libraries.md').split(INDIRECT_HEAD);
+  const indirect = [INDIRECT_HEAD, ...indirectRows].join('\n');
+  const page = [`${introduction}${indirect}`, '## Frameworks', ...frameworks, '## Clients', ...clients].join(
+    '\n\n',
+  );
+  await expect(`${page}\n`).toMatchFileSnapshot('../../../../docs/client-libraries.md');
+});
+
+test('each entry that is called tested has a program', () => {
+  const tests = sourceFiles('test/engine/drills/programs/catalog').map(readText).join();
+  const untested = [...FRAMEWORKS, ...CLIENT_LIBRARIES].filter(
+    ({ title, tested }) => tested && !tests.includes(`testEntry('${title}'`),
+  );
+  expect(untested.map(({ title }) => title)).toEqual([]);
+});

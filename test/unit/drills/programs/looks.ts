@@ -1,0 +1,85 @@
+import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { CommandCount, ListedClient } from '../../../../src/core/model/parse/client-list';
+import type { DroppedWrites } from '../../../../src/drills/programs/forwarded/dropped-writes';
+import { type JudgedPeriod, judge } from '../../../../src/drills/programs/judge';
+import { worstFirst } from '../../../../src/drills/programs/program-impact';
+import { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
+import { sampledEvidence } from '../../../../src/drills/programs/sampled/sampled-evidence';
+import type { Period } from '../../../../src/drills/programs/sampled/sampled-workloads';
+
+export const AT = 1_000_000;
+
+export const client = (changes: Partial<ListedClient>): ListedClient => ({
+  id: '1 10.0.0.9:1',
+  name: 'api',
+  library: 'ioredis 6.0.0',
+  user: 'default',
+  host: '10.0.0.9',
+  kind: 'normal',
+  blocked: false,
+  closing: false,
+  command: 'set',
+  ageSeconds: 100,
+  idleSeconds: 0,
+  commands: 0,
+  ...changes,
+});
+
+export interface Moment {
+  readonly clients: readonly ListedClient[];
+  /** By default, a node is a master unless it has a link to one. */
+  readonly isMaster?: boolean;
+  /** Executed and refused SETs of the node so far. */
+  readonly sets?: readonly [done: number, refused: number];
+  /** The error of those that were refused; READONLY if omitted. */
+  readonly code?: string;
+  readonly others?: Readonly<Record<string, CommandCount>>;
+  readonly noScript?: { readonly times: number; readonly callers: readonly string[] };
+}
+
+/** What the nodes say four times a second, from 2 s before the event to 10 s after it; undefined: no reply. */
+export function observe(nodes: Readonly<Record<string, (ms: number) => Moment | undefined>>): ProgramLog {
+  const log = new ProgramLog(false);
+  for (let ms = -2000; ms <= 10_000; ms += 250) {
+    for (const [node, at] of Object.entries(nodes)) {
+      const moment = at(ms);
+      if (!moment) {
+        log.away(node);
+        continue;
+      }
+      const { clients, sets: [done, refused] = [0, 0], code = 'READONLY', others = {}, noScript } = moment;
+      log.add({
+        node,
+        askedAt: AT + ms,
+        at: AT + ms,
+        isMaster: moment.isMaster ?? !clients.some(({ kind }) => kind === 'master'),
+        replicationId: 'same',
+        clients,
+        commands: new Map([['set', { done, refused }], ...Object.entries(others)]),
+        refusals: new Map([
+          [code, refused],
+          ['NOSCRIPT', noScript?.times ?? 0],
+        ]),
+        lackingScripts: new Set(noScript?.callers),
+      });
+    }
+  }
+  return log;
+}
+
+export function impactsOf(
+  log: ProgramLog,
+  shards: Readonly<Record<string, number>> = {},
+  {
+    dropped = [],
+    ...more
+  }: Partial<Period & JudgedPeriod> & { readonly dropped?: readonly DroppedWrites[] } = {},
+): ProgramImpact[] {
+  const period = { at: AT, until: AT + 10_000, shardOf: (node: string) => shards[node] ?? 0, ...more };
+  return sampledEvidence(log, dropped, period)
+    .map((program) => judge(program, period))
+    .sort(worstFirst);
+}
+
+/** Ten commands a second since the beginning. */
+export const sent = (ms: number, from = -2000) => Math.max(0, Math.round((ms - from) / 100));

@@ -1,0 +1,169 @@
+// Plays one failover to both observers: as bytes to the forwarder's parser, and as samples of two servers.
+
+import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
+import type { ListedClient } from '../../../../src/core/model/parse/client-list';
+import { render } from '../../../../src/core/model/text';
+import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
+import { Conversation } from '../../../../src/drills/forwarder/conversation';
+import {
+  forwardedEvidence,
+  releasePrograms,
+} from '../../../../src/drills/programs/forwarded/forwarded-evidence';
+import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
+import { judge } from '../../../../src/drills/programs/judge';
+import { programSummary, programVerdict } from '../../../../src/drills/programs/program-impact';
+import type { ExecutedCommand } from '../../../../src/drills/programs/sampled/node-sample';
+import { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
+import { sampledEvidence } from '../../../../src/drills/programs/sampled/sampled-evidence';
+import { client } from './looks';
+
+/** The master `old` fails, `new` takes over, and the fault is undone. ms */
+export const [START, FAULT, TAKEOVER, UNDONE, END] = [23_500, 30_000, 35_000, 55_000, 75_000];
+
+export interface Exchange {
+  readonly at: number;
+  readonly line: string;
+  /** In RESP; `:1` if omitted. */
+  readonly reply?: string;
+  readonly connection?: string;
+}
+
+export function every(
+  gapMs: number | (() => number),
+  [from, to]: readonly [number, number],
+  work: string | ((turn: number) => string),
+  more: Partial<Exchange> = {},
+): Exchange[] {
+  const all: Exchange[] = [];
+  const next = typeof gapMs === 'number' ? () => gapMs : gapMs;
+  for (let at = from + (typeof gapMs === 'number' ? 0 : next()); at < to; at += next())
+    all.push({ at: Math.round(at), line: typeof work === 'string' ? work : work(all.length), ...more });
+  return all;
+}
+
+export const BEFORE = [START, FAULT] as const;
+export const AFTER = [TAKEOVER + 300, END] as const;
+
+export const resp = (line: string): Buffer => {
+  const words = line.split(' ');
+  return Buffer.from(`*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`);
+};
+
+export const newTrafficLog = () =>
+  new TrafficLog('old', new Set(['set', 'incr', 'rpush', 'xadd', 'hset', 'del']), { command: 'shop' });
+
+export function connect(log: TrafficLog, node: string) {
+  const listener = log.open({ node, host: '127.0.0.1', unanswered: () => talk.unanswered });
+  const talk: Conversation = new Conversation(listener);
+  const send = (line: string, at: number) => talk.fromClient(resp(line), at);
+  const answer = (reply: string, at: number) => talk.fromServer(Buffer.from(`${reply}\r\n`), at);
+  const play = (exchanges: readonly Exchange[]): void => {
+    for (const { at, line, reply = ':1' } of exchanges) {
+      send(line, at);
+      answer(reply, at);
+    }
+  };
+  return { listener, send, answer, play };
+}
+
+const described = (impact: ProgramImpact) => ({
+  ...impact,
+  verdict: programVerdict(impact),
+  summary: render(programSummary(impact)),
+});
+
+export const judgeLog = (log: TrafficLog, at = FAULT, until = END) =>
+  forwardedEvidence(log, 'forwarder', until).map((one) => described(judge(one, { at, until })))[0];
+
+const between = (all: readonly Exchange[], from: number, to: number): Exchange[] =>
+  all.filter(({ at }) => at >= from && at < to).sort((a, b) => a.at - b.at);
+
+/** The verdict on a forwarded program whose master is killed. */
+export function forwarded(exchanges: readonly Exchange[]) {
+  const log = newTrafficLog();
+  const connections = new Map<string | undefined, ReturnType<typeof connect>>();
+  const play = (from: number, to: number): void => {
+    for (const one of between(exchanges, from, to)) {
+      if (!connections.has(one.connection)) connections.set(one.connection, connect(log, log.master));
+      connections.get(one.connection)?.play([one]);
+    }
+  };
+  play(0, FAULT);
+  log.beginFault('old', FAULT, 'kill');
+  for (const { listener } of connections.values()) {
+    listener.onServerEnd(FAULT);
+    listener.onClientEnd(FAULT);
+  }
+  connections.clear();
+  log.changeMaster('new', TAKEOVER);
+  play(TAKEOVER, UNDONE);
+  releasePrograms(log, UNDONE, true);
+  play(UNDONE, END);
+  return judgeLog(log);
+}
+
+/** What a server counts and lists. */
+class Server {
+  misses = 0;
+  #database = 0;
+  readonly executed: ExecutedCommand[] = [];
+  readonly commands = new Map<string, { done: number; refused: number }>();
+  readonly errors = new Map<string, number>();
+  readonly refusals = new Map<string, number>();
+  readonly #clients = new Map<string, { since: number; at: number; command: string; commands: number }>();
+
+  execute({ at, line, reply = '', connection = '' }: Exchange): void {
+    const command = line.replace(/ .*/, '').toLowerCase();
+    new CommandScanner((sent) => {
+      this.#database = sent.database ?? this.#database;
+      sent.sentAt = at;
+      if (!reply.startsWith('-READONLY'))
+        this.executed.push({ command: sent, source: connection, database: this.#database });
+    }).push(resp(line));
+    this.misses += Number(reply === '$-1');
+    const code = /^-(\w+)/.exec(reply)?.[1];
+    const { done, refused } = this.commands.get(command) ?? { done: 0, refused: 0 };
+    this.commands.set(command, code ? { done, refused: refused + 1 } : { done: done + 1, refused });
+    const counts = code === 'READONLY' ? this.refusals : this.errors;
+    if (code) counts.set(code, (counts.get(code) ?? 0) + 1);
+    const { since = at, commands = 0 } = this.#clients.get(connection) ?? {};
+    this.#clients.set(connection, { since, at, command, commands: commands + 1 });
+  }
+
+  clients(now: number): ListedClient[] {
+    const secondsSince = (at: number) => Math.floor(now / 1000) - Math.floor(at / 1000);
+    return [...this.#clients].map(([id, { since, at, command, commands }]) =>
+      client({ id, command, commands, ageSeconds: secondsSince(since), idleSeconds: secondsSince(at) }),
+    );
+  }
+}
+
+/** The same for a program that connects directly. */
+export function sampled(exchanges: readonly Exchange[], hasMonitor = true) {
+  const log = new ProgramLog(true);
+  const servers = { old: new Server(), new: new Server() };
+  for (let at = START; at <= END; at += 250) {
+    if (at <= FAULT || at > TAKEOVER)
+      for (const one of between(exchanges, at - 250, at)) servers[at <= FAULT ? 'old' : 'new'].execute(one);
+    for (const [node, server] of Object.entries(servers)) {
+      if (node === 'old' && at > FAULT) log.away(node);
+      else
+        log.add({
+          ...{ node, at, askedAt: at, replicationId: 'same', lackingScripts: new Set() },
+          isMaster: node === 'old' || at >= TAKEOVER,
+          clients: server.clients(at),
+          commands: new Map(server.commands),
+          refusals: new Map(server.refusals),
+          executed: hasMonitor ? server.executed.splice(0) : undefined,
+          misses: server.misses,
+          errors: new Map(server.errors),
+        });
+    }
+    if (at === FAULT) log.trackers.beginFault(at);
+  }
+  const period = { at: FAULT, until: END, shardOf: () => 0, held: [{ node: 'old', until: UNDONE }] };
+  return sampledEvidence(log, [], period).map((one) => described(judge(one, period)))[0];
+}
+
+/** The same on servers that refuse MONITOR. */
+export const counted = (exchanges: readonly Exchange[]) => sampled(exchanges, false);

@@ -1,0 +1,63 @@
+import { expect } from 'vitest';
+import { isProgramImpact } from '../../../../src/core/stored/program-reports';
+import type { ForwardedCommand, ForwardedReply } from '../../../../src/drills/programs/exchange';
+import { forwardedEvidence } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
+import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
+import { isBehind, judge } from '../../../../src/drills/programs/judge';
+import { programVerdict } from '../../../../src/drills/programs/program-impact';
+
+export const [FAULT, TAKEOVER, END] = [30_000, 35_000, 60_000];
+
+export const programsBehind = (log: TrafficLog, now: number) =>
+  forwardedEvidence(log, 'forwarder', now).filter(isBehind);
+
+/** One program whose connections are forwarded, and whose master `old` is replaced by `new`. */
+export function scene() {
+  const log = new TrafficLog('old', new Set(['incr', 'rpush', 'blpop']), { command: 'shop' });
+  const connect = (node = log.master, clientName?: string) => {
+    const waiting: ForwardedCommand[] = [];
+    const listener = log.open({ node, host: '127.0.0.1', unanswered: () => waiting });
+    const send = (line: string, sentAt: number): void => {
+      const [name = '', key] = line.split(' ');
+      const command = {
+        name,
+        key,
+        sentAt,
+        blocks: name === 'blpop',
+        ...(name === 'subscribe' && key && { channels: [key] }),
+        clientName: name === 'client' ? clientName : undefined,
+        library: undefined,
+      };
+      waiting.push(command);
+      listener.onCommand(command);
+    };
+    const answer = (at: number, reply: Partial<ForwardedReply> = {}): void =>
+      listener.onReply(waiting.shift() as ForwardedCommand, {
+        ...{ kind: reply.code ? 'error' : 'value', code: undefined, isSubscribed: false, at },
+        ...reply,
+      });
+    const call = (line: string, at: number, reply?: Partial<ForwardedReply>): void => {
+      send(line, at);
+      answer(at, reply);
+    };
+    const repeat = (line: string, until: number, everyMs = 250): void => {
+      for (const i of [3, 2, 1, 0]) call(line, until - i * everyMs);
+    };
+    if (clientName) call('client', 0);
+    /** Works from then to the end. */
+    const goOn = (line: string, from: number, everyMs = 250): void => {
+      for (let at = from; at <= END; at += everyMs) call(line, at);
+    };
+    return Object.assign(listener, { send, answer, call, repeat, goOn });
+  };
+  const verdict = () => {
+    log.endFault(END);
+    const [impact] = forwardedEvidence(log, 'forwarder', END).map((one) =>
+      judge(one, { at: FAULT, until: END }),
+    );
+    expect(isProgramImpact(JSON.parse(JSON.stringify(impact)))).toBe(true);
+    return impact && { ...impact, verdict: programVerdict(impact) };
+  };
+  const fail = (): void => log.beginFault('old', FAULT, 'kill');
+  return { log, connect, verdict, fail, takeOver: () => log.changeMaster('new', TAKEOVER) };
+}

@@ -1,0 +1,34 @@
+import { existing } from '../../../../src/core/model/failure';
+import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { render } from '../../../../src/core/model/text';
+import type { PasteSetting } from '../../../../src/learn/paste/paste-setting';
+import { planPaste } from '../../../../src/learn/paste/plan-paste';
+import { readPaste } from '../../../../src/learn/paste/read-paste';
+import { LIST, withSentinels } from '../console/surroundings';
+
+/** The console is on n2. */
+export function plan(text: string, topology: TopologySnapshot, change: Partial<PasteSetting> = {}) {
+  const setting = {
+    topology,
+    current: existing(topology.nodes[2]),
+    list: LIST,
+    chosen: {},
+    remembered: {},
+    ...change,
+  };
+  return planPaste(readPaste(text, setting.list), setting);
+}
+
+/** One for each command and node. */
+export const rows = (
+  text: string,
+  topology = withSentinels(),
+  change: Partial<PasteSetting> = {},
+): string[] =>
+  plan(text, topology, change).commands.flatMap(({ nodes, line, obstacle, caution }) => {
+    const why = caution ?? obstacle;
+    const names = nodes.length > 0 ? nodes.map(({ name }) => name) : ['?'];
+    return names.map((name) => `${name}> ${line}${why ? ` (${render(why)})` : ''}`);
+  });
+
+export const reasons = (text: string): string[] => readPaste(text, LIST).leftOut.map(({ why }) => why);

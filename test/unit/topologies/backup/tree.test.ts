@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import type { Backup } from '../../../../src/core/model/backup';
+import { exportFolderName } from '../../../../src/topologies/backup/backup-layout';
+import { topRows } from '../../../../src/ui/core/tree/top-rows';
+import { sessionsWith } from '../../../fixtures/offline/unreachable-sessions';
+
+const backup: Backup = {
+  id: 'b1',
+  name: 'paid',
+  topology: { id: 't1', name: 'shop' },
+  shape: 'replication',
+  spec: undefined,
+  server: 'redis 8.0.2',
+  at: 0,
+  shards: [],
+};
+
+test('backups stay in the tree without topologies, unless the welcome text has to explain the engine', () => {
+  const sessions = sessionsWith();
+  const { store } = sessions.main.monitor;
+  const labels = (): string[] => topRows(sessions).map(({ view }) => view.label);
+  store.setEngine({ kind: 'ready', name: 'default', version: '28' });
+  expect(labels()).toEqual([]);
+  store.setSaved([backup]);
+  expect(labels()).toEqual(['Create Topology…', 'Start Exercise…', 'Backups']);
+  store.setEngine({ kind: 'connecting', name: 'default' });
+  expect(labels()).toEqual([]);
+  sessions.dispose();
+});
+
+test("a backup's name cannot lead its export out of the chosen folder", () => {
+  expect(exportFolderName({ name: 'a/../..\\订单 12:30' })).toBe('a-订单-12-30-backup');
+});
+
+test('a backup that is named after its topology does not repeat the name', () => {
+  const sessions = sessionsWith();
+  const { store } = sessions.main.monitor;
+  store.setEngine({ kind: 'ready', name: 'default', version: '28' });
+  store.setSaved([backup, { ...backup, id: 'b2', name: 'shop' }]);
+  expect(
+    topRows(sessions)
+      .at(-1)
+      ?.children?.map(({ view }) => view.description),
+  ).toEqual(['of shop · 0 keys', '0 keys']);
+  sessions.dispose();
+});

@@ -1,0 +1,47 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { redisJobs } from '../../../../src/topologies/slots/atomic';
+import type { CountedMove, MigrationNode } from '../../../../src/topologies/slots/migration-node';
+
+const TRIM =
+  'Main channel - Failed to sync with source node: Error reply to CLUSTER SYNCSLOTS SYNC from the source: -ERR Trim is disabled by module';
+
+const move: CountedMove = { from: 'a', to: 'b', slots: [{ slot: 1, keys: 1 }] };
+
+/** A started task whose status is made up: only the current search module refuses like this, and no package has it. */
+async function failedWith(error: string) {
+  const task = { state: 'failed', canceledOn: [] as string[] };
+  const node = (id: string) => ({
+    control: {
+      run: async ([, , verb]: string[]) => {
+        if (verb === 'CANCEL') task.canceledOn.push(id);
+        return verb === 'STATUS' ? [['id', 't1', 'state', task.state, 'last_error', error]] : 't1';
+      },
+    },
+  });
+  const [job] = redisJobs({ of: (id) => node(id) as unknown as MigrationNode }, [move]);
+  if (!job) throw new Error('no job');
+  await job.start([move]);
+  return { job, task };
+}
+
+test('a task goes on while a module makes its source refuse it', async () => {
+  const { job, task } = await failedWith(TRIM);
+  expect(await job.look()).toEqual([{ state: 'running' }]);
+  task.state = 'completed';
+  expect(await job.look()).toEqual([{ state: 'done' }]);
+  expect(task.canceledOn).toEqual([]);
+});
+
+test('it is given up if the module never relents', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { job, task } = await failedWith(TRIM);
+  vi.advanceTimersByTime(16_000);
+  expect(await job.look()).toEqual([{ state: 'failed', why: TRIM }]);
+  expect(task.canceledOn).toEqual(['b', 'a']);
+});
+
+test('any other error ends it at once', async () => {
+  const { job } = await failedWith('Connection reset by peer');
+  expect(await job.look()).toEqual([{ state: 'failed', why: 'Connection reset by peer' }]);
+});

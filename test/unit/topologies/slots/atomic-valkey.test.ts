@@ -1,0 +1,101 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ServerError } from '../../../../src/core/redis/reply';
+import { valkeyJobs } from '../../../../src/topologies/slots/atomic';
+import type {
+  CountedMove,
+  MigrationNode,
+  MigrationNodes,
+} from '../../../../src/topologies/slots/migration-node';
+
+/** CLUSTER NODES, when one of them owns the slots. */
+const nodes = (owner: string) =>
+  ['A', 'B']
+    .map((id) => `${id} 10.0.0.1:1@2 master - 0 0 1 connected${id === owner ? ' 0-9' : ''}`)
+    .join('\n');
+
+/** Two masters and what they say of the one job between them, as Valkey 9.1 lists it. */
+function between(atSource: string | undefined, atTarget: () => string | undefined) {
+  let begun = false;
+  const job = (operation: string, state: string | undefined) =>
+    begun && state !== undefined
+      ? [['name', 'j1', 'operation', operation, 'source_node', 'A', 'target_node', 'B', 'state', state]]
+      : [];
+  const site = (id: string, list: () => unknown) =>
+    ({
+      id,
+      clusterId: id.toUpperCase(),
+      control: {
+        batch: async () => [list(), new ServerError('ERR No migrations ongoing')],
+        run: async ([, verb]: string[]) => {
+          if (verb === 'MIGRATESLOTS') begun = true;
+          if (verb === 'NODES') return nodes(atTarget() === 'success' ? 'B' : 'A');
+          return verb === 'GETSLOTMIGRATIONS' ? list() : 'OK';
+        },
+      },
+    }) as unknown as MigrationNode;
+  const a = site('a', () => job('EXPORT', atSource));
+  const b = site('b', () => job('IMPORT', atTarget()));
+  return { of: (id: string) => (id === 'a' ? a : b) } as MigrationNodes;
+}
+
+const move: CountedMove = { from: 'a', to: 'b', slots: [{ slot: 1, keys: 1 }] };
+
+async function started(nodes: MigrationNodes) {
+  const [job] = valkeyJobs(nodes, [move]);
+  if (!job) throw new Error('no job');
+  await job.start([move]);
+  return job;
+}
+
+async function looked(nodes: MigrationNodes) {
+  const job = await started(nodes);
+  return () => job.look();
+}
+
+test('slots that the target took over before its source gave the job up have moved', async () => {
+  const look = await looked(between('canceled', () => 'success'));
+  expect(await look()).toEqual([{ state: 'done' }]);
+});
+
+test.each([
+  ['success', 'done'],
+  ['failed', 'failed'],
+])('when the source has forgotten the job, the target decides: %s', async (atTarget, state) => {
+  const look = await looked(between(undefined, () => atTarget));
+  expect(await look()).toMatchObject([{ state }]);
+});
+
+test('a migration that has ended just before it was to be canceled has moved its slots', async () => {
+  const job = await started(between('success', () => 'success'));
+  await job.cancel({ interrupt: async (cancel) => void (await cancel()) });
+  expect(await job.look()).toEqual([{ state: 'done' }]);
+});
+
+test('while the target is still at it, nobody knows; then it is as it says', async () => {
+  let there = 'failover-requested';
+  const look = await looked(between('canceled', () => there));
+  expect(await look()).toEqual([{ state: 'running' }]);
+  there = 'success';
+  expect(await look()).toEqual([{ state: 'done' }]);
+});
+
+test('slots that went over without a word of it have moved', async () => {
+  const states = ['canceled', 'success'];
+  // Asked for the job it does not know the end yet, asked for its slots it has them.
+  const look = await looked(between('canceled', () => states.shift() ?? 'success'));
+  expect(await look()).toEqual([{ state: 'done' }]);
+});
+
+test('a job that ended on both sides, or of which the target knows nothing, is as the source says', async () => {
+  for (const there of ['failed', 'canceled', undefined])
+    expect(await (await looked(between('canceled', () => there)))()).toEqual([{ state: 'cancelled' }]);
+  const mute = between('canceled', () => {
+    throw new Error('connection lost');
+  });
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const look = await looked(mute);
+  expect(await look()).toEqual([{ state: 'running' }]);
+  vi.advanceTimersByTime(3100);
+  expect(await look()).toEqual([{ state: 'cancelled' }]);
+});

@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import { LossRefused } from '../../../../src/core/model/loss';
+import { NEVER } from '../../../../src/core/model/operation-context';
+import { render } from '../../../../src/core/model/text';
+import { carry, planForMoves } from '../../../../src/topologies/slots/carry-beside-keys';
+import type { MigrationNodes } from '../../../../src/topologies/slots/migration-node';
+import { planInheritance } from '../../../../src/topologies/slots/plans/plan-carrying';
+
+const REDIS_8_2 = 'module:name=search,ver=80200,api=1';
+const REDIS_8_4 = 'module:name=search,ver=80400,api=1';
+const VALKEY = 'valkey_version:9.1.0\r\nmodule:name=search,ver=131072,api=1';
+
+/** No package has a search module with FT._LIST, so these masters reply as the modules' sources say. */
+function masters(info: string, indexesOf: (id: string) => string[], coordinator = 'no') {
+  const of = (id: string) => ({
+    name: id,
+    control: {
+      run: async () => `${info}\r\n`,
+      batch: async () => [['search.use-coordinator', coordinator]],
+      batchBytes: async () => ['OK', indexesOf(id)],
+    },
+  });
+  return { of } as unknown as MigrationNodes;
+}
+
+const MOVE = [{ from: 'old', to: 'new' }];
+const operation = { signal: NEVER, step: () => {} };
+const onlyOnSource = (id: string): string[] => (id === 'old' ? ['books', 'films'] : ['films']);
+
+test.each([
+  [REDIS_8_2, 'keyByKey'],
+  [REDIS_8_2, 'atomic'],
+  [REDIS_8_4, 'keyByKey'],
+  [VALKEY, 'atomic'],
+] as const)('a move that leaves an index behind needs consent: %j, %s', async (info, method) => {
+  const nodes = masters(info, onlyOnSource);
+  const plan = await planForMoves(nodes, MOVE, method);
+  await expect(carry(nodes, plan, operation)).rejects.toThrow(LossRefused);
+  const remarks = await carry(nodes, plan, { ...operation, acceptLoss: true });
+  expect(remarks.map((remark) => render(remark))).toEqual([expect.stringContaining('indexes books of old')]);
+  const alike = masters(info, () => ['books']);
+  expect((await planForMoves(alike, MOVE, method)).losses).toEqual([]);
+});
+
+test('an atomic migration of Redis 8.4 is expected to bring the indexes', async () => {
+  const { losses, deliveries } = await planForMoves(masters(REDIS_8_4, onlyOnSource), MOVE, 'atomic');
+  expect([losses, deliveries.map(({ indexes }) => indexes)]).toEqual([[], [['books']]]);
+});
+
+test('no slot moves before the coordinator of valkey-search has spread the indexes', async () => {
+  let asked = 0;
+  const nodes = masters(VALKEY, (id) => (id === 'old' || ++asked > 2 ? ['books'] : []), 'yes');
+  expect(await carry(nodes, await planForMoves(nodes, MOVE, 'atomic'), operation)).toEqual([]);
+  expect(asked).toBe(3);
+});
+
+test('removing a master is a loss only for the indexes that no remaining one has', () => {
+  const master = (id: string, ...indexes: string[]) => ({ id, name: id, libraries: [], indexes });
+  const { losses } = planInheritance(
+    [master('spare', 'books', 'films')],
+    [master('a'), master('b', 'films')],
+  );
+  expect(losses.map((loss) => render(loss))).toEqual([
+    expect.stringContaining('indexes books are deleted with spare'),
+  ]);
+});

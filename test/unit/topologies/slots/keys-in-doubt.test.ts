@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { KeysInDoubt } from '../../../../src/topologies/slots/keys-in-doubt';
+import type { MigrationNode } from '../../../../src/topologies/slots/migration-node';
+
+test('keys in doubt are taken back once for all who wait, and none that are noted meanwhile are forgotten', async () => {
+  const taken: string[][] = [];
+  const control = {
+    run: async () => '',
+    batchBytes: async ([, [, , , ...args]]: [string[], Buffer[]]) => {
+      taken.push(args.filter((_, i) => i % 2 === 0).map(String));
+      return [];
+    },
+  };
+  const target = { clusterId: 'b', control } as unknown as MigrationNode;
+  const source = { address: '10.0.0.2' } as MigrationNode;
+  const note = (key: string) => doubts.note(1, target, [Buffer.from(key), Buffer.from('digest')]);
+  const doubts = new KeysInDoubt(async () => {
+    if (taken.length === 0) note('late');
+  });
+
+  note('early');
+  await Promise.all([1, 2, 3].map(() => doubts.settle(1, source, target)));
+  // A second time, the target might have the only copy.
+  expect(taken).toEqual([['early'], ['late']]);
+});

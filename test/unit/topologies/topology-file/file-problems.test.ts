@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { render } from '../../../../src/core/model/text';
+import { problemsInFile } from '../../../../src/topologies/topology-file/file-problems';
+
+const underlined = (content: string): string[] =>
+  problemsInFile(content, '/work/shop.redis-topology.json').map(
+    ({ offset, length, what }) => `${content.slice(offset, offset + length)} ${render(what)}`,
+  );
+
+test.each([
+  ['// é\r\n{ "shape": "cluster",\r\n "maxmemory": 64 }', /^"maxmemory" .*Did you mean “maxmemoryMb”/],
+  ['{ "shape": "cluster", "quorum": 2 }', /^"quorum" /],
+  ['{ "shape": "sentinel", "quorum": 9 }', /^9 /],
+  ['{}', /^\{ .*shape/],
+])('the advice on %j is at the wrong place itself', (content, expected) => {
+  expect(underlined(content)).toEqual([expect.stringMatching(expected)]);
+});
+
+test.each(['', '[]', '{ "shape": ', '{ "shape": "cluster", }'])('%j has no wrong field', (content) => {
+  expect(underlined(content)).toEqual([]);
+});

@@ -1,0 +1,34 @@
+import { afterEach, expect, test } from 'vitest';
+import { settings } from '../../../../src/ui/core/settings';
+import { belongsTo } from '../../../../src/ui/diagnosis/belongs-to';
+import { choices } from '../../../fixtures/offline/fake-vscode';
+import { master, observed, topology } from '../../../fixtures/offline/observed';
+import { row } from '../../diagnosis/discovery/servers';
+import { contextWith } from './context';
+
+afterEach(() => settings.setTogether([]));
+
+/** Runs the command on one of four lone servers, of which b and c may belong to a. @returns the setting afterwards */
+async function answer(id: string, choice: string) {
+  const context = contextWith();
+  context.monitor.store.setTopologies(
+    ['a', 'b', 'c', 'd'].map((name) => ({
+      ...topology('replication', [{ ...observed(0, master()), container: row(name, '10.0.0.1').facts }]),
+      ...{ id: name, name, origin: 'discovered' },
+      doubt: name === 'a' ? { about: 'replica', containers: ['b', 'c'] } : undefined,
+    })),
+  );
+  choices.push(choice);
+  await belongsTo(context, [id]);
+  return settings.discovery().together;
+}
+
+test('all that may belong are joined at once, a later answer extends their list, and it can be undone', async () => {
+  expect(await answer('a', 'All That May Belong to It')).toEqual([['a', 'b', 'c']]);
+  expect(await answer('d', 'b')).toEqual([['a', 'b', 'c', 'd']]);
+  expect(await answer('a', 'Group Automatically Again')).toEqual([]);
+});
+
+test('a topology that is complete gets a list of its own', async () => {
+  expect(await answer('a', 'Nothing Else')).toEqual([['a']]);
+});

@@ -1,0 +1,47 @@
+import { beforeEach, expect, test, vi } from 'vitest';
+import { Cancelled } from '../../../../src/core/model/failure';
+import { refuseLoss } from '../../../../src/core/model/loss';
+import type { OperationContext } from '../../../../src/core/model/operation-context';
+import { text } from '../../../../src/core/model/text';
+import { proposeRemoval } from '../../../../src/topologies/create/propose-creation';
+import { proposeFailover } from '../../../../src/topologies/failover/failover';
+import { proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
+import { confirm, confirmAndRun } from '../../../../src/ui/core/dialogs/confirm';
+import { answers, asked } from '../../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
+import { contextWith } from './context';
+
+const context = contextWith();
+const pair = topology('replication', [observed(0, master(100, [[1, 100]])), observed(1, replica(0))]);
+
+beforeEach(() => {
+  asked.length = 0;
+  answers.length = 0;
+});
+
+test('a failover is confirmed in two sentences, and asking for its commands is no consent', async () => {
+  answers.push('Show Details');
+  await expect(confirm(proposeFailover(context, pair), 'Go')).rejects.toBeInstanceOf(Cancelled);
+  expect(asked[0]?.detail?.split('\n')).toHaveLength(2);
+  expect(asked[0]?.detail).not.toContain('REPLICAOF');
+  expect(asked[1]?.detail).toContain('REPLICAOF');
+});
+
+test('what a removal deletes is said without a click', async () => {
+  for (const proposal of [proposeRemoval(context, pair), ...proposeNodeRemovals(context, pair, 'n1', 1)]) {
+    answers.push('Remove');
+    await confirm(proposal, 'Remove');
+    expect(asked.at(-1)?.detail).toContain('deleted, with the data');
+  }
+  expect(asked[1]?.detail).toContain('No replica will be left');
+});
+
+test('confirming a plan does not accept a loss', async () => {
+  const run = vi.fn(async (operation: OperationContext) =>
+    refuseLoss(operation, [text('Keys go.')], text('Wait.')),
+  );
+  answers.push('Go', 'Accept the Loss');
+  await confirmAndRun(context, { title: text('Go?'), remarks: [], lines: [], run }, 'Go', 'Going');
+  expect(asked[1]?.detail).toContain('Keys go.');
+  expect(run.mock.calls.map(([{ acceptLoss }]) => acceptLoss)).toEqual([false, true]);
+});

@@ -1,0 +1,42 @@
+import { existing } from '../../../../src/core/model/failure';
+import { silentLog } from '../../../../src/core/model/log';
+import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
+import { Store } from '../../../../src/core/monitor/store';
+import type { CommandContext } from '../../../../src/ui/core/command-context';
+import { master, observed, topology } from '../../../fixtures/offline/observed';
+
+/** The context of a command with a single topology `t`, whose users have these passwords. */
+export function contextWith(
+  auth: Spec['auth'] = 'none',
+  passwords: Readonly<Record<string, string>> = {},
+): CommandContext {
+  const store = new Store();
+  const spec = { ...defaultSpec('replication', 't', 'redis:8.0'), auth } as Spec;
+  store.setTopologies([{ ...topology('replication', [observed(0, master())]), spec }]);
+  const monitor = {
+    store,
+    beside: [],
+    log: silentLog,
+    now: () => 1,
+    connect: async () => ({}),
+    askAll: async (id: string) => store.get(id),
+    query: async (id: string) => existing(store.get(id)),
+    credentials: {
+      loginOf: async (_: string, user: string) =>
+        passwords[user] === undefined ? undefined : { user, password: passwords[user] },
+    },
+  };
+  const diagnostics = {
+    diagnose: async (id: string) => ({ topology: store.get(id), findings: [], gaps: [] }),
+  };
+  const workspaceState = { update: async () => {} };
+  const context = {
+    monitor,
+    diagnostics,
+    sessions: { byAddress: () => undefined },
+    workspaceState,
+    log: silentLog,
+    at: () => context,
+  } as unknown as CommandContext;
+  return context;
+}

@@ -1,0 +1,68 @@
+import { beforeEach, expect, test, vi } from 'vitest';
+import { Cancelled, Failure } from '../../../../src/core/model/failure';
+import { silentLog } from '../../../../src/core/model/log';
+import { text } from '../../../../src/core/model/text';
+import type { Command, CommandContext } from '../../../../src/ui/core/command-context';
+import { tellResult } from '../../../../src/ui/core/dialogs/notices';
+import { runCommand } from '../../../../src/ui/core/run-command';
+import { notices } from '../../../fixtures/offline/fake-vscode';
+
+beforeEach(() => {
+  notices.length = 0;
+});
+
+const ADDED = text('Added to {1}: {0}', 't-7006', 't');
+const shown = () => notices.map(({ message }) => message);
+
+function run(command: Command, { isVisible = false, activity = [] as object[] } = {}) {
+  const context = {
+    log: silentLog,
+    at: () => context,
+    isDashboardVisible: (id: string) => isVisible && id === 't',
+    timeline: { latest: () => activity },
+  } as unknown as CommandContext;
+  return runCommand(context, 'redisTopologyLab.addShard', ['t'], command);
+}
+
+test.each([
+  ['a success in a visible activity', true, [{ what: ADDED, severity: 'good' }], []],
+  ['a success in a hidden activity', false, [{ what: ADDED, severity: 'good' }], ['Added to t: t-7006']],
+  ['a warning in a visible activity', true, [{ what: ADDED, severity: 'warning' }], ['Added to t: t-7006']],
+  ['a result that the activity lacks', true, [], ['Added to t: t-7006']],
+])('the notifications for %s', async (_, isVisible, activity, expected) => {
+  await run(async (context) => tellResult(context, 't', ADDED), { isVisible, activity });
+  expect(shown()).toEqual(expected);
+});
+
+test('all that a command tells is one notification, with each button once', async () => {
+  const open = { title: 'Open', run: vi.fn() };
+  await run(async (context) => {
+    context.notify(ADDED, { offers: [open] });
+    context.at('t').notify(text('Keys were evicted.'), { severity: 'warning', offers: [open] });
+    context.notify(text('Done.'));
+    expect(shown()).toEqual([]);
+  });
+  expect(shown()).toEqual(['Added to t: t-7006. Keys were evicted. Done.']);
+  expect(notices[0]?.buttons).toEqual(['Open']);
+  notices[0]?.press('Open');
+  await vi.waitFor(() => expect(open.run).toHaveBeenCalled());
+});
+
+test.each([
+  [new Failure(text('It broke')), /^Keys were evicted\. It broke/],
+  [new Cancelled(), /^Keys were evicted\.$/],
+])('a warning is not lost if the command then ends with %s', async (error, expected) => {
+  const command: Command = async ({ notify }) => {
+    notify(text('Keys were evicted.'), { severity: 'warning' });
+    throw error;
+  };
+  await run(command, { isVisible: true });
+  expect(shown()).toEqual([expect.stringMatching(expected)]);
+});
+
+test('what is told after the command has ended is shown at once', async () => {
+  const contexts: CommandContext[] = [];
+  await run(async (context) => void contexts.push(context));
+  contexts[0]?.notify(ADDED);
+  expect(shown()).toEqual(['Added to t: t-7006']);
+});

@@ -1,0 +1,99 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { text } from '../../../../src/core/model/text';
+import { type EngineSession, EngineSessions } from '../../../../src/core/monitor/engine-sessions';
+import { Store } from '../../../../src/core/monitor/store';
+import { contextOn } from '../../../../src/ui/core/command-context';
+import { pickNodes, pickTopology } from '../../../../src/ui/core/dialogs/pick';
+import { selectRow } from '../../../../src/ui/core/tree/selection';
+import { choices, offered } from '../../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
+
+/** A window with two engines, each of which has its topologies; the first is the current one. */
+const engines = new Map(['current', 'other'].map((name) => [name, new Store()]));
+const sessions = new EngineSessions((asked = 'current') => {
+  const monitor = {
+    store: engines.get(asked),
+    connect: async () => ({}),
+    get beside() {
+      return sessions.all.map((session) => session.monitor).filter((one) => one !== session.monitor);
+    },
+  };
+  const session = { id: `engine:${asked}`, asked, monitor, dispose() {} } as unknown as EngineSession;
+  return session;
+});
+sessions.fit(['other']);
+const context = contextOn(sessions.main, { sessions } as unknown as Parameters<typeof contextOn>[1]);
+
+const replication = (id: string) => {
+  const nodes = [observed(0, master()), observed(1, replica(0))].map((node) => ({
+    ...node,
+    id: `${id}#${node.name}`,
+    name: `${id}-${node.name}`,
+  }));
+  return { ...topology('replication', nodes), id, name: id };
+};
+
+beforeEach(() => {
+  offered.length = 0;
+  for (const [name, store] of engines) store.setEngine({ kind: 'ready', name, version: '1' });
+  engines.get('current')?.setTopologies(['alpha', 'beta'].map(replication));
+  engines.get('other')?.setTopologies([replication('gamma')]);
+});
+afterEach(() => selectRow(undefined));
+
+test('a command from the palette offers the selected row first, where Enter takes it', async () => {
+  const first = async (row: string | undefined) => {
+    selectRow(row);
+    choices.push('alpha', 'alpha-n');
+    await pickTopology(context, [], text('Which?'), 'verifiable');
+    await pickNodes(context, [], text('Which?'), 'stoppable');
+    return offered.splice(0).map((labels) => labels.slice(0, 2));
+  };
+  expect(await first(undefined)).toEqual([
+    ['alpha', 'beta'],
+    ['alpha · current', 'alpha-n0'],
+  ]);
+  expect(await first('beta')).toEqual([
+    ['beta', 'alpha'],
+    ['beta · current', 'beta-n0'],
+  ]);
+  expect(await first('beta#n1')).toEqual([
+    ['beta', 'alpha'],
+    ['beta · current', 'beta-n1'],
+  ]);
+});
+
+test('what the user picks on another engine comes with the context of that engine', async () => {
+  choices.push('gamma', 'gamma-n1', 'alpha');
+  const { context: ofTopology } = await pickTopology(context, [], text('Which?'), 'verifiable');
+  const { context: ofNode } = await pickNodes(context, [], text('Which?'), 'stoppable');
+  const { context: ofCurrent } = await pickTopology(context, [], text('Which?'), 'verifiable');
+  expect([ofTopology, ofNode, ofCurrent].map(({ monitor }) => monitor.store)).toEqual(
+    ['other', 'other', 'current'].map((name) => engines.get(name)),
+  );
+});
+
+test('a command on a topology can be invoked on one of its nodes', async () => {
+  const { topology } = await pickTopology(context, ['beta#n1'], text('Which?'), 'verifiable');
+  expect(topology.name).toBe('beta');
+});
+
+test('no selected node is left out silently because it is on another engine', async () => {
+  const pick = (...ids: string[]) => pickNodes(context, [ids[0], ids], text('Which?'), 'stoppable');
+  expect((await pick('alpha#n0', 'beta#n1')).chosen.map(({ node }) => node.id)).toEqual([
+    'alpha#n0',
+    'beta#n1',
+  ]);
+  await expect(pick('alpha#n0', 'gamma#n1')).rejects.toThrow('The selected nodes are on different engines');
+});
+
+test('the only candidate is taken without asking, unless it would be stopped or another topology is selected', async () => {
+  engines.get('current')?.setTopologies([{ ...replication('alpha'), state: 'creating' }]);
+  expect((await pickTopology(context, [], text('Which?'), 'verifiable')).topology.name).toBe('gamma');
+  expect(offered).toEqual([]);
+  choices.push('gamma', 'gamma');
+  await pickTopology(context, [], text('Which?'), 'stoppableAll');
+  selectRow('alpha');
+  await pickTopology(context, [], text('Which?'), 'verifiable');
+  expect(offered).toEqual([['gamma'], ['gamma']]);
+});

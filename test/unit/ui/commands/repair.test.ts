@@ -1,0 +1,14 @@
+import { expect, test } from 'vitest';
+import { fixCommand } from '../../../../src/ui/diagnosis/repair';
+import { notices } from '../../../fixtures/offline/fake-vscode';
+import { contextWith } from './context';
+
+test('that there is nothing to repair is no error', async () => {
+  notices.length = 0;
+  await fixCommand(contextWith(), ['t']);
+  await fixCommand(contextWith(), ['t', 'two-masters/t']);
+  expect(notices.map(({ message }) => message)).toEqual([
+    'There is nothing to repair in t.',
+    'This problem no longer exists.',
+  ]);
+});

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import type { Finding } from '../../../../../src/core/model/rules/rule';
+import { evaluateNow } from '../../../../../src/diagnosis/findings/evaluate-rules';
+import { parseToPage } from '../../../../../src/protocol';
+import { answering, changed, replication } from '../../../../fixtures/offline/broken';
+import { feedOf, NO_RECORDS } from '../../../../fixtures/offline/no-records';
+import { master } from '../../../../fixtures/offline/observed';
+
+const two = changed(replication(), { n2: answering(master()) });
+
+test('a page is told of findings when they are others than it has, and of their end', () => {
+  let now: readonly Finding[] = [];
+  const { feed, news } = feedOf('findings', { findings: { ...NO_RECORDS.findings, of: () => now } });
+  expect(news()?.findings).toBeUndefined();
+  now = evaluateNow(two, 1);
+  expect(news()?.findings).toBe(now);
+  expect(news()?.findings).toBeUndefined();
+  feed.forget();
+  expect(news()?.findings).toBe(now);
+  now = [];
+  expect(news()?.findings).toEqual([]);
+  expect(news()?.findings).toBeUndefined();
+});
+
+test('findings pass the check at the page’s door, and what is none does not', () => {
+  const message = { kind: 'findings', findings: evaluateNow(two, 1) };
+  expect(parseToPage(JSON.parse(JSON.stringify(message)))).toEqual(JSON.parse(JSON.stringify(message)));
+  expect(parseToPage({ kind: 'findings', findings: [{ id: 'x' }] })).toBeUndefined();
+  expect(parseToPage({ kind: 'findings' })).toBeUndefined();
+});

@@ -1,0 +1,93 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { TopologyLocks } from '../../../../../src/core/locks/topology-locks';
+import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
+import { text } from '../../../../../src/core/model/text';
+import type { EngineSessions } from '../../../../../src/core/monitor/engine-sessions';
+import { runningDrills } from '../../../../../src/drills/drill/running-drills';
+import { StatusBar } from '../../../../../src/ui/core/status-bar';
+import { statusBarItems } from '../../../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
+import { put, sessionsWith } from '../../../../fixtures/offline/unreachable-sessions';
+
+let sessions: EngineSessions;
+let locks: TopologyLocks;
+let bar: StatusBar;
+
+beforeEach(() => {
+  sessions = sessionsWith();
+  locks = new TopologyLocks(() => 'here');
+  bar = new StatusBar(sessions, locks);
+  sessions.main.monitor.store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+});
+afterEach(() => {
+  bar.dispose();
+  sessions.dispose();
+});
+
+const shown = () => statusBarItems.at(-1)?.text;
+
+const named = (name: string, ...nodes: NodeSnapshot[]): TopologySnapshot => ({
+  ...topology(
+    'replication',
+    nodes.map((node) => ({ ...node, id: `${name}/${node.name}` })),
+  ),
+  id: name,
+  name,
+});
+const healthy = [observed(0, master(1, [[1, 1]])), observed(1, replica(0))];
+const stopped = { container: { state: 'exited', status: 'Exited (0)' } } as const;
+const noAnswer = { kind: 'notRunning', since: 1 } as const;
+
+test('the status bar says in words how the topologies are, the worst first', () => {
+  put(sessions.main, named('shop', ...healthy));
+  expect(shown()).toBe('$(database) shop: healthy');
+  put(sessions.main, named('shop', ...healthy), named('orders', ...healthy));
+  expect(shown()).toBe('$(database) 2 topologies: healthy');
+  const down = [observed(0, noAnswer, stopped), observed(1, replica(0, 'down'))];
+  put(sessions.main, named('shop', ...healthy), named('orders', ...down));
+  expect(shown()).toBe('$(error) orders: n0 is down');
+  put(sessions.main, named('shop', ...down), named('orders', ...down));
+  expect(shown()).toBe('$(error) orders: n0 is down (and 1 more)');
+});
+
+test('a long name gives way to the state, which a small window would cut off', () => {
+  put(sessions.main, named('customer-session-cache-staging-eu-west-1', ...healthy));
+  expect(shown()).toBe('$(database) customer-session-cache-…: healthy');
+});
+
+test('an outage is called a drill while that runs, and an error if it outlasts the drill', async () => {
+  put(sessions.main, named('shop', observed(0, noAnswer, stopped), observed(1, replica(0, 'down'))));
+  await runningDrills.track('shop', { fault: 'kill', stage: 'fault' }, async () => {
+    expect(shown()).toBe('$(loading~spin) Failure drill on shop');
+    expect(statusBarItems.at(-1)?.backgroundColor).toBeUndefined();
+  });
+  expect(shown()).toBe('$(error) shop: n0 is down');
+});
+
+test('what does not fit is told in a word; the tooltip has all of it', () => {
+  const lone = observed(1, noAnswer, { ...stopped, name: 'a-replica-with-quite-a-long-name' });
+  put(sessions.main, named('shop', observed(0, master()), lone));
+  expect(shown()).toBe('$(warning) shop: needs attention');
+  expect(statusBarItems.at(-1)?.tooltip).toContain('a-replica-with-quite-a-long-name: stopped');
+});
+
+test('it names the operation that this window is running, until it ends or something is wrong', async () => {
+  const shop = named('shop', ...healthy);
+  put(sessions.main, shop);
+  const operation = { signal: new AbortController().signal, step: () => {} };
+  const held = locks.whileLocked(
+    sessions.main.monitor,
+    shop,
+    text('Moving slots in {0}', 'shop'),
+    operation,
+    async () => {},
+  );
+  expect(shown()).toBe('$(loading~spin) Moving slots in shop');
+  put(sessions.main, named('shop', observed(0, master()), observed(1, noAnswer, stopped)));
+  expect(shown()).toMatch(/^\$\(warning\)/);
+  put(sessions.main, shop);
+  // There is no engine to lock it on.
+  await expect(held).rejects.toThrow('no engine');
+  sessions.main.monitor.store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  expect(shown()).toBe('$(database) shop: healthy');
+});

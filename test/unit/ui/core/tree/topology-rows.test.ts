@@ -1,0 +1,123 @@
+import { expect, test } from 'vitest';
+import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
+import { evaluateNow } from '../../../../../src/diagnosis/findings/evaluate-rules';
+import { type Row, topologyRow } from '../../../../../src/ui/core/tree/topology-rows';
+import {
+  answering,
+  changed,
+  cluster,
+  replication,
+  replicaWith,
+  stopped,
+  watched,
+} from '../../../../fixtures/offline/broken';
+import { master, observed, replica, sentinel, topology } from '../../../../fixtures/offline/observed';
+
+const away = { container: { state: 'exited', status: 'Exited (137)' } } as const;
+const silent = { kind: 'notRunning', since: 1 } as const;
+
+/** The master is down, and the leading sentinel promotes n1. */
+function failingOver(): TopologySnapshot {
+  const flags = ['master', 's_down', 'o_down'];
+  const heir = {
+    ip: '10.0.0.3',
+    port: 6380,
+    runId: 'r',
+    linkOk: true,
+    offset: 1,
+    flags: ['slave', 'promoted'],
+  };
+  const views = [{ flags, failoverState: 'wait_promotion', replicas: [heir] }, { flags }, { flags }];
+  const sentinels = views.map((view, i) =>
+    observed(3 + i, sentinel(view), { intended: 'sentinel', shard: undefined }),
+  );
+  const data: NodeSnapshot[] = [observed(0, silent, away), observed(1, replica(0)), observed(2, replica(0))];
+  return topology('sentinel', [...data, ...sentinels]);
+}
+
+test('a topology that is left for reuse says so first, and what happens to its data', () => {
+  const { view } = topologyRow({ ...replication(), temporary: 'reusable' });
+  expect(view.description).toBe('left for reuse · Replication · 3 nodes');
+  expect(view.spoken).toContain('left for reuse');
+  expect(view.tooltip?.()).toContain('The next run may delete this topology’s data');
+});
+
+test('a master’s row counts its slots, and its tooltip has their ranges', () => {
+  const [first] = topologyRow(cluster()).children;
+  expect(first?.view.description).toBe('master · 5,461 slots');
+  expect(first?.view.tooltip?.()).toContain('| Slots | 0–5460 |');
+});
+
+const writable = answering(replicaWith(0, { readOnly: false }));
+
+test.each<[string, TopologySnapshot]>([
+  ['Replication · 3 nodes', replication()],
+  ['Sentinel · 6 nodes', watched()],
+  ['Cluster · 6 nodes', cluster()],
+  ['being created', { ...replication(), state: 'creating' }],
+  ['incomplete', { ...replication(), state: 'incomplete' }],
+  ['stopped', changed(replication(), { n0: stopped, n1: stopped, n2: stopped })],
+  ['no master', changed(replication(), { n0: stopped })],
+  ['failing over', failingOver()],
+  ['slots not served', cluster({ slots: (id) => (id === 'a' ? [] : undefined) })],
+  ['1 finding', changed(replication(), { n1: writable })],
+  ['2 findings', changed(replication(), { n1: writable, n2: answering(master()) })],
+  ['needs attention', changed(replication(), { n1: stopped })],
+])('a topology’s row has room for a few words: %s', (words, snapshot) => {
+  const { view } = topologyRow(snapshot, evaluateNow(snapshot, 1));
+  expect(view.description).toBe(words);
+});
+
+test('the replica that takes over says so', () => {
+  const [shard] = topologyRow(failingOver()).children;
+  expect(shard?.children.map(({ view }) => view.description)).toEqual(['stopped', 'taking over', 'replica']);
+  expect(shard?.children[1]?.view.spoken).toContain('taking over');
+});
+
+const outline = ({ children }: Row): string[] =>
+  children.flatMap((row) => [row.view.label, ...outline(row).map((line) => `-${line}`)]);
+
+test.each<[string, NodeSnapshot[], string[]]>([
+  [
+    'a chain',
+    [observed(0, master()), observed(1, replica(0)), observed(2, replica(1))],
+    ['n0', '-n1', '--n2'],
+  ],
+  [
+    'a chain through a stopped replica',
+    [observed(0, master()), observed(1, replica(2, 'down')), observed(2, silent, away)],
+    ['n0', '-n2', '--n1'],
+  ],
+  [
+    'a loop',
+    [observed(0, replica(1, 'down')), observed(1, replica(0, 'down')), observed(2, replica(1, 'down'))],
+    ['No master is responding', '-n0', '-n1', '--n2'],
+  ],
+  ['a stopped topology', [observed(0, silent, away), observed(1, silent, away)], ['n0', 'n1']],
+])('a replica is beneath the node that it replicates: %s', (_, nodes, rows) => {
+  expect(outline(topologyRow(topology('replication', nodes)))).toEqual(rows);
+});
+
+test('in an exercise, replicas of each other do not look like healthy replicas of the master', () => {
+  const nodes = [observed(0, master()), observed(1, replica(2)), observed(2, replica(1))];
+  const [head, ...apart] = topologyRow({
+    ...topology('replication', nodes),
+    exercise: { shape: 'replication', done: 1 },
+  }).children;
+  expect(head?.children).toEqual([]);
+  expect(apart.map(({ view }) => view.level)).toEqual(['warning', 'warning']);
+});
+
+test('the nodes of a topology are counted in words', () => {
+  expect(topologyRow(watched()).view.spoken).toContain('Sentinel: 1 master, 2 replicas, 3 sentinels');
+});
+
+test('while the master is down, the row of the sentinels says what they report, as the dashboard does', () => {
+  const row = topologyRow(failingOver()).children.find(({ view }) => view.context === 'sentinels');
+  expect(row?.view.description).toMatch(/^(\d) of \1 report that n0 is down$/);
+});
+
+test('the tooltip of a stopped node does not name the role that it was created with', () => {
+  const [row] = topologyRow(topology('replication', [observed(0, silent, away)])).children;
+  expect(row?.view.tooltip?.()).toContain('| Role | no role while stopped |');
+});

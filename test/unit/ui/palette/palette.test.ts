@@ -1,0 +1,177 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { BuiltInNotStarted } from '../../../../src/core/docker/connection/built-in-engine';
+import { Failure } from '../../../../src/core/model/failure';
+import { silentLog } from '../../../../src/core/model/log';
+import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { text } from '../../../../src/core/model/text';
+import { containerOf } from '../../../../src/core/model/topology';
+import { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
+import { Store } from '../../../../src/core/monitor/store';
+import { keepContextKeys } from '../../../../src/ui/core/context-keys';
+import { executed } from '../../../fixtures/offline/fake-vscode';
+import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
+import { readJson } from '../../../fixtures/offline/project-files';
+import { holds } from '../../project/manifest/when-clause';
+
+interface Manifest {
+  contributes: {
+    commands: { command: string }[];
+    menus: { commandPalette: { command: string; when: string }[] };
+  };
+}
+const { commands, menus } = readJson<Manifest>('package.json').contributes;
+
+/** What the palette offers with the context keys that the extension has set. */
+function offered(): string[] {
+  const keys = new Map<string, unknown>();
+  for (const [id, key, value] of executed) if (id === 'setContext') keys.set(String(key), value);
+  const hidden = menus.commandPalette.filter(({ when }) => !holds(when, keys)).map(({ command }) => command);
+  return commands
+    .filter(({ command }) => !hidden.includes(command))
+    .map(({ command }) => command.replace(/^.*\./, ''));
+}
+
+let store: Store;
+let migrations: Migrations;
+let keeping: { dispose(): void };
+
+beforeEach(() => {
+  executed.length = 0;
+  vi.stubEnv('XDG_DATA_HOME', '/nowhere');
+  store = new Store();
+  migrations = new Migrations();
+});
+afterEach(() => {
+  keeping?.dispose();
+  vi.unstubAllEnvs();
+});
+
+function keep(...topologies: TopologySnapshot[]): void {
+  const session = { id: 'engine:', asked: undefined, monitor: { store }, dispose() {} };
+  keeping = keepContextKeys(new EngineSessions(() => session as never), migrations, silentLog);
+  store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  store.setTopologies(topologies);
+}
+
+test('before the topologies are listed, the palette offers all that they might allow', () => {
+  expect(offered()).toEqual(expect.arrayContaining(['createTopology', 'addShard', 'stop', 'openConsole']));
+  expect(offered()).not.toContain('cancelMigration');
+});
+
+test('on an empty engine it offers nothing that needs a topology', () => {
+  keep();
+  expect(offered().filter((id) => id !== 'startBuiltInEngine')).toEqual([
+    ...['createTopology', 'refresh', 'chooseContext', 'setRegistryPrefix', 'showAnotherEngine'],
+    ...['checkCompose', 'showLog', 'startExercise', 'addServers', 'addFromKubernetes'],
+  ]);
+});
+
+test('with a replication topology it offers what fits its nodes, and nothing of clusters and sentinels', () => {
+  const ours = topology('replication', [observed(0, master()), observed(1, replica(0))]);
+  keep(ours);
+  expect(offered()).toEqual(
+    expect.arrayContaining([
+      'verify',
+      'failover',
+      'addSentinels',
+      'stop',
+      'kill',
+      'inspect',
+      'removeTopology',
+    ]),
+  );
+  for (const not of [
+    ...[
+      'reshard',
+      'drain',
+      'addShard',
+      'addSentinel',
+      'chooseClientPlace',
+      'finishTopology',
+      'finishAddition',
+    ],
+    ...['unpause', 'enterPassword', 'ignoreContainer', 'copyPassword', 'exportCa'],
+    ...[
+      'pauseMigration',
+      'undoMigration',
+      'restoreData',
+      'exportBackup',
+      'deleteSavedData',
+      'hideEngine',
+      'runWithout',
+    ],
+    ...['upFromFile', 'showFileDifferences', 'showIgnored', 'removeBuiltInEngine'],
+  ])
+    expect(offered()).not.toContain(not);
+  // If they were hidden, typing their names would select Stop or Restart.
+  expect(offered()).toEqual(expect.arrayContaining(['start', 'startAll']));
+
+  const stopped = ours.nodes.map((node) => ({
+    ...node,
+    container: { ...containerOf(node), state: 'exited' as const },
+  }));
+  store.setTopologies([{ ...ours, nodes: stopped }]);
+  expect(offered()).toEqual(expect.arrayContaining(['start', 'startAll', 'removeTopology', 'showLogs']));
+  for (const not of ['stop', 'stopAll', 'verify', 'openCli']) expect(offered()).not.toContain(not);
+
+  store.setEngine({ kind: 'unavailable', name: 'default', failure: new Failure(text('It is gone')) });
+  expect(offered()).not.toContain('start');
+});
+
+test('it has one entry for saving and exporting, and one for sample traffic unless keys are left over', () => {
+  const withServer = (sample: object): TopologySnapshot => {
+    const node = observed(0, master());
+    if (node.answer.kind !== 'data') throw new Error('not a data node');
+    return topology('replication', [
+      { ...node, answer: { ...node.answer, server: { ...node.answer.server, ...sample } } },
+    ]);
+  };
+  const twins = (sample: object): string[] => {
+    keeping?.dispose();
+    keep(withServer(sample));
+    return offered().filter((id) => /Traffic|^export|^save(?!Data)/.test(id));
+  };
+  const usual = ['chooseTraffic', 'exportCommands'];
+  expect(twins({})).toEqual(usual);
+  expect(twins({ hasSampleData: true, sampleTraffic: { rate: 200, hotKey: false } })).toEqual(usual);
+  expect(twins({ hasSampleData: true })).toEqual(['chooseTraffic', 'removeTraffic', 'exportCommands']);
+});
+
+test('a built-in engine that cannot be started is not taken for a Docker engine that does not respond', () => {
+  keep();
+  const failure = new BuiltInNotStarted('install "proot"');
+  store.setEngine({ kind: 'unavailable', name: 'Built-in engine', failure });
+  expect(executed).toContainEqual(['setContext', 'redisTopologyLab.engine', 'notStarted']);
+});
+
+test('a running migration can be paused and canceled, a paused one continued', async () => {
+  const cluster = topology('cluster', [observed(0, master(1, [], view('a', { a: [[0, 16383]] })))]);
+  keep(cluster);
+  expect(offered()).toEqual(expect.arrayContaining(['reshard', 'drain', 'addShard']));
+  const ofMigrations = () => offered().filter((id) => /Migration$/.test(id));
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const over = migrations.run('t', { signal: new AbortController().signal }, async (_, tell) => {
+    tell({ state: 'running' } as never);
+    await promise;
+  });
+  await vi.waitFor(() => expect(ofMigrations()).toEqual(['pauseMigration', 'cancelMigration']));
+  migrations.pause('t');
+  await vi.waitFor(() => expect(ofMigrations()).toEqual(['continueMigration', 'cancelMigration']));
+  resolve();
+  await over;
+  await vi.waitFor(() => expect(ofMigrations()).toEqual([]));
+});
+
+test('the commands for the topology file in front are offered before the workspace has been searched', () => {
+  const offeredOn = (file: string) => {
+    const keys = new Map<string, unknown>([
+      ['resourceFilename', file],
+      ['isWorkspaceTrusted', true],
+    ]);
+    return menus.commandPalette.filter(({ when }) => holds(when, keys)).map(({ command }) => command);
+  };
+  const forFiles = ['redisTopologyLab.upFromFile', 'redisTopologyLab.applyFile'];
+  expect(offeredOn('Shop.Redis-Topology.json')).toEqual(expect.arrayContaining(forFiles));
+  expect(offeredOn('package.json')).not.toEqual(expect.arrayContaining(forFiles));
+});

@@ -1,0 +1,251 @@
+import { describe, expect, test } from 'vitest';
+import { OFFICIAL_IMAGES } from '../../../../../src/core/model/images/official-images';
+import { passwordProblem, randomPassword } from '../../../../../src/core/model/secrets';
+import { defaultSpec, type Shape } from '../../../../../src/core/model/spec';
+import { render } from '../../../../../src/core/model/text';
+import { imageProblem, specProblems } from '../../../../../src/core/model/validate-spec';
+import { generatePassword } from '../../../../../src/topologies/create/new-secrets';
+import {
+  describeCost,
+  describeSize,
+  sizeOf,
+  sizeWarnings,
+  summary,
+  usualSizes,
+  withSize,
+} from '../../../../../src/topologies/create/spec-summary';
+import { firstDraft, namesInUse, withShape } from '../../../../../src/ui/topologies/wizard/draft';
+import {
+  imageChoices,
+  looksLikeServer,
+  presentFirst,
+} from '../../../../../src/ui/topologies/wizard/name-image';
+import { portProblem, withPort } from '../../../../../src/ui/topologies/wizard/options';
+import { wholeNumber } from '../../../../../src/ui/topologies/wizard/prompt';
+
+const shapes: Shape[] = ['replication', 'sentinel', 'cluster'];
+
+describe('sizes', () => {
+  test.each(shapes)('every usual size of a %s may be created, and the first is the default', (shape) => {
+    const spec = defaultSpec(shape, 'orders', 'redis:8.0');
+    expect(usualSizes[shape][0]).toEqual(sizeOf(spec));
+    for (const size of usualSizes[shape]) {
+      const errors = specProblems(withSize(spec, size), []).filter((p) => p.severity === 'error');
+      expect(errors).toEqual([]);
+    }
+  });
+
+  test('are told in words, with what they cost', () => {
+    const spec = defaultSpec('sentinel', 's', 'redis');
+    expect(render(describeSize(sizeOf(spec)))).toBe('1 master, 2 replicas, 3 sentinels');
+    expect(render(describeCost(spec))).toBe('6 containers · quorum 2');
+    expect(render(describeSize({ shape: 'cluster', masters: 3, replicasPerMaster: 1 }))).toBe(
+      '3 masters, 1 replica each',
+    );
+  });
+
+  test('what is unwise is warned about', () => {
+    const bare = withSize(defaultSpec('cluster', 'c', 'redis'), {
+      shape: 'cluster',
+      masters: 3,
+      replicasPerMaster: 0,
+    });
+    expect(sizeWarnings(bare) && render(sizeWarnings(bare) ?? { key: '', args: [] })).toContain(
+      'Without replicas',
+    );
+    expect(sizeWarnings(defaultSpec('cluster', 'c', 'redis'))).toBeUndefined();
+  });
+});
+
+describe('images', () => {
+  const offered = (local: string[], wanted?: string) => imageChoices(local, wanted).map(({ image }) => image);
+
+  test('the default and the newest come first, whatever the engine has; then others by product and version', () => {
+    expect(offered([])).toEqual(OFFICIAL_IMAGES);
+    expect(offered(['redis:7.0', 'valkey/valkey:8.1']).slice(0, 3)).toEqual([
+      'redis:8.8',
+      'redis:8',
+      'valkey/valkey:9',
+    ]);
+    const redis = [
+      'redis:latest',
+      'redis:7',
+      'redis:8.0.2',
+      'redis:8.0-alpine',
+      'docker.io/library/redis:6.2',
+    ];
+    expect(offered(redis).filter((image) => image.startsWith('redis'))).toEqual([
+      'redis:8.8',
+      'redis:8',
+      'redis:8.12',
+      'redis:8.10',
+      'redis:8.6',
+      'redis:8.4',
+      'redis:8.2',
+      'redis:8.0',
+      'redis:8.0-alpine',
+      'redis:8.0.2',
+      'redis:7',
+      'redis:7.4',
+      'redis:7.2',
+      'redis:7.0',
+      'redis:6.2',
+      'redis:latest',
+    ]);
+  });
+
+  test('servers of the user’s own come last, other programs not at all', () => {
+    const local = ['team/redis:9', 'node:24', 'localhost:5000/valkey:9.1', 'redis:8.0'];
+    expect(offered(local)).toEqual([...OFFICIAL_IMAGES, 'localhost:5000/valkey:9.1', 'team/redis:9']);
+  });
+
+  test('what the engine has is marked, and comes first when an image could not be had', () => {
+    const choices = imageChoices(['docker.io/library/redis:7.2', 'valkey/valkey:9']);
+    const local = choices.filter((choice) => choice.local).map(({ image }) => image);
+    expect(local).toEqual(['valkey/valkey:9', 'redis:7.2']);
+    expect(presentFirst(choices).map(({ image }) => image)).toEqual([
+      ...local,
+      ...OFFICIAL_IMAGES.filter((image) => !local.includes(image)),
+    ]);
+  });
+
+  test('an image that is wanted is offered, whatever it is', () => {
+    expect(offered([], 'redis:7.2')).toEqual(OFFICIAL_IMAGES);
+    expect(offered([], 'my/cache:1')).toEqual(['my/cache:1', ...OFFICIAL_IMAGES]);
+    expect(imageChoices(['my/cache:1'], 'my/cache:1')[0]).toEqual({ image: 'my/cache:1', local: true });
+  });
+
+  test('programs around a server are not servers', () => {
+    for (const image of [
+      'redis/redisinsight:2',
+      'notredis:lab',
+      'oliver006/redis_exporter',
+      'rediscommander/redis-commander:1',
+    ]) {
+      expect(looksLikeServer(image)).toBe(false);
+    }
+    for (const image of [
+      'redis',
+      'docker.io/library/redis:8.0',
+      'redis/redis-stack-server:7.4',
+      'localhost:5000/valkey:9.1',
+    ]) {
+      expect(looksLikeServer(image)).toBe(true);
+    }
+  });
+
+  test.each([
+    'redis',
+    'redis:8.0',
+    'valkey/valkey:9.1-alpine',
+    'docker.io/library/redis:8.0',
+    'localhost:5000/a__b/c-d.e:Tag_1.2',
+    `redis@sha256:${'a'.repeat(64)}`,
+    `redis:8@sha256:${'0'.repeat(64)}`,
+  ])('%s is an image reference', (image) => expect(imageProblem(image)).toBeUndefined());
+
+  test.each([
+    '',
+    ' ',
+    'Redis',
+    'redis:',
+    'redis 8',
+    ':8.0',
+    '-redis',
+    'redis/',
+    'a//b',
+    'redis:8.0:1',
+    'x'.repeat(256),
+    'redis@8',
+    '$(id)',
+  ])('"%s" is none', (image) => expect(imageProblem(image)).toBeDefined());
+});
+
+describe('passwords', () => {
+  test('are 32 letters and digits that mean nothing anywhere, and differ', () => {
+    const made = Array.from({ length: 200 }, () => generatePassword());
+    expect(new Set(made).size).toBe(200);
+    for (const password of made) {
+      expect(password).toMatch(/^[A-Za-z0-9]{32}$/);
+      expect(passwordProblem(password)).toBeUndefined();
+    }
+    expect(randomPassword((n) => n - 1)).toBe('9'.repeat(32));
+  });
+
+  test.each(['with space', 'quo"te', "quo'te", 'back\\slash', 'ümlaut 密码', 'tab\t'])(
+    '"%s" is accepted',
+    (password) => expect(passwordProblem(password)).toBeUndefined(),
+  );
+
+  test.each(['', 'two\nlines', 'nul\0', 'x'.repeat(256)])('%j is refused', (password) =>
+    expect(passwordProblem(password)).toBeDefined(),
+  );
+});
+
+describe('names', () => {
+  test('containers and volumes take the name in front of their port', () => {
+    const taken = namesInUse({
+      topologies: ['orders'],
+      networks: ['bridge'],
+      containers: ['redis-6379', 'shop-sentinel-1', 'postgres'],
+      volumes: ['cache-7000'],
+    });
+    expect(taken).toEqual(
+      expect.arrayContaining(['orders', 'bridge', 'redis', 'shop', 'postgres', 'cache', 'redis-6379']),
+    );
+    expect(taken).not.toContain('shop-sentinel');
+  });
+
+  test('another shape brings its own sizes, but keeps what the user chose', () => {
+    const taken = ['demo'];
+    const first = firstDraft(taken);
+    expect(first.spec.name).toBe('demo-2');
+    expect(withShape(first, 'cluster').spec.name).toBe('demo-2');
+    const own = {
+      spec: {
+        ...first.spec,
+        name: 'shop',
+        image: 'redis:7.0',
+        auth: 'password' as const,
+        extraConfig: ['hz 20'],
+      },
+      password: 'x',
+    };
+    const changed = withShape(own, 'sentinel');
+    expect(changed.spec).toMatchObject({ shape: 'sentinel', name: 'shop', image: 'redis:7.0', quorum: 2 });
+    expect(changed.spec).toMatchObject({ auth: 'password', extraConfig: ['hz 20'], firstPort: 6379 });
+    expect(changed.password).toBe('x');
+    expect(withShape(own, 'replication')).toBe(own);
+  });
+});
+
+describe('numbers and ports', () => {
+  test('only whole numbers are numbers', () => {
+    expect(wholeNumber(' 12 ')).toBe(12);
+    for (const typed of ['', '-1', '1.5', '1e3', 'x', '9999999999'])
+      expect(wholeNumber(typed)).toBeUndefined();
+  });
+
+  test('sentinels keep off the data nodes’ ports', () => {
+    const spec = defaultSpec('sentinel', 's', 'redis');
+    const problem = (port: number) =>
+      portProblem(withPort(spec, 'firstSentinelPort', port), 'firstSentinelPort');
+    expect(problem(26379)).toBeUndefined();
+    expect(problem(6381)).toBeDefined();
+    expect(problem(6377)).toBeDefined();
+    expect(problem(6382)).toBeUndefined();
+    expect(problem(65_534)).toBeDefined();
+    expect(problem(80)).toBeDefined();
+  });
+});
+
+test('the summary names everything that will be made', () => {
+  const spec = {
+    ...defaultSpec('sentinel', 'sessions', 'redis:8.0'),
+    maxmemoryMb: 64,
+    extraConfig: ['hz 20'],
+  };
+  expect(render(summary(spec))).toBe(
+    'redis:8.0 · ports 6379–6381, sentinels 26379–26381 · no password · append-only file · 64 MB per node · 1 extra line',
+  );
+});

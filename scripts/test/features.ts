@@ -3,63 +3,96 @@ import { posix } from 'node:path';
 /** Beginnings of paths, separated by spaces: of folders or files in test/engine, and of files in test/journey. */
 type Tests = readonly [engine: string, journeys?: string];
 
-/** Features, by words in the path of a source file, in whichever layer it is. A file may belong to several. */
+/** Features, by words in the path of a source file, in whichever folder it is. A file may belong to several. */
 const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
-  ['addresses|verify-by-address', 'addresses/', 'addresses'],
-  ['apply|update-file', 'apply/ cli/apply cli/dry-run', 'apply update-file'],
+  ['addresses|verify-by-address', 'diagnosis/addresses/', 'addresses'],
+  ['apply|update-file', 'topologies/apply/ cli/apply cli/dry-run', 'apply update-file'],
   [
-    'backup|restore|lockout|seed|rdb|operations/snapshots',
-    'backup/ cli/seed data-safety/standing-still',
+    'backup|restore|lockout|seed|rdb',
+    'topologies/backup/ cli/seed topologies/data-safety/standing-still',
     'saved-data',
   ],
-  ['cluster-check|recorder|run-check|monitor-parser|forwarder', 'cluster-check/', 'cluster-check'],
-  ['compose|next-start|file-outcome|fix-files', 'compose/ update/compose', 'compose lint main-button'],
+  ['cluster-check|recorder|run-check|monitor-parser|forwarder', 'drills/cluster-check/', 'cluster-check'],
+  ['compose|next-start|file-outcome|fix-files', 'compose/ core/stored/compose', 'compose lint main-button'],
   ['lint', 'compose/ cli/mcp', 'lint'],
-  ['startup', 'startup/ compose/ discovery/ no-harm/ newest-copy/hand-made'],
-  ['config|server-settings|modules', 'modules/ apply/ no-harm/'],
-  ['connection-code|endpoints', 'connection-code/ tls/connection-code programs/copied-code', 'connect'],
-  ['console', 'console/', 'console pasted-cluster'],
-  ['create|wizard', 'create/ users/', 'create- cancel'],
-  ['published-ports?|own-container', 'machines/late-ports', 'desktop'],
-  ['topology-files?', 'create/from-file cli/apply', 'topology-file'],
-  ['discovery', 'discovery/ no-harm/ exercise/write-up', 'found'],
-  ['grouping|name-members|belongs-to|fragment', 'discovery/ addresses/ no-harm/', 'found'],
-  ['drills?|faults', 'drill/ programs/ data-safety/standing-still', 'drill'],
-  ['exercise|transcripts?', 'exercise/', 'exercise-steps handout'],
-  ['client-access|client-walk|identify', 'client-access/'],
-  ['export', 'export/'],
-  ['failover', 'failover/ data-safety/ no-harm/everyone', 'failover handover-'],
-  ['findings?|model/rules|diagnostics|evidence|links|logs', 'findings/ exercise/write-up', 'exercise'],
-  ['operations/keys', 'backup/ newest-copy/ restart/ repair/'],
-  ['lease|locks|run-operation', 'lock/ cli/locked cli/interrupted states/'],
-  ['lifecycle|persistence', 'data-safety/ verify/ states/', 'node-states whole-topology'],
-  ['mask|secrets|credentials|password|access', 'secrets/ users/ create/own-password'],
   [
-    'migration|slots',
-    'migration/ data-safety/move-slots data-safety/late-gossip data-safety/standing-still',
-    'reshard unfinished interrupted-move',
+    'startup',
+    'core/startup/ compose/ diagnosis/discovery/ diagnosis/repair/no-harm/ topologies/start-stop/newest-copy/hand-made',
   ],
-  ['programs|forwarder|monitor-parser', 'programs/', 'endpoint'],
-  ['pull-image|registry-prefix', 'create/registry-prefix create/bad-days', 'mirror'],
-  ['rebuild', 'rebuild/ states/'],
-  ['redis-cli', 'cli/redirections', 'node-tools'],
-  ['repair|recreate', 'repair/ no-harm/ data-safety/repair data-safety/standing-still', 'exercise'],
-  ['reports?|explain', 'report/', 'report'],
-  ['restart|operations/servers|data-files', 'restart/ apply/'],
-  ['temporary|run-guard|library|keeper|wanted-ports', 'cli/run cli/reuse cli/library cli/package'],
-  ['scaling', 'scaling/ data-safety/standing-still', 'size'],
+  ['config|server-settings|modules', 'topologies/modules/ topologies/apply/ diagnosis/repair/no-harm/'],
   [
-    'take-down|newest-copy|holds|copies|left-behind|resume-sentinels|sentinel-pauses?',
-    'newest-copy/ data-safety/ repair/recreate repair/set-aside restart/ update/stored',
+    'connection-code|endpoints',
+    'topologies/connection-code/ topologies/tls/connection-code drills/programs/copied-code',
+    'connect',
+  ],
+  ['console|paste', 'learn/console/', 'console pasted-cluster'],
+  ['create|wizard', 'topologies/create/ topologies/create/users/', 'create- cancel'],
+  ['published-ports?|own-container', 'cli/machines/late-ports', 'desktop'],
+  ['topology-files?', 'topologies/create/from-file cli/apply', 'topology-file'],
+  ['discovery', 'diagnosis/discovery/ diagnosis/repair/no-harm/ learn/exercises/write-up', 'found'],
+  [
+    'grouping|name-members|belongs-to|fragment',
+    'diagnosis/discovery/ diagnosis/addresses/ diagnosis/repair/no-harm/',
+    'found',
+  ],
+  ['drill|faults', 'drills/drill/ drills/programs/ topologies/data-safety/standing-still', 'drill'],
+  ['exercises?|learn/report|transcripts?', 'learn/exercises/', 'exercise-steps handout'],
+  ['client-access|client-walk|identify', 'diagnosis/client-access/'],
+  ['export', 'topologies/export/'],
+  [
+    'failover',
+    'topologies/failover/ topologies/data-safety/ diagnosis/repair/no-harm/everyone',
+    'failover handover-',
+  ],
+  [
+    'findings?|model/rules|diagnostics|evidence|links|logs',
+    'diagnosis/findings/ learn/exercises/write-up',
+    'exercise',
+  ],
+  [
+    'compare-data',
+    'topologies/backup/ topologies/start-stop/newest-copy/ topologies/apply/rolling-restart/ diagnosis/repair/',
+  ],
+  ['lease|locks|run-operation', 'core/locks/ cli/locked cli/interrupted cli/states/'],
+  [
+    'start-stop|lifecycle|persistence',
+    'topologies/data-safety/ topologies/verify/ cli/states/',
     'node-states whole-topology',
   ],
-  ['timelines?|history', 'timeline/'],
-  ['tls', 'tls/ discovery/tls-alone', 'tls'],
-  ['tools|proposals|mcp', 'cli/mcp cli/dry-run'],
-  ['traffic', 'traffic/', 'traffic'],
-  ['verify', 'verify/ create/verify'],
+  [
+    'mask|secrets|credentials|password|access',
+    'core/secrets/ topologies/create/users/ topologies/create/own-password',
+  ],
+  [
+    'migration|slots',
+    'topologies/slots/ topologies/data-safety/move-slots topologies/data-safety/late-gossip topologies/data-safety/standing-still',
+    'reshard unfinished interrupted-move',
+  ],
+  ['programs|forwarder|monitor-parser', 'drills/programs/', 'endpoint'],
+  ['pull-image|registry-prefix', 'topologies/create/registry-prefix topologies/create/bad-days', 'mirror'],
+  ['rebuild', 'topologies/rebuild/ cli/states/'],
+  ['redis-cli', 'cli/redirections', 'node-tools'],
+  [
+    'repair|recreate',
+    'diagnosis/repair/ diagnosis/repair/no-harm/ topologies/data-safety/repair topologies/data-safety/standing-still',
+    'exercise',
+  ],
+  ['reports?|explain', 'diagnosis/reports/', 'report'],
+  ['restart|topologies/servers|data-files', 'topologies/apply/rolling-restart/ topologies/apply/'],
+  ['temporary|run-guard|library|keeper|wanted-ports', 'cli/run cli/reuse cli/library cli/package'],
+  ['scaling', 'topologies/scaling/ topologies/data-safety/standing-still', 'size'],
+  [
+    'start-stop|take-down|newest-copy|holds|copies|left-behind|resume-sentinels|sentinel-pauses?',
+    'topologies/start-stop/newest-copy/ topologies/data-safety/ diagnosis/repair/recreate diagnosis/repair/set-aside topologies/apply/rolling-restart/ core/stored/stored',
+    'node-states whole-topology',
+  ],
+  ['activity|timelines?|history', 'core/activity/'],
+  ['tls', 'topologies/tls/ diagnosis/discovery/tls-alone', 'tls'],
+  ['tools?|proposal|propose|mcp', 'cli/mcp cli/dry-run'],
+  ['traffic', 'topologies/traffic/', 'traffic'],
+  ['verify', 'topologies/verify/ topologies/create/verify'],
   // What released versions have stored.
-  ['labels|volumes|spec', 'update/'],
+  ['stored|labels|volumes|spec', 'core/stored/'],
 ];
 
 const pathsOf = (...[engine, journeys = '']: Tests): string[] => [
@@ -68,35 +101,30 @@ const pathsOf = (...[engine, journeys = '']: Tests): string[] => [
 ];
 
 const EDITOR = ['test/host/', ...pathsOf('', 'first-steps refusals reload')];
-const OPERATIONS = pathsOf('create/ data-safety/stop-start data-safety/restart');
+const OPERATIONS = pathsOf(
+  'topologies/create/ topologies/data-safety/stop-start topologies/data-safety/restart',
+);
 
 /** Folders that serve many features, with the tests of what they do themselves. Only those that end in `/` include their subfolders. */
 const SHARED: Readonly<Record<string, readonly string[]>> = {
   src: EDITOR,
-  'src/api': ['test/host/'],
-  'src/topologies': pathsOf('cli/operations lock/ states/'),
+  'src/api/': ['test/host/'],
   'src/built-in-engine': ['test/built-in/'],
-  'src/cli/': pathsOf('cli/ update/scripts-for-releases states/'),
-  'src/cli/core/completion': pathsOf('cli/completion'),
-  'src/core/stored': pathsOf('update/'),
-  'src/core/docker/': pathsOf('docker/ create/ update/'),
-  'src/core/model': pathsOf('create/create findings/ update/scripts-for-releases'),
-  'src/core/model/answers': pathsOf('findings/ discovery/'),
-  'src/core/model/observed': pathsOf('findings/ discovery/'),
-  'src/core/model/health': pathsOf('create/create findings/ update/scripts-for-releases'),
-  'src/core/model/images': pathsOf('create/create rebuild/'),
-  'src/core/model/util': pathsOf('create/create findings/'),
-  'src/core/model/parse': pathsOf('findings/ discovery/'),
-  'src/core/monitor': pathsOf('create/engine-away create/routes discovery/ findings/'),
+  'src/cli/': pathsOf('cli/'),
+  'src/core': pathsOf('cli/operations core/locks/ cli/states/'),
+  'src/core/docker/': pathsOf('core/docker/ topologies/create/ core/stored/'),
+  'src/core/model/': pathsOf('topologies/create/create diagnosis/findings/ diagnosis/discovery/'),
+  'src/core/monitor/': pathsOf(
+    'topologies/create/engine-away topologies/create/routes diagnosis/discovery/ diagnosis/findings/',
+  ),
+  'src/core/redis/': pathsOf(
+    'topologies/create/routes topologies/create/reachability topologies/tls/ learn/console/',
+  ),
+  'src/drills': pathsOf('drills/'),
+  'src/topologies': pathsOf('cli/operations core/locks/ cli/states/'),
   'src/topologies/nodes': OPERATIONS,
   'src/topologies/removal': OPERATIONS,
-  'src/topologies/nodes': OPERATIONS,
   'src/topologies/servers': OPERATIONS,
-  'src/topologies/servers': OPERATIONS,
-  'src/topologies/backup/snapshots': OPERATIONS,
-  'src/topologies/start-stop': OPERATIONS,
-  'src/core/redis': pathsOf('create/routes create/reachability tls/ console/'),
-  'src/ui': EDITOR,
   'src/ui/': EDITOR,
   'src/ui/core/panel': pathsOf('', 'reload themes'),
   'src/ui/core/tree': ['test/host/', ...pathsOf('', 'node-states menu-focus open-menu')],
@@ -111,14 +139,23 @@ const OTHERS: readonly (readonly [RegExp, readonly string[]])[] = [
     /^(src|test\/lab)\/.*\b(kubernetes|pods|addresse[sd]|sources|repair-commands)\b/,
     ['test/kubernetes/', 'test/engine/core/stored/kubernetes'],
   ],
-  [/^src\/known-passwords\.ts$/, pathsOf('secrets/')],
-  [/^src\/time-limits\.ts$/, pathsOf('lock/ cli/busy-machine create/engine-away create/routes')],
+  [/^src\/core\/known-passwords\.ts$/, pathsOf('core/secrets/')],
+  [
+    /^src\/core\/time-limits\.ts$/,
+    pathsOf('core/locks/ cli/busy-machine topologies/create/engine-away topologies/create/routes'),
+  ],
   // Nearly all tests use these, so a few folders that use most of them stand for the rest.
-  [/^test\/fixtures\/(?!offline\/)/, pathsOf('create/ data-safety/ repair/ backup/')],
-  [/^docs\/bitnami\.md$/, pathsOf('export/bitnami-page')],
+  [
+    /^test\/fixtures\/(?!offline\/)/,
+    pathsOf('topologies/create/ topologies/data-safety/ diagnosis/repair/ topologies/backup/'),
+  ],
+  [/^docs\/bitnami\.md$/, pathsOf('topologies/export/bitnami-page')],
   [/^docs\/(ci|library)\.md$/, pathsOf('cli/package')],
   [/^(package(-lock)?\.json|scripts\/(build|package))/, pathsOf('cli/package')],
-  [/^(scripts\/test|test\/lab\/|vitest\.config)/, ['test/unit/project/runner/', ...pathsOf('runner/')]],
+  [
+    /^(scripts\/test|test\/lab\/|vitest\.config)/,
+    ['test/unit/project/runner/', ...pathsOf('project/runner/')],
+  ],
 ];
 
 /** The long tests that guard a file of the project, as beginnings of their paths. */
@@ -134,7 +171,9 @@ export function longTestsOf(file: string): string[] {
   return [
     ...own,
     ...features.flatMap(([, ...tests]) => pathsOf(...tests)),
-    ...(SHARED[folder] ?? SHARED[`${folder}/`] ?? SHARED[`${posix.dirname(folder)}/`] ?? []),
+    ...(SHARED[folder] ??
+      Object.entries(SHARED).find(([key]) => key.endsWith('/') && file.startsWith(key))?.[1] ??
+      []),
     ...OTHERS.flatMap(([pattern, paths]) => (pattern.test(file) ? paths : [])),
   ];
 }

@@ -35,5 +35,5 @@ export function workersFor(file: string): number {
   // It keeps every core busy itself.
   if (file.endsWith('/busy-machine.test.ts')) return 1;
   // They compare a drill's times with those of real clients, which time out by themselves if they wait for a core.
-  return /^test\/engine\/(programs|drill)\//.test(file) ? CORES : WORKERS;
+  return /^test\/engine\/drills\/(programs|drill)\//.test(file) ? CORES : WORKERS;
 }

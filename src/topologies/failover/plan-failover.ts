@@ -181,7 +181,7 @@ function planSwitch(
   master: NodeSnapshot,
   chosen: NodeSnapshot,
 ): FailoverPlan {
-  const pauseMethod = pauseMethodOf(snapshot, master);
+  const pauseMethod = pauseMethodFor(snapshot, master);
   if (!pauseMethod) return cannot(text('{0} is too old: it does not support REPLICAOF', master.name));
   const sentinels = sentinelNodes(snapshot);
   const others = shard.replicas.filter((r) => r.id !== chosen.id);
@@ -210,7 +210,7 @@ function methodFor(snapshot: TopologySnapshot): SwitchPlan['method'] {
   return sentinelViews(snapshot).some((v) => v.view.otherSentinels.length > 0) ? 'announce' : 'monitor';
 }
 
-function pauseMethodOf(snapshot: TopologySnapshot, master: NodeSnapshot): PauseMethod | undefined {
+function pauseMethodFor(snapshot: TopologySnapshot, master: NodeSnapshot): PauseMethod | undefined {
   return snapshot.shape === 'cluster' ? 'server' : pauseMethodOf(master);
 }
 

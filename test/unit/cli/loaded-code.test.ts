@@ -12,21 +12,24 @@ const { inputs } = buildSync({
 
 /** The files and libraries that are loaded before a command begins. */
 function loadedBy(command: string): string[] {
-  const loaded = new Set(['src/cli/start.ts', `src/cli/topologies/${command}.ts`]);
+  const loaded = new Set(['src/cli/start.ts', `src/cli/${command}.ts`]);
   for (const file of loaded)
     for (const { path, kind } of inputs[file]?.imports ?? []) if (kind !== 'dynamic-import') loaded.add(path);
   return [...loaded];
 }
 
+const OPERATIONS =
+  'drills/faults/inject-fault|start-stop/(take-down|lifecycle)|backup/(restore/|create-backup)';
+
 test.each([
   [
-    'ls',
-    /^(yaml|zod)|compose\/checks|operations\/(create|drill|lifecycle|take-down|backup)|findings\/evaluate-rules/,
+    'topologies/ls',
+    `^(yaml|zod)|compose/checks|create/create-topology|${OPERATIONS}|findings/evaluate-rules`,
   ],
-  ['status', /^(yaml|zod)|compose\/checks|operations\/(create|drill|lifecycle|take-down|backup)/],
-  ['run', /^yaml|compose\/checks|operations\/(drill|lifecycle|take-down|backup)|redis\/forwarder/],
+  ['diagnosis/status', `^(yaml|zod)|compose/checks|create/create-topology|${OPERATIONS}`],
+  ['topologies/run/run', `^yaml|compose/checks|${OPERATIONS}|drills/forwarder`],
 ])('%s starts without the code of other features', (command, unwanted) => {
   const loaded = loadedBy(command);
   expect(loaded).toContain('src/core/monitor/engine-monitor.ts');
-  expect(loaded.filter((file) => unwanted.test(file))).toEqual([]);
+  expect(loaded.filter((file) => new RegExp(unwanted).test(file))).toEqual([]);
 });

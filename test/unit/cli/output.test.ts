@@ -58,7 +58,9 @@ test('what servers say cannot control the terminal', () => {
 test('texts below the entry points name no command, menu or view of the editor', () => {
   const editorOnly =
     /\p{Lu}[\w ]*\w…|dashboard|context menu|in the tree|this window|See the log\b|More options|redisTopologyLab\.|(Start|Restart|Unpause) (All )?Node/u;
-  const layers = ['domain', 'docker', 'redis', 'monitor', 'operations', 'app'].map((layer) => `src/${layer}`);
+  const layers = ['core', 'topologies', 'diagnosis', 'compose', 'drills', 'learn', 'api'].map(
+    (layer) => `src/${layer}`,
+  );
   // The second text of inEditor() has no arguments, and only the editor shows it.
   const editorWording = /(inEditor\(\s*text\(.*?\),)\s*text\(\s*'[^']*',?\s*\)/gs;
   const found = sourceFiles(...layers).flatMap((file) =>

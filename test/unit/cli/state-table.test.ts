@@ -25,7 +25,7 @@ test.each(STATE_NAMES)('one cell for each outcome of "%s" guards every change', 
 });
 
 test('every state is run by one test file', () => {
-  const folder = join(projectDir, 'test', 'engine', 'states');
+  const folder = join(projectDir, 'test', 'engine', 'cli', 'states');
   const sources = readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'));
   const checked = [...sources.join('\n').matchAll(/checkState\('(.+?)'\)/g)].map(([, state]) => state);
   expect(checked.sort()).toEqual(STATE_NAMES.toSorted());

@@ -38,8 +38,8 @@ test('a first refusal and a cancellation stay as they are', () => {
 
 test('steps that can follow others make the claim only in a sentence that can be taken back', () => {
   // A restore is refused before anything else happens, or else its new topology is removed again.
-  const isFirstStep = /^src\/(operations\/backup\/|domain\/topologies\/apply\/apply-plan)/;
-  const claims = sourceFiles('src/domain', 'src/operations')
+  const isFirstStep = /^src\/topologies\/(backup\/|apply\/apply-plan)/;
+  const claims = sourceFiles('src/core', 'src/topologies', 'src/diagnosis', 'src/drills')
     .filter((file) => !isFirstStep.test(file))
     .flatMap((file) => templateCalls(readText(file)).map(({ template = '' }) => template))
     .filter((template) => /nothing (was|has been) (changed|done)/i.test(template));

@@ -202,7 +202,7 @@ const EVIDENCE = {
 };
 
 test('a finding tells of the past only with evidence of that event', () => {
-  const texts = globSync('src/domain/diagnosis/{findings,links}/**/*.ts').flatMap((file) =>
+  const texts = globSync('src/diagnosis/{findings,links}/**/*.ts').flatMap((file) =>
     [...readFileSync(file, 'utf8').matchAll(/(?:text\(\s*|summary: )'([^']+)'/g)].map(
       ([, words = '']) => words,
     ),

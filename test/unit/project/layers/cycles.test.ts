@@ -22,27 +22,7 @@ function importsOfParts(root: string) {
   return imports;
 }
 
-const AREAS = ['model', 'topologies', 'clients', 'diagnosis', 'compose', 'console'];
-
-test('the domain consists of its areas, and each imports only those before it', () => {
-  const imports = importsOfParts('src/domain');
-  expect([...imports.keys()].sort()).toEqual([...AREAS].sort());
-  expect(imports.get('diagnosis')?.has('model')).toBe(true);
-  const upward = [...imports].flatMap(([area, imported]) =>
-    [...imported]
-      .filter(([other]) => AREAS.indexOf(other) > AREAS.indexOf(area))
-      .map(([, example]) => example),
-  );
-  expect(upward, 'Move what is shared into an earlier area').toEqual([]);
-});
-
-test.each([
-  ['domain/model', 'health', 'snapshot'],
-  ['domain/topologies', 'newest-copy', 'copies'],
-  ['domain/clients', 'drill', 'faults'],
-  ['domain/diagnosis', 'findings', 'links'],
-  ['operations', 'failover', 'keys'],
-])(
+test.each([['core/model', 'health', 'snapshot']])(
   'no two folders or loose files of %s import each other, directly or through others',
   (layer, user, used) => {
     const imports = importsOfParts(`src/${layer}`);

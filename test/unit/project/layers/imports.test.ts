@@ -1,131 +1,117 @@
-// @module-tag posix
-import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { builtinModules } from 'node:module';
+import { posix } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
 
-const root = join(__dirname, '../../../..');
-const biome = join(root, 'node_modules/.bin/biome');
+const files = sourceFiles('src', 'webview-ui');
 
-const FORBIDDEN: readonly (readonly [file: string, module: string])[] = [
-  ['src/domain/a.ts', 'node:fs'],
-  ['src/domain/b.ts', 'vscode'],
-  ['src/domain/c.ts', '../docker/engine'],
-  ['src/domain/parse/a.ts', '../../redis/query-node'],
-  ['src/protocol.ts', 'vscode'],
-  ['src/docker/a.ts', 'vscode'],
-  ['src/docker/b.ts', 'ioredis'],
-  ['src/docker/c.ts', '../monitor/store'],
-  ['src/docker/e.ts', '../built-in-engine/api'],
-  ['src/stored/a.ts', 'node:fs'],
-  ['src/stored/b.ts', '../operations/wait'],
-  ['src/kubernetes/a.ts', 'vscode'],
-  ['src/kubernetes/b.ts', '../monitor/store'],
-  ['src/redis/a.ts', 'dockerode'],
-  ['src/redis/b.ts', '../docker/engine'],
-  ['src/redis/c.ts', '../operations/wait'],
-  ['src/monitor/a.ts', '../ui/localize'],
-  ['src/monitor/b.ts', 'dockerode'],
-  ['src/monitor/discovery/c.ts', '../../operations/wait'],
-  ['src/operations/a.ts', 'vscode'],
-  ['src/operations/failover/a.ts', 'ioredis'],
-  ['src/operations/failover/b.ts', '../../app/access'],
-  ['src/operations/b.ts', '../monitor/engine-monitor'],
-  ['src/operations/repair/a.ts', '../../monitor/engine-monitor'],
-  ['src/app/a.ts', 'vscode'],
-  ['src/app/reports/b.ts', '../../ui/localize'],
-  ['src/ui/commands/a.ts', 'dockerode'],
-  ['src/ui/e.ts', '../built-in-engine/api'],
-  ['src/api/a.ts', 'dockerode'],
-  ['src/app/c.ts', '../cli/output'],
-  ['src/cli/a.ts', 'vscode'],
-  ['src/cli/b.ts', 'ioredis'],
-  ['src/cli/e.ts', '../ui/localize'],
-  ['src/extension.ts', 'ioredis'],
-  ['src/built-in-engine/a.ts', 'vscode'],
-  ['src/built-in-engine/b.ts', '../docker/tar'],
-  ['webview-ui/a.ts', '../src/ui/localize'],
-  ['webview-ui/widgets/a.ts', '../../src/docker/engine'],
-];
+/** Types count too. Connection code has imports in its templates, but none at the start of a line. */
+const IMPORT = /^(?:import |(?:import|export|\})[^'\n]* from )'([^']+)';$|\bimport\('([^']+)'\)/gm;
 
-const ALLOWED: readonly (readonly [file: string, module: string])[] = [
-  ['src/domain/d.ts', './text'],
-  ['src/docker/d.ts', 'dockerode'],
-  ['src/redis/d.ts', 'ioredis'],
-  ['src/monitor/d.ts', '../docker/engine'],
-  ['src/operations/d.ts', '../monitor/roles'],
-  ['src/app/d.ts', '../operations/wait'],
-  ['src/ui/d.ts', 'vscode'],
-  ['src/cli/d.ts', '../app/create'],
-  ['src/built-in-engine/d.ts', './refusal'],
-  ['webview-ui/d.ts', '../src/protocol'],
-  ['webview-ui/e.ts', '../src/domain/text'],
-];
-
-const PLUGIN = 'scripts/plain-code.grit';
-
-const FORMS = [
-  { file: 'src/declaration.ts', code: 'const [a, b] = [1, 2];', isCompressed: true },
-  { file: 'src/assignment.ts', code: '[a, b] = [1, 2];', isCompressed: true },
-  { file: 'src/object.ts', code: 'use({ ...{ a, b }, c });', isCompressed: true },
-  { file: 'webview-ui/array.ts', code: 'use([...[a, b], c]);', isCompressed: true },
-  { file: 'src/first.ts', code: 'const [first] = [...set];', isCompressed: false },
-  { file: 'src/mapped.ts', code: 'use([...[a, b].map(String), c]);', isCompressed: false },
-];
-
-/** Files of a folder of its own in which the linter, with our configuration, forbids an import. */
-let refused: ReadonlySet<string>;
-/** The files there about which our plugin complains. */
-let compressed: ReadonlySet<string>;
-const folder = mkdtempSync(join(tmpdir(), 'layers-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-beforeAll(() => {
-  const config = JSON.parse(readFileSync(join(root, 'biome.json'), 'utf8'));
-  writeFileSync(join(folder, 'biome.json'), JSON.stringify({ ...config, vcs: { enabled: false } }));
-  for (const [file, module] of [...FORBIDDEN, ...ALLOWED]) {
-    mkdirSync(dirname(join(folder, file)), { recursive: true });
-    writeFileSync(join(folder, file), `import { x } from '${module}';\n\nexport const y = x;\n`);
-  }
-  cpSync(join(root, PLUGIN), join(folder, PLUGIN));
-  for (const { file, code } of FORMS) writeFileSync(join(folder, file), code);
-  const args = ['lint', '--reporter=github', '--max-diagnostics=none', '.'];
-  const { stdout } = spawnSync(biome, args, { cwd: folder, encoding: 'utf8' });
-  const reportedBy = (rule: string) => {
-    const lines = stdout.split('\n').filter((line) => line.includes(rule));
-    return new Set(lines.map((line) => relative(folder, /file=([^,]+)/.exec(line)?.[1] ?? '')));
-  };
-  refused = reportedBy('noRestrictedImports');
-  compressed = reportedBy('title=plugin');
-});
-
-describe('imports go down only, and the linter bites', () => {
-  test.each(FORBIDDEN)('%s must not import %s', (file) => expect(refused).toContain(file));
-  test.each(ALLOWED)('%s may import %s', (file) => expect(refused).not.toContain(file));
-});
-
-test.each(FORMS)('the linter takes $code for compressed code: $isCompressed', ({ file, isCompressed }) =>
-  expect(compressed.has(file)).toBe(isCompressed),
+/** For each file, the files and packages that it imports. */
+const imports = new Map(
+  files.map((file) => [
+    file,
+    [...readText(file).matchAll(IMPORT)].map(([, direct, dynamic]) => {
+      const name = direct ?? dynamic ?? '';
+      return name.startsWith('.') ? `${posix.join(posix.dirname(file), name)}.ts` : name;
+    }),
+  ]),
 );
 
-test('no layer is left without a rule', () => {
-  const layers = execFileSync('git', ['ls-files', 'src'], { cwd: root, encoding: 'utf8' })
-    .split('\n')
-    .map((f) => f.split('/')[1])
-    .filter((l): l is string => l !== undefined && !l.endsWith('.ts'));
-  expect([...new Set(layers)].sort()).toEqual([
-    'api',
-    'app',
-    'built-in-engine',
-    'cli',
-    'docker',
-    'domain',
-    'kubernetes',
-    'monitor',
-    'operations',
-    'redis',
-    'stored',
-    'ui',
-  ]);
+const importsWhere = (isWrong: (file: string, imported: string) => boolean): string[] =>
+  [...imports].flatMap(([file, all]) =>
+    all.filter((imported) => isWrong(file, imported)).map((imported) => `${file} imports ${imported}`),
+  );
+
+const topOf = (file: string): string => file.split('/')[1] ?? '';
+
+const FOLDERS = ['core', 'topologies', 'diagnosis', 'compose', 'drills', 'learn'];
+const ORDER = [
+  ...FOLDERS,
+  'on-demand.ts',
+  'features.ts',
+  'protocol-calls.ts',
+  'protocol.ts',
+  'api',
+  'cli',
+  'ui',
+  'extension.ts',
+];
+
+test('src consists of its folders, and each imports only those before it', () => {
+  const tops = new Set(sourceFiles('src').map(topOf));
+  expect([...tops].sort()).toEqual([...ORDER, 'built-in-engine'].sort());
+  const isLater = (file: string, imported: string): boolean =>
+    imported.startsWith('src/') && ORDER.indexOf(topOf(imported)) > ORDER.indexOf(topOf(file));
+  expect(
+    importsWhere((file, imported) => ORDER.includes(topOf(file)) && isLater(file, imported)),
+    'Move what is shared into an earlier folder, or hand it in through src/features.ts',
+  ).toEqual([]);
+});
+
+test.each([
+  ['dockerode', /^src\/(core\/docker|built-in-engine)\//],
+  ['ioredis', /^src\/core\/redis\//],
+  ['vscode', /^src\/(ui\/|extension\.ts)/],
+  ['src/cli/', /^src\/cli\//],
+  ['src/built-in-engine/', /^src\/built-in-engine\//],
+])('%s is imported only by %s', (name, allowed) => {
+  const isIt = (imported: string): boolean =>
+    name.endsWith('/') ? imported.startsWith(name) : imported === name;
+  expect(importsWhere((_, imported) => isIt(imported))).not.toEqual([]);
+  expect(importsWhere((file, imported) => isIt(imported) && !allowed.test(file))).toEqual([]);
+});
+
+test.each([
+  ['src/built-in-engine/', /^src\/(?!built-in-engine\/)/],
+  ['src/core/model/', /^src\/(?!core\/(model|logs|startup)\/)/],
+  ['src/core/docker/', /^src\/core\/(redis|monitor)\//],
+  ['src/core/redis/', /^src\/core\/(docker|monitor)\//],
+])('%s imports nothing of %s', (folder, forbidden) => {
+  expect(importsWhere((file, imported) => file.startsWith(folder) && forbidden.test(imported))).toEqual([]);
+});
+
+describe('no I/O', () => {
+  const doesIo = (name: string): boolean =>
+    ['vscode', 'dockerode', 'ioredis', 'ws', ...builtinModules].includes(name.replace('node:', ''));
+
+  /** The chains of imports from these files to a package that does I/O. */
+  function pathsToIo(starts: readonly string[]): string[] {
+    const chains = new Map(starts.map((file) => [file, file]));
+    for (const [file, chain] of chains)
+      for (const next of imports.get(file) ?? [])
+        if (!chains.has(next)) chains.set(next, `${chain} → ${next}`);
+    return [...chains].filter(([name]) => doesIo(name)).map(([, chain]) => chain);
+  }
+
+  test('it is found through other files', () => {
+    expect(pathsToIo(['src/topologies/failover/promote.ts'])).not.toEqual([]);
+  });
+
+  test.each([
+    ['plans', /\/(plans\/|plan-[\w-]+\.ts|[\w-]+-plan\.ts)/],
+    ['the dashboard', /^(webview-ui\/|src\/protocol\.ts)/],
+    ['the model', /^src\/core\/(model|logs|startup\/shell)\//],
+    ['the rules of the diagnosis', /^src\/diagnosis\/(findings\/\w+|links|discovery\/grouping)\//],
+    ['the checks of Compose files', /^src\/compose\/(read\/|checks\/|edit\/|[\w-]+\.ts)/],
+    ['the judges of programs', /^src\/drills\/programs\/\w+\//],
+    ['pasting and the goals of exercises', /^src\/learn\/(paste|exercises\/goals)\//],
+  ])('in %s', (_, pattern) => {
+    const starts = files.filter((file) => pattern.test(file));
+    expect(starts.length).toBeGreaterThan(10);
+    expect(pathsToIo(starts)).toEqual([]);
+  });
+});
+
+test('a front end changes a topology only through a use case, which locks it and writes the activity', () => {
+  const isBareOperation = (file: string): boolean =>
+    FOLDERS.slice(1).includes(topOf(file)) &&
+    imports.has(file) &&
+    /\b(proveLock|Provisioner)\b/.test(readText(file)) &&
+    !imports.get(file)?.includes('src/core/application.ts');
+  expect(files.filter(isBareOperation)).toContain('src/topologies/start-stop/take-down.ts');
+  expect(
+    importsWhere((file, imported) => /^src\/(ui|cli|api)\//.test(file) && isBareOperation(imported)),
+  ).toEqual([]);
 });

@@ -443,7 +443,7 @@ describe('the rest', () => {
       ({ icon }) => icon ?? [],
     );
     for (const path of [manifest.icon, ...vectors]) {
-      expect(existsSync(new URL(`../../../${path}`, import.meta.url)), path).toBe(true);
+      expect(existsSync(new URL(`../../../../${path}`, import.meta.url)), path).toBe(true);
     }
     for (const path of vectors) {
       expect(readText(path)).toContain('currentColor');

@@ -38,7 +38,7 @@ test.each([
 });
 
 test('every test of a changed feature runs, and all else as in npm test', () => {
-  const paths = ['docs/guide.md', 'src/operations/traffic/new.ts'].flatMap(longTestsOf);
+  const paths = ['docs/guide.md', 'src/topologies/traffic/new.ts'].flatMap(longTestsOf);
   const jobs = withLongTests(readArguments([]), true, paths);
   const traffic = 'test/engine/topologies/traffic/traffic.test.ts';
   expect(

@@ -74,11 +74,18 @@ test('Vitest’s parser, by which npm test chooses its files, finds every file w
 });
 
 /** Folders of test/engine that are no feature, or that have no short test. */
-const WITHOUT_CORE = ['engines', 'machines', 'modules', 'no-harm', 'runner', 'search', 'startup', 'update'];
+const WITHOUT_CORE = [
+  'cli/machines',
+  'core/startup',
+  'core/stored',
+  'project/runner',
+  'project/search',
+  'topologies/modules',
+];
 
 test('npm test runs a test of every feature on real servers', () => {
   const folders = (listed: readonly Listed[]) =>
-    new Set(listed.flatMap(({ file }) => /^test\/engine\/(.+?)\//.exec(file)?.[1] ?? []));
+    new Set(listed.flatMap(({ file }) => /^test\/engine\/([^/]+(?:\/[^/]+)?)\//.exec(file)?.[1] ?? []));
   const withCore = folders(testsOf('core'));
   expect([...folders(tests)].filter((folder) => !withCore.has(folder)).sort()).toEqual(WITHOUT_CORE);
 });

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { createVitest } from 'vitest/node';
 import { selectionFor } from '../../../../scripts/test/selection';
-import { filesToRun } from '../../../scripts/test/test-files.mjs';
+import { filesToRun } from '../../../../scripts/test/test-files.mjs';
 
 const vitest = await createVitest({
   project: ['engine', 'journey'],

@@ -3,8 +3,7 @@ import { Failure } from '../../core/model/failure';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
-import { joinTexts, type Text, text } from '../../core/model/text';
-import { fieldTitle } from './field-titles';
+import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
 import type { NodeChange } from './rolling-restart/restart-plan';
 import type { Values, WantedSetting } from './settings';
 import type { Goal } from './wanted-spec';
@@ -106,4 +105,35 @@ export interface Applied {
   readonly programs: readonly ProgramImpact[];
   /** The name of the backup that was taken before a version change. */
   readonly backup?: string | undefined;
+}
+
+/** As in the wizard, and with the unit that a field's name ends in. */
+const TITLES: ReadonlyMap<string, Text> = new Map([
+  ['appRights', text('Rights of programs')],
+  ['auth', text('Password or users')],
+  ['clients', text('Clients')],
+  ['downAfterMs', text('Down after, in ms')],
+  ['extraConfig', text('Configuration lines')],
+  ['failoverTimeoutMs', text('Failover timeout in ms')],
+  ['firstPort', text('First port')],
+  ['firstSentinelPort', text('First sentinel port')],
+  ['image', text('Image')],
+  ['masterName', text('Master name')],
+  ['masters', text('Shards')],
+  ['maxmemoryMb', text('Memory limit in MB')],
+  ['nodeTimeoutMs', text('Node timeout in ms')],
+  ['parallelSyncs', text('Parallel syncs')],
+  ['persistence', text('Persistence')],
+  ['quorum', text('Quorum')],
+  ['replicas', text('Replicas')],
+  ['replicasPerMaster', text('Replicas per master')],
+  ['sentinels', text('Sentinels')],
+  ['shape', text('Shape')],
+  ['tls', text('TLS')],
+]);
+
+/** A field of a topology: in the editor by its title, and elsewhere by its name in a topology file. */
+function fieldTitle(field: string): Text | string {
+  const title = TITLES.get(field);
+  return title ? inEditor(text('{0}', field), title) : field;
 }

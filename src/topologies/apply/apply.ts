@@ -2,19 +2,22 @@ import type { Application } from '../../core/application';
 import { beginWork } from '../../core/locks/work-lease';
 import { assertPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
+import { ALL_SLOTS, removing, restarting } from '../../core/model/health/effects';
+import { versionOf } from '../../core/model/images/server-version';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import type { OperationContext } from '../../core/model/operation-context';
 import { NEVER } from '../../core/model/operation-context';
-import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
+import type { NodeControl } from '../../core/monitor/roles';
 import { settlePorts } from '../create/published-ports';
 import { loadedTopology } from '../loaded-topology';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
 import { keepTopology } from '../temporary/keep-topology';
-import { applying } from './apply-effects';
+import type { ApplyStep, SizeStep } from './apply-plan';
 import {
   type Applied,
   type ApplyPlan,
@@ -24,14 +27,17 @@ import {
   describeDifference,
 } from './apply-plan';
 import { interruption, planLines, planRemarks } from './describe-plan';
-import { portDifferences } from './differences';
+import { differencesFrom, goalOf, portDifferences } from './differences';
 import { movedTag } from './moved-tag';
 import { effectiveDifferences, overrideRemarks } from './overridden';
+import { concernedDirectives, editedDirectives, planApply } from './plan-apply';
 import { prepareApply } from './prepare-apply';
-import { compareWithServers } from './read-differences';
+import { readRunning } from './read-running';
 import { checkRestart } from './rolling-restart/check-restart';
 import type { RestartCheck } from './rolling-restart/restart-plan';
 import { runApply } from './run-apply';
+import { literalSetting, settingLines, wantedValue } from './settings';
+import { trySettings } from './try-settings';
 import type { ApplyRequest } from './wanted-spec';
 
 /** A plan whose settings and version were tried on temporary servers. */
@@ -226,6 +232,57 @@ export const readDifferences = async (
   topology: TopologySnapshot,
   request: ApplyRequest,
 ): Promise<Difference[]> => [
-  ...(await compareWithServers(monitor, topology.id, request, { signal: NEVER, step: () => {} })),
+  ...(await compareWithServers(monitor, topology.id, request)),
   ...portDifferences(topology, request),
 ];
+
+/**
+ * The differences that a plan would have, including those that cannot be applied. Nodes that do not respond are judged by
+ * the topology's spec.
+ * @throws Failure, Cancelled
+ */
+async function compareWithServers(
+  monitor: NodeControl,
+  topologyId: string,
+  request: ApplyRequest,
+): Promise<readonly Difference[]> {
+  const topology = await monitor.query(topologyId, { retry: true });
+  const goal = goalOf(topology, request);
+  const [facts] = topology.nodes.flatMap(({ answer }) => (answer.kind === 'data' ? [answer.server] : []));
+  const server = facts && versionOf(facts);
+  if (!server || topology.spec?.shape !== goal.wanted.shape || topology.state !== 'complete')
+    return differencesFrom(topology, goal);
+  // A directive that the user has edited is a difference already,
+  // so it is not tried on a server: the present image may not even know it.
+  const edited = editedDirectives(topology, goal);
+  const directives = concernedDirectives(topology, goal).filter((name) => !edited.includes(name));
+  const lines = settingLines(goal.current, server, directives);
+  const literal = directives.map((name) => literalSetting(name, lines));
+  const running = await readRunning(monitor, topology, literal);
+  // Starting a server takes a second, so that is only done if a value may just be spelled differently.
+  if (
+    literal.every((setting) =>
+      running.data.every(({ values }) => values.get(setting.name) === wantedValue(setting)),
+    )
+  )
+    return planApply(running, goal, literal).differences;
+  const operation = { signal: NEVER, step: () => {} };
+  const settings = await trySettings(monitor, topology, goal.current, directives, operation);
+  return planApply(await readRunning(monitor, topology, settings), goal, settings).differences;
+}
+
+/** Nodes that are added show no symptoms until they have joined, which is an activity of its own. */
+function applying(topology: TopologySnapshot, steps: readonly (ApplyStep | SizeStep)[]): Effects {
+  const has = (wanted: ApplyStep['kind'] | SizeStep['kind']): boolean =>
+    steps.some(({ kind }) => kind === wanted);
+  const leavers = steps.flatMap((step) => (step.kind === 'remove' ? step.nodes.map(({ id }) => id) : []));
+  return {
+    ...(leavers.length > 0 && removing(topology, leavers)),
+    ...(has('restart') &&
+      restarting(
+        topology,
+        topology.nodes.map(({ id }) => id),
+      )),
+    ...(has('moveSlots') && { slots: ALL_SLOTS }),
+  };
+}

@@ -4,6 +4,7 @@ import { LockLost, NEVER, type OperationContext } from '../../core/model/operati
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
+import { WRITTEN_MS } from '../backup/snapshots/consistent-save';
 import { infoOf } from '../compare-data/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
 import { readMemory } from '../nodes/read-memory';
@@ -13,9 +14,6 @@ import { AVOID_MEMORY_LOSS, isTighter, memoryLoss, type Values } from './setting
 
 /** A node did not take a setting, and all nodes have their previous values again. */
 export class SettingsRestored extends Failure {}
-
-/** Writing several gigabytes to a slow disk takes a while. In ms. */
-const WRITTEN_MS = 900_000;
 
 const REWRITE = ['CONFIG', 'REWRITE'];
 

@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { configWords } from '../../core/model/quoting';
 import { type Text, text } from '../../core/model/text';
+import { distinctBy } from '../../core/model/util/group-by';
 import { directivesIn } from '../../core/startup/configuration';
 import { sum } from '../compare-data/keyspace';
 import { type DataFile, inspectFile, readText } from './data-file';
@@ -50,17 +51,16 @@ export async function findData(paths: readonly string[]): Promise<FoundData> {
 
 /** Sources of the same name are told apart by their folders. */
 function together(all: readonly FoundData[]): FoundData {
-  const sources = [...new Map(all.flatMap((one) => one.sources).map((one) => [one.path, one])).values()];
+  const found = all.flatMap((one) => one.sources);
+  const sources = distinctBy(found, ({ path }) => path);
   const isAmbiguous = ({ name }: DataSource) => sources.filter((other) => other.name === name).length > 1;
-  const remarks = all
-    .flatMap((one) => one.remarks)
-    .map((remark) => [JSON.stringify(remark), remark] as const);
+  const remarks = all.flatMap((one) => one.remarks);
   return {
     sources: sources.map((one) =>
       isAmbiguous(one) ? { ...one, name: `${basename(dirname(one.path))}/${one.name}` } : one,
     ),
     isGuess: all.some(({ isGuess }) => isGuess),
-    remarks: [...new Map(remarks).values()],
+    remarks: distinctBy(remarks, (remark) => JSON.stringify(remark)),
   };
 }
 

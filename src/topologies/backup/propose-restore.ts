@@ -5,7 +5,8 @@ import { Failure } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { observedRole } from '../../core/model/topology';
+import { keysOf, mastersOf } from '../../core/model/topology';
+import { sum } from '../compare-data/keyspace';
 import { proposeCreation } from '../create/propose-creation';
 import { queryTopology } from '../find-topologies';
 import type { Proposal, Question } from '../proposal';
@@ -85,12 +86,11 @@ export async function proposeRestoreAsNew(
 /** What to confirm before a topology's data is replaced. @param source says what replaces it */
 async function replacementQuestion(
   { monitor, features }: Application,
-  { name, nodes }: TopologySnapshot,
+  topology: TopologySnapshot,
   source: Text,
 ): Promise<Question> {
-  const keys = nodes
-    .filter((node) => observedRole(node) === 'master')
-    .reduce((sum, { answer }) => sum + (answer.kind === 'data' ? answer.server.keys : 0), 0);
+  const { name, nodes } = topology;
+  const keys = sum(mastersOf(topology).map(keysOf));
   const programs = await features.programNames(
     monitor,
     nodes.filter(({ answer }) => answer.kind === 'data'),

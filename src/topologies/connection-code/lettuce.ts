@@ -9,6 +9,7 @@ import {
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
 import { failoverComments, failoverOptions, handlerComment, hasFailover } from './failover-options';
+import { separated } from './java';
 import { LETTUCE, LETTUCE_ERRORS, lettuceReconnect } from './libraries/java-libraries';
 
 const hostAndPort = ({ host, port }: Address) => `HostAndPort.of(${doubleQuoted(host)}, ${port})`;
@@ -85,10 +86,7 @@ function uri(info: ConnectionInfo): string[] {
     case 'cluster':
       return [
         'List<RedisURI> uris = List.of(',
-        ...indented(
-          4,
-          info.nodes.map((a, i) => `${one(a)}${i === info.nodes.length - 1 ? '' : ','}`),
-        ),
+        ...indented(4, separated(info.nodes.map((a) => one(a)))),
         ');',
       ];
     case 'sentinel': {
@@ -129,12 +127,11 @@ function uri(info: ConnectionInfo): string[] {
 function resolver({ natMap }: ConnectionInfo): string[] {
   if (natMap.length === 0) return [];
   const entries = natMap.map(
-    ({ inside, outside }, i) =>
-      `Map.entry(${hostAndPort(inside)}, ${hostAndPort(outside)})${i === natMap.length - 1 ? '' : ','}`,
+    ({ inside, outside }) => `Map.entry(${hostAndPort(inside)}, ${hostAndPort(outside)})`,
   );
   return [
     'Map<HostAndPort, HostAndPort> reachedAt = Map.ofEntries(',
-    ...indented(4, entries),
+    ...indented(4, separated(entries)),
     ');',
     'ClientResources resources = ClientResources.builder()',
     '    .socketAddressResolver(MappingSocketAddressResolver.create(',

@@ -4,6 +4,8 @@ import { type SharedPorts, SPARE_PORTS } from '../../core/model/config/shared-ne
 import { Failure } from '../../core/model/failure';
 import { dataNodeCount, type Shape, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
+import { scaled } from '../../core/time-limits';
+import { rest } from '../../core/wait';
 import type { PlannedNode } from './plan-topology';
 
 /** The highest port a server can use. A cluster node also listens on its port + 10000. */
@@ -101,4 +103,29 @@ async function freeRun(
       remedies: ['choosePorts'],
     },
   );
+}
+
+/** Lima looks at its ports every three seconds. ms */
+const RELEASED_WITHIN_MS = 5000;
+
+/**
+ * Removes containers whose ports are about to be used again, and waits until those are free. An engine in a virtual
+ * machine closes a port some time after its container has gone. A port that stays in use is no failure here: whoever
+ * needs it next reports it, or takes another.
+ * @param isNeededAgain whether a port is worth the wait
+ * @throws Failure, Cancelled
+ */
+export async function releasePorts(
+  engine: Engine,
+  remove: () => Promise<unknown>,
+  signal: AbortSignal,
+  isNeededAgain: (port: number) => boolean = () => true,
+): Promise<void> {
+  const before = engine.local ? [...(await takenPorts(engine, signal))].filter(isNeededAgain) : [];
+  await remove();
+  if (before.length === 0) return;
+  const kept = await takenPorts(engine, signal);
+  const end = performance.now() + scaled(RELEASED_WITHIN_MS);
+  for (const port of before.filter((one) => !kept.has(one)))
+    while (performance.now() < end && !(await isHostPortFree(port))) await rest(100, signal);
 }

@@ -1,14 +1,11 @@
 import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
-import { nodeCount, type Spec } from '../../core/model/spec';
+import type { ClusterSpec } from '../../core/model/spec';
+import { nodeCount } from '../../core/model/spec';
 
 /** A member of a cluster that is about to be created. */
-export interface PlannedClusterNode {
-  readonly id: string;
-  readonly address: string;
-  readonly port: number;
+export interface PlannedClusterNode extends Pick<NodesConfLine, 'id' | 'address' | 'port' | 'shardId'> {
   readonly shard: number;
-  readonly shardId: string;
   readonly role: 'master' | 'replica';
   /** The slots of its shard. */
   readonly slots: SlotRange;
@@ -88,8 +85,6 @@ export function nodesConfText(
   return `${written.join('\n')}\nvars currentEpoch ${epoch} lastVoteEpoch 0\n`;
 }
 
-type Cluster = Extract<Spec, { readonly shape: 'cluster' }>;
-
 /** With more masters than this, taking over one after another would take longer than it saves. */
 const MAX_TAKING_OVER = 8;
 
@@ -108,7 +103,7 @@ export const mastersTakeOver = (masters: number): boolean => masters <= MAX_TAKI
  * some nodes never answered us. It is doubled for TLS: links must be up within half of it, which is short for
  * handshakes between all nodes on a busy machine.
  */
-function nodeTimeoutMs(spec: Cluster): number {
+function nodeTimeoutMs(spec: ClusterSpec): number {
   const nodes = nodeCount(spec);
   return Math.max(300, nodes * 25, Math.round(1.3 * nodes ** 2)) * (spec.tls ? 2 : 1);
 }
@@ -117,13 +112,13 @@ function nodeTimeoutMs(spec: Cluster): number {
  * Configuration lines for the time while the cluster is being formed. With such a short timeout, replicas would start
  * elections for masters that have not even started, so failover is off.
  */
-export const formingLines = (spec: Cluster): string[] => [
+export const formingLines = (spec: ClusterSpec): string[] => [
   `cluster-node-timeout ${nodeTimeoutMs(spec)}`,
   'cluster-replica-no-failover yes',
 ];
 
 /** Applies the settings the spec asks for once the cluster is formed. */
-export const formedCommands = (spec: Cluster): string[][] => [
+export const formedCommands = (spec: ClusterSpec): string[][] => [
   ['CONFIG', 'SET', 'cluster-node-timeout', String(spec.nodeTimeoutMs)],
   ['CONFIG', 'SET', 'cluster-replica-no-failover', noFailoverWanted(spec.extraConfig) ?? 'no'],
   ['CONFIG', 'REWRITE'],

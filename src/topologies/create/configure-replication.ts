@@ -114,7 +114,7 @@ export class ServerEnded extends Failure {}
 
 /**
  * Waits until a node's server answers PING.
- * @throws Failure with the node and its last error, immediately if the server has exited
+ * @throws Failure with the node and its last error; ServerEnded immediately if the server has exited
  */
 export async function waitForServer(node: NodeHandle, signal: AbortSignal, timeoutMs = UP_MS): Promise<void> {
   await waitUntil(
@@ -128,22 +128,15 @@ export async function waitForServer(node: NodeHandle, signal: AbortSignal, timeo
         const passing =
           [NoRoute, NoReply, NotRedis].some((kind) => error instanceof kind) || isLoading(error);
         if (!passing) throw error;
-        await throwIfEnded(node);
-        return new NotYet(`${node.name}: ${errorMessage(error)}`);
+        const why = await node.postMortem();
+        if (why === undefined) return new NotYet(`${node.name}: ${errorMessage(error)}`);
+        throw new ServerEnded(text('{0}: its server exited', node.name), {
+          why,
+          next: why === WAS_KILLED ? undefined : text('Check the options and the extra configuration lines.'),
+          remedies: ['showLog'],
+        });
       }
     },
     { signal, timeoutMs, everyMs: 15 },
   );
-}
-
-/** Stops waiting for a server that has exited. @throws ServerEnded with its last output */
-async function throwIfEnded(node: NodeHandle): Promise<void> {
-  const why = await node.postMortem();
-  if (why !== undefined) {
-    throw new ServerEnded(text('{0}: its server exited', node.name), {
-      why,
-      next: why === WAS_KILLED ? undefined : text('Check the options and the extra configuration lines.'),
-      remedies: ['showLog'],
-    });
-  }
 }

@@ -3,7 +3,7 @@ import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
-import type { ClusterSpec, Spec } from '../../core/model/spec';
+import type { Spec } from '../../core/model/spec';
 import type { NodeHandle } from '../nodes/node-handle';
 import { configureReplication, ServerEnded, waitForServer } from './configure-replication';
 import { configureSentinels } from './configure-sentinels';
@@ -37,25 +37,15 @@ export async function configureServers(
       return configureSentinels(nodes, spec, sentinelLogin, operation);
     }
     case 'cluster':
-      return formClusterEitherWay(engine, nodes, spec, operation, log);
-  }
-}
-
-/** Forms the cluster from prepared nodes.conf files, or by commands where a server rejects them. */
-async function formClusterEitherWay(
-  engine: Engine,
-  nodes: readonly NodeHandle[],
-  spec: ClusterSpec,
-  operation: OperationContext,
-  log: Log,
-): Promise<void> {
-  try {
-    await formCluster(nodes, spec, operation);
-  } catch (error) {
-    // A server rejects the file in various ways, up to crashing. If it exited for another reason, it will do so again.
-    if (!(error instanceof ServerEnded)) throw error;
-    log.warn(`${error.message}: forming the cluster by commands`);
-    await formWithClusterMeet(engine, nodes, spec, operation);
-    await formCluster(nodes, spec, operation);
+      // From prepared nodes.conf files, or by commands where a server rejects them.
+      try {
+        await formCluster(nodes, spec, operation);
+      } catch (error) {
+        // A server rejects the file in various ways, up to crashing. If it exited for another reason, it will do so again.
+        if (!(error instanceof ServerEnded)) throw error;
+        log.warn(`${error.message}: forming the cluster by commands`);
+        await formWithClusterMeet(engine, nodes, spec, operation);
+        await formCluster(nodes, spec, operation);
+      }
   }
 }

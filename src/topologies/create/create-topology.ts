@@ -41,24 +41,21 @@ import { removeByLabel } from '../removal/remove-topology';
 import {
   assertTls,
   fetchImage,
-  SERVER_GID,
-  SERVER_UID,
+  PRIVATE_FILE,
   serverStartOf,
   serverVersionOf,
 } from '../servers/inspect-image';
 import { newAuthority, reachedAt } from '../tls/authority';
 import { checkTopology } from '../verify/verify-topology';
 import { checkNetwork } from './check-network';
-import { sharedPorts } from './choose-ports';
+import { releasePorts, sharedPorts } from './choose-ports';
 import { ServerEnded, waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
 import { launchNodes } from './launch-nodes';
 import { firstOnEachMachine } from './placement';
 import { type Plan, planTopology } from './plan-topology';
 import { rejectedLine } from './rejected-line';
-import { releasePorts } from './release-ports';
-import { admitAfterSeed, lockedPlan } from './seed-lockout';
-import { canLockOut } from './seed-lockout-rules';
+import { admitAfterSeed, canLockOut, lockedPlan } from './seed-lockout';
 
 /** How long the readiness checks may take to pass once the nodes are connected, in ms. */
 export const PROOF_MS = 20_000;
@@ -79,7 +76,7 @@ class NotReached extends Error {
   }
 }
 
-interface CreationOptions {
+export interface CreationOptions {
   /** Identifies the topology file it is created from, if any. */
   readonly file?: string | undefined;
   /** The new topology's id. */
@@ -303,11 +300,7 @@ async function prepare(
   const network = { name: spec.name, labels: writeTopologyLabels(labels), encrypted };
   const [address, server] = await allOrFirstError([
     sharesNetwork(spec)
-      ? createPlainNetwork(engine, network).then(
-          () =>
-            (_node: number): string =>
-              HOST_NAME,
-        )
+      ? createPlainNetwork(engine, network).then(() => () => HOST_NAME)
       : createTopologyNetwork(engine, network, operation.signal).then(({ subnet, gateway }) =>
           hostAddresses(subnet, gateway),
         ),
@@ -384,7 +377,7 @@ export async function markComplete(
   engine: Engine,
   containers: readonly Pick<ContainerFacts, 'id' | 'machine'>[],
 ): Promise<void> {
-  const mark = { path: COMPLETE_MARK, content: 'proven\n', mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
+  const mark = { path: COMPLETE_MARK, content: 'proven\n', ...PRIVATE_FILE };
   for (const { id } of firstOnEachMachine(containers)) await putFiles(engine, id, DATA_DIR, [mark]);
 }
 

@@ -15,7 +15,7 @@ import { timeLimits } from '../../core/time-limits';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
 import { refreshTimeSeriesOn } from '../nodes/refresh-time-series';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { SERVER_GID, SERVER_UID } from '../servers/inspect-image';
+import { PRIVATE_FILE } from '../servers/inspect-image';
 import { allotSlots, formedCommands, mastersTakeOver } from './cluster-config';
 import { linkUp, ServerEnded, waitForServer } from './configure-replication';
 
@@ -35,30 +35,24 @@ export async function formCluster(
   spec: ClusterSpec,
   operation: OperationContext,
 ): Promise<void> {
-  await form(nodes, spec, operation).catch((error: unknown) => {
+  try {
+    await Promise.all(nodes.map((m) => waitForServer(m, operation.signal, patienceMs(nodes.length))));
+    let epoch = 0;
+    const timeoutMs = patienceMs(nodes.length);
+    const masters = nodes.filter((m) => m.role === 'master');
+    const someTakeOver = masters.length < nodes.length && mastersTakeOver(masters.length);
+    if (someTakeOver) await acquaintance(nodes, operation.signal);
+    for (const node of masters) {
+      epoch = await takeOver(node, epoch, timeoutMs, operation.signal);
+    }
+    await agreement(nodes, operation.signal);
+    await Promise.all(nodes.filter((m) => m.role === 'replica').map((m) => linkUp(m, operation.signal)));
+    await announceReplicas(nodes, operation.signal);
+    await Promise.all(nodes.map((m) => settle(m, spec)));
+    await Promise.all(nodes.map((m) => refreshTimeSeriesOn(m.connection)));
+  } catch (error) {
     throw withNeighbourAdvice(error, nodes.length);
-  });
-}
-
-async function form(
-  nodes: readonly NodeHandle[],
-  spec: ClusterSpec,
-  operation: OperationContext,
-): Promise<void> {
-  await Promise.all(nodes.map((m) => waitForServer(m, operation.signal, patienceMs(nodes.length))));
-  let epoch = 0;
-  const timeoutMs = patienceMs(nodes.length);
-  const masters = nodes.filter((m) => m.role === 'master');
-  const someTakeOver = masters.length < nodes.length && mastersTakeOver(masters.length);
-  if (someTakeOver) await acquaintance(nodes, operation.signal);
-  for (const node of masters) {
-    epoch = await takeOver(node, epoch, timeoutMs, operation.signal);
   }
-  await agreement(nodes, operation.signal);
-  await Promise.all(nodes.filter((m) => m.role === 'replica').map((m) => linkUp(m, operation.signal)));
-  await announceReplicas(nodes, operation.signal);
-  await Promise.all(nodes.map((m) => settle(m, spec)));
-  await Promise.all(nodes.map((m) => refreshTimeSeriesOn(m.connection)));
 }
 
 const OFFSET_CHANNEL = 'redis-topology-lab:offset';
@@ -224,7 +218,7 @@ const all = ([first, last]: SlotRange) =>
 
 async function startEmpty(engine: Engine, node: NodeHandle, signal: AbortSignal): Promise<void> {
   await stopContainer(engine, node.containerId, { timeoutSeconds: 5 }, signal);
-  const empty = { path: 'nodes.conf', content: '', mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
+  const empty = { path: 'nodes.conf', content: '', ...PRIVATE_FILE };
   await putFiles(engine, node.containerId, DATA_DIR, [empty], { signal });
   await startContainer(engine, node.containerId, signal);
 }
@@ -263,10 +257,5 @@ export function withNeighbourAdvice(error: unknown, nodes: number): unknown {
     'Use fewer nodes. If the engine runs on Linux, you can also raise its neighbor limit: sysctl -w net.ipv4.neigh.default.gc_thresh3={0}',
     4 * needed,
   );
-  return new Failure(error.what, {
-    ...(error.why === undefined ? {} : { why: error.why }),
-    next,
-    remedies: error.remedies,
-    cause: error.cause,
-  });
+  return new Failure(error.what, { why: error.why, next, remedies: error.remedies, cause: error.cause });
 }

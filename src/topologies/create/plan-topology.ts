@@ -15,19 +15,8 @@ interface PlannedFile {
   readonly content: string;
 }
 
-export interface PlannedNode {
-  /** Unique within the topology: `orders-7000`, `sentinel-1`. */
-  readonly name: string;
-  readonly container: string;
+export interface PlannedNode extends AddressedNode {
   readonly volume: string;
-  readonly role: IntendedRole;
-  readonly index: number;
-  readonly shard: number | undefined;
-  /** The same inside the container and on the host. */
-  readonly port: number;
-  readonly address: string;
-  /** The machine that it is created on, if the engine is a Swarm. */
-  readonly machine?: string | undefined;
   /** The slots it serves once the topology is created; only for masters of a cluster. */
   readonly slots: SlotRange | undefined;
   /** Cluster node id (40 hex digits) that it starts with. */
@@ -46,11 +35,13 @@ export interface Plan {
 
 /** A node as far as the spec alone determines it. */
 interface NodeSpec {
+  /** Unique within the topology: `orders-7000`, `sentinel-1`. */
   readonly name: string;
   readonly container: string;
   readonly role: IntendedRole;
   readonly index: number;
   readonly shard: number | undefined;
+  /** The same inside the container and on the host. */
   readonly port: number;
 }
 

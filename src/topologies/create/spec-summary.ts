@@ -5,6 +5,7 @@ import { formatDuration } from '../../core/model/format';
 import { versionInTag } from '../../core/model/images/version-in-tag';
 import { majorityOf } from '../../core/model/sizes';
 import type { AbsentMachine } from '../../core/model/snapshot';
+import type { ReplicationSpec, SentinelSpec } from '../../core/model/spec';
 import {
   type AppRights,
   type ClusterSpec,
@@ -16,6 +17,7 @@ import {
   USUAL_RIGHTS,
 } from '../../core/model/spec';
 import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
+import { groupBy } from '../../core/model/util/group-by';
 import { specProblems } from '../../core/model/validate-spec';
 import { placeNodes } from './placement';
 import { nodeSpecs } from './plan-topology';
@@ -39,11 +41,9 @@ export function summaryParts(spec: Spec): Text[] {
   return parts;
 }
 
-/** Where the clients run. */
 export const describeClients = ({ clients }: Pick<ClusterSpec, 'clients'>): Text =>
   clients === 'host' ? text('clients on this machine') : text('clients in containers');
 
-/** How clients log in. */
 export function describeAuth({ auth, appRights = USUAL_RIGHTS }: Spec): Text {
   switch (auth) {
     case 'none':
@@ -123,14 +123,9 @@ export function exposureWarnings({ auth, shape, image }: Spec, publishOn: string
 
 /** The number of nodes per role, with the same fields as the spec of each shape. */
 export type TopologySize =
-  | { readonly shape: 'replication'; readonly replicas: number }
-  | {
-      readonly shape: 'sentinel';
-      readonly replicas: number;
-      readonly sentinels: number;
-      readonly quorum: number;
-    }
-  | { readonly shape: 'cluster'; readonly masters: number; readonly replicasPerMaster: number };
+  | Pick<ReplicationSpec, 'shape' | 'replicas'>
+  | Pick<SentinelSpec, 'shape' | 'replicas' | 'sentinels' | 'quorum'>
+  | Pick<ClusterSpec, 'shape' | 'masters' | 'replicasPerMaster'>;
 
 const replication = (replicas: number): TopologySize => ({ shape: 'replication', replicas });
 
@@ -218,18 +213,12 @@ export function describePlacement(
   absent: readonly AbsentMachine[] = [],
 ): Text[] {
   const nodes = placeNodes(nodeSpecs(spec), machines);
-  const alike = new Map<string, { readonly what: Text; readonly machines: string[] }>();
-  for (const machine of machines) {
-    const roles = nodes.flatMap((node) => (node.machine === machine ? [node.role] : []));
-    const what = describeRoles(roles);
-    const group = alike.get(render(what));
-    if (group) group.machines.push(machine);
-    else alike.set(render(what), { what, machines: [machine] });
-  }
-  const placed = [...alike.values()].map(({ what, machines: [first = '', ...others] }) =>
+  const rolesOn = (machine: string): Text =>
+    describeRoles(nodes.flatMap((node) => (node.machine === machine ? [node.role] : [])));
+  const placed = groupBy(machines, (machine) => render(rolesOn(machine))).map(([first, ...others]) =>
     others.length === 0
-      ? text('{0}: {1}', first, what)
-      : text('{0}: {1} each', nameList([first, ...others]), what),
+      ? text('{0}: {1}', first, rolesOn(first))
+      : text('{0}: {1} each', nameList([first, ...others]), rolesOn(first)),
   );
   return [...placed, ...absent.map(describeAbsence)];
 }

@@ -25,6 +25,9 @@ export const READ_CERTIFICATES: readonly string[] = [
   `/data/${NODE_CERTIFICATE}`,
 ];
 
+/** An index that gives a node no copy of the authority's key. */
+export const NO_INDEX = -1;
+
 /**
  * The files a node needs to identify itself and to verify others. Paths are relative to its data directory.
  * @throws Error without an issuer: a node with TLS does not start without a certificate

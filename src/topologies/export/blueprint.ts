@@ -6,6 +6,7 @@ import type { BundledModules } from '../../core/model/observed/evidence';
 import { configWord } from '../../core/model/quoting';
 import type { SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { SentinelSpec } from '../../core/model/spec';
 import { type AppRights, holderName, type Spec, sharesNetwork, USUAL_RIGHTS } from '../../core/model/spec';
 import { containerOf, ownSlots, topologyStructure } from '../../core/model/topology';
 import { freeName } from '../../core/model/validate-spec';
@@ -56,13 +57,9 @@ export interface Blueprint {
   readonly sentinel: SentinelSettings;
 }
 
-export interface SentinelSettings {
-  readonly masterName: string;
-  readonly quorum: number;
-  readonly downAfterMs: number;
-  readonly failoverTimeoutMs: number;
-  readonly parallelSyncs: number;
-}
+export type SentinelSettings = Required<
+  Pick<SentinelSpec, 'masterName' | 'quorum' | 'downAfterMs' | 'failoverTimeoutMs' | 'parallelSyncs'>
+>;
 
 /** What a snapshot does not tell about a topology. */
 interface Beside
@@ -273,19 +270,13 @@ export interface ExportedFile {
   readonly mode: number;
 }
 
-/** The network of an exported topology. It differs from that of the original, which may still exist. */
-interface OwnSubnet {
-  /** Such as 10.93.17.0/24. */
-  readonly subnet: string;
-  /** The address of the node with this index, from 0. There is room for 240. */
-  address(index: number): string;
-}
-
 /**
  * Derives a private network from the topology's name alone, so that repeated exports agree. Networks are in
- * 10.64.0.0/10, away from 172.16.0.0/12 and 192.168.0.0/16, from which Docker allocates its own.
+ * 10.64.0.0/10, away from 172.16.0.0/12 and 192.168.0.0/16, from which Docker allocates its own. It differs from the
+ * network of the original, which may still exist.
+ * @returns `address` takes the index of a node, from 0. There is room for 240
  */
-function ownSubnet(name: string): OwnSubnet {
+function ownSubnet(name: string): { subnet: string; address(index: number): string } {
   let hash = 0;
   for (const char of name) hash = (hash * 31 + (char.codePointAt(0) ?? 0)) >>> 0;
   const prefix = `10.${64 + (hash % 64)}.${(hash >>> 8) % 256}`;

@@ -6,7 +6,7 @@ import { type Issuer, passwordForSentinels, type Secrets } from '../../core/mode
 import type { UserPasswords } from '../../core/model/spec';
 import { busSettingCommand } from '../create/cluster-bus';
 import { passwordLines } from '../create/server-config';
-import { tlsFiles } from '../create/tls';
+import { NO_INDEX, tlsFiles } from '../create/tls';
 import {
   type Blueprint,
   type BlueprintNode,
@@ -211,9 +211,6 @@ const tlsFolder = ({ name }: BlueprintNode): string => `tls/${name}`;
 
 /** The authority's certificate, for clients. */
 const FOR_CLIENTS = 'tls/ca.crt';
-
-/** The index that makes `tlsFiles` leave out the authority's key. */
-const NO_INDEX = -1;
 
 /**
  * New certificates for the exported topology; the original's keys never leave it. The new authority's key is not saved

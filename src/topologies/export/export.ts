@@ -10,7 +10,6 @@ import { text } from '../../core/model/text';
 import { containerOf, topologyStructure } from '../../core/model/topology';
 import { freeName } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { runningSpec } from '../apply/running-spec';
 import { freePortsFor, highestPort } from '../create/choose-ports';
 import { specOfUnused } from '../rebuild/unused-remains';
 import { serverStartOf, serverVersionOf } from '../servers/inspect-image';
@@ -26,6 +25,7 @@ import {
 import { composeFiles } from './compose';
 import { intendedSpec } from './current-spec';
 import type { ExportedSpec } from './running-settings';
+import { runningSpec } from './running-settings';
 
 /** A folder for Docker Compose, or a shell script. */
 export type ExportForm = 'compose' | 'script';

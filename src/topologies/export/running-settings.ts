@@ -1,4 +1,5 @@
 /** Carries what CONFIG SET has changed on a topology's servers into its spec. */
+
 import { sets } from '../../core/model/config/directives';
 import { KNOWN_SETTINGS } from '../../core/model/config/known-settings';
 import {
@@ -6,10 +7,16 @@ import {
   isIdentitySetting,
   type ServerSettings,
 } from '../../core/model/config/server-settings';
+import { Cancelled, errorMessage } from '../../core/model/failure';
 import { configWord } from '../../core/model/quoting';
+import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { specProblems } from '../../core/model/validate-spec';
+import type { NodeControl } from '../../core/monitor/roles';
+import { readSettings } from '../nodes/server-settings';
+import { settleAll } from '../nodes/wait';
+import { describedSettings } from '../servers/hand-made';
 
 export interface ExportedSpec {
   readonly spec: Spec;
@@ -24,7 +31,7 @@ const ANNOUNCING = ['cluster-announce-hostname', 'cluster-preferred-endpoint-typ
  * @param fresh the settings of a server that was just started from the spec
  * @param running those of the data nodes that respond
  */
-export function withRunningSettings(
+function withRunningSettings(
   original: Spec,
   fresh: ServerSettings,
   running: readonly ServerSettings[],
@@ -85,4 +92,43 @@ function linesFor(name: string, value: string): string[] {
   if (name === 'client-output-buffer-limit') return groups(/[a-z]+( \d+){3}/g);
   const isList = value !== '' && KNOWN_SETTINGS.get(name)?.counts.some((count) => count > 1);
   return [`${name} ${isList ? value : configWord(value)}`];
+}
+
+/**
+ * A spec with the settings that CONFIG SET has changed on all data nodes that respond. If they cannot be read, it stays as
+ * it is, with a remark.
+ * @throws Cancelled
+ */
+export async function runningSpec(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  spec: Spec,
+  signal: AbortSignal,
+): Promise<ExportedSpec> {
+  const unread = (why: Text | string): ExportedSpec => ({
+    spec,
+    remarks: [
+      text('Settings that were changed on the servers of {0} are not included: {1}', topology.name, why),
+    ],
+  });
+  const nodes = topology.nodes.filter(({ answer }) => answer.kind === 'data');
+  const [first] = nodes;
+  if (!topology.spec) return unread(text('it was created elsewhere'));
+  // Its nodes may still have the settings for forming it.
+  if (topology.state !== 'complete') return unread(text('it is not complete'));
+  if (!first) return unread(text('no data node is responding'));
+  // Operations change settings for a while.
+  if (topology.activities?.some(({ endedAt }) => endedAt === undefined))
+    return unread(text('an operation is running'));
+  try {
+    const running = await settleAll(
+      nodes.map(async ({ id }) => readSettings(await monitor.connectionTo(id))),
+    );
+    if (running.some(({ config }) => !config)) return unread(text('a node refuses CONFIG GET'));
+    const fresh = await describedSettings(monitor, topology, spec, first, signal, { withLogLevel: true });
+    return withRunningSettings(spec, fresh, running);
+  } catch (error) {
+    if (error instanceof Cancelled) throw error;
+    return unread(errorMessage(error));
+  }
 }

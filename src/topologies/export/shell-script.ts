@@ -205,10 +205,6 @@ function addSlots(server: ServerVersion, slots: readonly SlotRange[]): string {
     : `CLUSTER ADDSLOTS ${slots.map(([a, b]) => `$(seq ${a} ${b})`).join(' ')}`;
 }
 
-/** TLS options for redis-cli inside a node's container, with a trailing space if there are any. */
-const tlsOptions = ({ tls }: Pick<Blueprint, 'tls'>): string =>
-  tls ? `--tls --cacert /data/${CA_CERTIFICATE} ` : '';
-
 const folderOf = (blueprint: Blueprint) => `${blueprint.name}-tls`;
 
 const NEW_KEY = 'openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes';
@@ -276,7 +272,8 @@ function passwordFromEnvironment({ appRights, shape }: Blueprint, comment: Scrip
 /** Runs a redis-cli command in a node's container. Without users, sentinels answer questions without a login. */
 function cli({ name, port, role }: BlueprintNode, command: string, { appRights, tls }: Blueprint): string {
   const auth = role === 'sentinel' && !appRights ? '' : '-e REDISCLI_AUTH ';
-  return `docker exec ${auth}${name} redis-cli ${tlsOptions({ tls })}${appRights ? '--user admin ' : ''}-p ${port} ${command}`;
+  const tlsOptions = tls ? `--tls --cacert /data/${CA_CERTIFICATE} ` : '';
+  return `docker exec ${auth}${name} redis-cli ${tlsOptions}${appRights ? '--user admin ' : ''}-p ${port} ${command}`;
 }
 
 /** The configuration lines of a node that contain the password, to be filled in by the shell. */

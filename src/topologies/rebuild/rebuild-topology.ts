@@ -1,10 +1,13 @@
+import { X509Certificate } from 'node:crypto';
 import { holderIn } from '../../core/docker/containers/container-row';
 import { listTopologyContainers, removeContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
+import { readFile } from '../../core/docker/files/files';
 import { listLocalImages } from '../../core/docker/images/images';
 import { openVolume } from '../../core/docker/volumes/volume-access';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
-import { Failure } from '../../core/model/failure';
+import { DATA_DIR } from '../../core/model/config/node-paths';
+import { Failure, failureSentence } from '../../core/model/failure';
 import { NEWEST_REDIS } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -17,9 +20,10 @@ import { readNodeVolume } from '../../core/stored/node-volumes';
 import { recoverLabels, specFromFiles } from '../../core/stored/recover-labels';
 import { markComplete } from '../create/create-topology';
 import { nodeSpecs } from '../create/plan-topology';
+import { NODE_CERTIFICATE } from '../create/tls';
 import { fetchImage } from '../servers/inspect-image';
+import { issueCertificate } from '../tls/topology-certificates';
 import { imageFor, imageForData, knownImages } from './choose-image';
-import { coverAddresses } from './cover-addresses';
 import { createAgain } from './create-again';
 import { type LeftNode, readLeftNode, setSyncSnapshotAside } from './left-nodes';
 import {
@@ -165,4 +169,32 @@ async function markAll(monitor: NodeControl, id: string): Promise<void> {
   if (state === 'complete') return;
   await markComplete(await monitor.connect(), nodes.map(containerOf));
   await monitor.relist();
+}
+
+/**
+ * Issues certificates to the stopped nodes whose addresses have changed. If that is impossible, the data should come back
+ * all the same: a finding then names the certificates.
+ * @throws Cancelled
+ */
+async function coverAddresses(
+  monitor: Provisioner,
+  topologyId: string,
+  operation: OperationContext,
+): Promise<void> {
+  const topology = monitor.store.get(topologyId);
+  if (!topology?.spec?.tls) return;
+  const engine = await monitor.connect();
+  try {
+    for (const node of topology.nodes) {
+      const { id, ip, state } = containerOf(node);
+      if (ip === undefined || (state !== 'created' && state !== 'exited')) continue;
+      const certificate = await readFile(engine, id, `${DATA_DIR}/${NODE_CERTIFICATE}`, operation.signal);
+      if (certificate && new X509Certificate(certificate).checkIP(ip)) continue;
+      operation.step(text('Issuing a certificate for the new address of {0}', node.name));
+      await issueCertificate(monitor, topology, node, operation);
+    }
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    monitor.log.warn(failureSentence(error));
+  }
 }

@@ -19,7 +19,7 @@ import { isUp } from '../../core/model/topology';
 import { wasConnected } from '../../core/monitor/listing/completion-marks';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readNodeVolume } from '../../core/stored/node-volumes';
-import { releasePorts } from '../create/release-ports';
+import { releasePorts } from '../create/choose-ports';
 import { removeByLabel } from '../removal/remove-topology';
 import { fetchImage } from '../servers/inspect-image';
 import { knownImages } from './choose-image';

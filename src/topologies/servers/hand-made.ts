@@ -1,3 +1,4 @@
+import { directivesIn, lastOf } from '../../core/model/config/directives';
 import {
   differingSettings,
   isOwnSetting,
@@ -17,6 +18,7 @@ import { withTrialServer } from './trial-server';
 /**
  * The settings and users that a data node would have if nobody had changed it by hand. A temporary server tells, since
  * the defaults depend on the version.
+ * @param options `withLogLevel` replaces the log level with which a temporary server starts
  * @throws Failure, Cancelled, and connection errors
  */
 export async function describedSettings(
@@ -25,6 +27,7 @@ export async function describedSettings(
   spec: Spec,
   node: NodeSnapshot,
   signal: AbortSignal,
+  { withLogLevel = false } = {},
 ): Promise<ServerSettings> {
   const engine = await monitor.connect();
   const image = await runningImage(engine, containerOf(node).id, signal);
@@ -34,7 +37,11 @@ export async function describedSettings(
     redisConf(spec, node.port, secrets, await serverVersionOf(engine, image, signal), timeout) +
     (await serverStartOf(engine, image, signal)).moduleConf;
   const trial = { topology, node, image, config: { conf: asBytes(conf) } };
-  return withTrialServer(monitor, trial, signal, ({ connection }) => readSettings(connection));
+  return withTrialServer(monitor, trial, signal, async ({ connection }) => {
+    const [level] = lastOf('loglevel', directivesIn(conf)) ?? [];
+    if (withLogLevel && level) await connection.run(['CONFIG', 'SET', 'loglevel', level]);
+    return readSettings(connection);
+  });
 }
 
 /** The names of the settings that were changed by hand. @param described see {@link describedSettings} */

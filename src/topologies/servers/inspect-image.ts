@@ -68,6 +68,9 @@ export const SERVER_UID = 999;
 
 export const SERVER_GID = 999;
 
+/** The owner and mode of a file that only the server may read. */
+export const PRIVATE_FILE = { mode: 0o600, uid: SERVER_UID, gid: SERVER_GID } as const;
+
 /** The user a node's container runs as, and the root capabilities it keeps. */
 interface ServerUser {
   /** Undefined: the image's user. */

@@ -2,25 +2,29 @@ import { posix } from 'node:path';
 import type { Engine } from '../../core/docker/engine';
 import { readFile } from '../../core/docker/files/files';
 import type { TarFile } from '../../core/docker/files/tar';
+import { dataUserLines, sentinelPasswordLines, sentinelUserLines } from '../../core/model/config/acl';
+import { withoutBundled } from '../../core/model/config/bundled-modules';
 import { directivesIn, linesOf } from '../../core/model/config/directives';
 import { type ConfigChange, changedDirectives, withChange } from '../../core/model/config/edit';
 import { DATA_CONF, DATA_DIR } from '../../core/model/config/node-paths';
 import { withMastersShardIds } from '../../core/model/config/shard-ids';
 import { Failure } from '../../core/model/failure';
+import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { NEVER } from '../../core/model/operation-context';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
+import { USUAL_RIGHTS } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
-import { forImage, type ImageTraits } from '../apply/rolling-restart/changed-config';
 import { isDataNode, type NodeChange, needsImage } from '../apply/rolling-restart/restart-plan';
+import { withBusSetting } from '../create/cluster-bus';
 import { REWRITE } from '../failover/failover-plan';
 import { explained } from '../nodes/node-handle';
-import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from './inspect-image';
+import { PRIVATE_FILE, serverStartOf, serverVersionOf } from './inspect-image';
 import { runningImage } from './running-image';
 
 /** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */
@@ -74,9 +78,7 @@ export async function readConfig(
 export const serverFile = (path: string, latin1: string): TarFile => ({
   path,
   content: Buffer.from(latin1, 'latin1'),
-  mode: 0o600,
-  uid: SERVER_UID,
-  gid: SERVER_GID,
+  ...PRIVATE_FILE,
 });
 
 export const configFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig): TarFile[] => [
@@ -163,4 +165,56 @@ export async function nodesLacking(
     )
       lacking.add(node.id);
   return lacking;
+}
+
+/** What a configuration file has to take into account about an image. */
+export interface ImageTraits {
+  readonly server: ServerVersion;
+  /** The files and folders of the modules that come with it. */
+  readonly modulePaths: readonly string[];
+  /** The lines that load those which its entry point does not load. */
+  readonly moduleConf: string;
+}
+
+/** Adapts what we wrote for one image to another: its modules, and the permissions and settings that depend on the version. */
+export function forImage(
+  conf: string,
+  kind: 'data' | 'sentinel',
+  spec: Spec | undefined,
+  from: ImageTraits,
+  to: ImageTraits,
+): string {
+  const lines = withoutBundled(conf, [...from.modulePaths, ...to.modulePaths])
+    .trimEnd()
+    .split('\n');
+  const before = ownUsers(kind, spec, from);
+  const after = ownUsers(kind, spec, to);
+  const adapted = lines.map((line) => {
+    const words = line.split(' ');
+    const [old, wanted] = [before, after].map((users) => users.find(([, name]) => name === words[1]));
+    if (words[0] !== 'user' || !old || !wanted) return line;
+    return [
+      ...words.filter((rule) => wanted.includes(rule) || !old.includes(rule)),
+      ...wanted.filter((rule) => !old.includes(rule) && !words.includes(rule)),
+    ].join(' ');
+  });
+  const lacksDebug =
+    !atLeast(from.server, 7, 0) && !lines.some((line) => /^enable-debug-command /.test(line));
+  if (kind === 'data' && lacksDebug && atLeast(to.server, 7, 0)) adapted.push('enable-debug-command local');
+  const joined = `${adapted.join('\n')}\n`;
+  return kind === 'data' ? withBusSetting(joined, to.server) + to.moduleConf : joined;
+}
+
+/** The words of the `user` lines that a new node would get, without passwords. */
+const ownUsers = (kind: 'data' | 'sentinel', spec: Spec | undefined, { server }: ImageTraits): string[][] =>
+  userLines(kind, spec, server)
+    .map((line) => line.split(' '))
+    .filter(([directive]) => directive === 'user');
+
+function userLines(kind: 'data' | 'sentinel', spec: Spec | undefined, server: ServerVersion): string[] {
+  if (spec?.auth === 'password' && kind === 'sentinel') return sentinelPasswordLines('', server);
+  if (spec?.auth !== 'users') return [];
+  const passwords = { admin: '', app: '', replication: '', sentinel: '' };
+  const users = { shape: spec.shape, rights: spec.appRights ?? USUAL_RIGHTS, server, passwords };
+  return kind === 'data' ? dataUserLines(users) : sentinelUserLines(users);
 }

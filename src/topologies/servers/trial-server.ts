@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { copyFile, putFiles } from '../../core/docker/files/files';
 import { inspectImage } from '../../core/docker/images/images';
+import { linesOf } from '../../core/model/config/directives';
 import { withChange } from '../../core/model/config/edit';
 import { DATA_DIR, TLS_FOLDER } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
@@ -10,7 +11,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, usesTls } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { TRIAL_DIR, trialConf, trialNodesConf } from '../apply/rolling-restart/trial-config';
 import { SERVER_GID, SERVER_UID, serverStartOf } from './inspect-image';
 import { configFiles, type NodeConfig, serverCommand } from './node-config';
 import { startTemporaryServer, type TemporaryServer } from './temporary-server';
@@ -119,3 +119,26 @@ function rejection({ node, image, snapshot }: Trial, output: string): Failure {
         next: text('No node was changed. Correct or remove the setting, or choose another image.'),
       });
 }
+
+export const TRIAL_DIR = '/trial';
+
+/** Directives that say where a node is and whom it follows. */
+const PLACE = ['port', 'tls-port', 'cluster-port', 'bind', 'bind-source-addr', 'dir', 'replicaof'];
+
+/**
+ * A node's file, changed so that a temporary server with the same identity contacts no other node. Having no network
+ * is not enough: on the built-in engine, all containers share this machine's.
+ * @param port for plain connections; TLS gets the next one
+ */
+export function trialConf(conf: string, port: number): string {
+  const tls = linesOf('tls-port', conf).length > 0 ? [`tls-port ${port + 1}`] : [];
+  const isolated = conf
+    .replace(/^sentinel (known-|myid ).*\n?/gm, '')
+    .replace(/^(sentinel monitor \S+) \S+ \d+/gm, `$1 127.0.0.1 ${port}`)
+    .replace(/^((?:tls-\S+|unixsocket) "?)\/data\//gm, `$1${TRIAL_DIR}/`);
+  return withChange(isolated, { remove: PLACE, add: [`port ${port}`, ...tls, `dir ${TRIAL_DIR}`] });
+}
+
+/** Marks all other nodes as having no address, the way a server does. */
+export const trialNodesConf = (nodesConf: string): string =>
+  nodesConf.replace(/^([0-9a-f]{40}) [^\s,]+(\S*) (?!myself)(\S+)/gm, '$1 :0@0$2 $3,noaddr');

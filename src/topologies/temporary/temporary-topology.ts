@@ -19,7 +19,8 @@ import { reachesContainers } from '../../core/monitor/reachability';
 import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
 import { accessForPrograms, type ProgramAccess } from '../connection-code/program-access';
 import { firstFreePort } from '../create/choose-ports';
-import { createTopology, type LoadData } from '../create/create-topology';
+import type { CreationOptions } from '../create/create-topology';
+import { createTopology } from '../create/create-topology';
 import { secretsFor } from '../create/new-secrets';
 import { waitForPorts } from '../create/published-ports';
 import { searchWarning } from '../create/search-warning';
@@ -109,8 +110,9 @@ export async function createTemporary(
   await assertFreePorts(app, spec, ports);
   await fetchImage(engine, spec.image, operation);
   const id = randomUUID();
+  const options = { id, loadData, temporary: true };
   const { topology } = await withRunLease(app, { topology: id, image: spec.image }, cleaned, operation, () =>
-    createSomewhere(app, spec, { ports, avoided, freesFirstPort }, operation, { id, secrets, loadData }),
+    createSomewhere(app, spec, { ports, avoided, freesFirstPort }, operation, secrets, options),
   );
   return topology;
 }
@@ -253,23 +255,15 @@ async function createSomewhere(
   spec: Spec,
   { ports, avoided, freesFirstPort }: Required<PortWishes> & { readonly ports: PortNeeds },
   operation: OperationContext,
-  {
-    id,
-    secrets,
-    loadData,
-  }: { readonly id: string; readonly secrets: Secrets; readonly loadData: LoadData | undefined },
+  secrets: Secrets,
+  options: CreationOptions,
 ): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     // Two jobs that prefer the same ports could otherwise keep taking them from each other.
     const placed = await withPortsForRun(app, spec, attempt > 1 ? withoutPreferred(ports) : ports, avoided);
     const firstPublishedAs = freesFirstPort ? await portBeside(app, placed) : undefined;
     try {
-      await createTopology(app.monitor, placed, secrets, operation, {
-        id,
-        loadData,
-        temporary: true,
-        firstPublishedAs,
-      });
+      await createTopology(app.monitor, placed, secrets, operation, { ...options, firstPublishedAs });
       return;
     } catch (error) {
       const isPortTaken = error instanceof Failure && error.remedies.includes('choosePorts');

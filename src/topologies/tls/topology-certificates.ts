@@ -10,8 +10,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
 import type { NodeControl, Provisioner } from '../../core/monitor/roles';
-import { CA_KEY, NODE_CERTIFICATE, SOON_MS, tlsFiles } from '../create/tls';
-import { SERVER_GID, SERVER_UID } from '../servers/inspect-image';
+import { CA_KEY, NO_INDEX, NODE_CERTIFICATE, SOON_MS, tlsFiles } from '../create/tls';
+import { PRIVATE_FILE } from '../servers/inspect-image';
 import { authority, reachedAt, renewed } from './authority';
 
 /**
@@ -59,7 +59,7 @@ async function lasting(
   const now = monitor.now();
   if (Date.parse(new X509Certificate(certificate).validTo) - now > SOON_MS) return certificate;
   const content = renewed(certificate, key, now);
-  const file = { path: CA_CERTIFICATE, content, mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
+  const file = { path: CA_CERTIFICATE, content, ...PRIVATE_FILE };
   await putFiles(await monitor.connect(), containerId, DATA_DIR, [file], { signal });
   monitor.credentials.rememberAuthority(topology.id, content);
   return content;
@@ -116,12 +116,9 @@ export async function copyCaKey(
 ): Promise<void> {
   const { key, containerId } = await readAuthority(engine, topology);
   if (containerId === heirContainerId) return;
-  const file = { path: CA_KEY, content: key, mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
+  const file = { path: CA_KEY, content: key, ...PRIVATE_FILE };
   await putFiles(engine, heirContainerId, DATA_DIR, [file]);
 }
-
-/** An index that gives the node no copy of the authority's key. */
-const NO_INDEX = -1;
 
 /**
  * Puts a new certificate for all of a container's addresses into the node's volume.
@@ -142,13 +139,7 @@ export async function issueCertificate(
     .filter((address): address is string => Boolean(address));
   const issuer = await issuerOf(monitor, topology, operation.signal, addresses);
   const whom = { container, name: node.name, address: ip ?? addresses[0] ?? '127.0.0.1', index: NO_INDEX };
-  const files = tlsFiles(whom, issuer).map(({ name: path, content }) => ({
-    path,
-    content,
-    mode: 0o600,
-    uid: SERVER_UID,
-    gid: SERVER_GID,
-  }));
+  const files = tlsFiles(whom, issuer).map(({ name: path, content }) => ({ path, content, ...PRIVATE_FILE }));
   await putFiles(engine, id, DATA_DIR, files, { signal: operation.signal });
   return files.find(({ path }) => path === NODE_CERTIFICATE)?.content;
 }

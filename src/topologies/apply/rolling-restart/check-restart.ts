@@ -26,7 +26,15 @@ import { assertTls, fetchImage, serverVersionOf } from '../../servers/inspect-im
 import { changedConfig, nodesLacking, readConfig, reportedValues } from '../../servers/node-config';
 import { runningImage } from '../../servers/running-image';
 import { LOADED_MS, type TemporaryServer } from '../../servers/temporary-server';
-import { OVERRIDDEN, Rejected, type Trial, TrialExited, withTrialServer } from '../../servers/trial-server';
+import {
+  OVERRIDDEN,
+  Rejected,
+  TRIAL_DIR,
+  type Trial,
+  TrialExited,
+  trialConf,
+  withTrialServer,
+} from '../../servers/trial-server';
 import { type Carry, carryNotes, planCarries, withCarried } from './carry-settings';
 import { interruptedMasters } from './hand-over';
 import { liveConfigReader } from './live-config';
@@ -42,7 +50,6 @@ import {
   stoppedNodes,
 } from './restart-plan';
 import { settledTopology } from './settled-topology';
-import { TRIAL_DIR, trialConf } from './trial-config';
 
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on
@@ -106,7 +113,7 @@ async function tryChange(
   for (const { master, replicas } of topologyStructure(topology).shards) {
     if (!master) continue;
     if (pending.has(master.id))
-      await assertRestartable(monitor, topology, master, { settings, carries }, operation);
+      await assertRestartable(monitor, topology, master, settings, carries, operation);
     const family = [master, ...replicas].filter(({ id }) => pending.has(id) && !returning.has(id));
     if (family.length > 0) notes.push(...(await rejectedWrites(monitor, master, replicas.length)));
     // One node for each format in which the shard's data is stored; a replica if possible, to spare the master a fork.
@@ -241,10 +248,8 @@ async function assertRestartable(
   monitor: NodeControl,
   topology: TopologySnapshot,
   master: NodeSnapshot,
-  {
-    settings,
-    carries,
-  }: { readonly settings: Readonly<Record<string, string>>; readonly carries: readonly Carry[] },
+  settings: Readonly<Record<string, string>>,
+  carries: readonly Carry[],
   operation: OperationContext,
 ): Promise<void> {
   if (hasOpenSlots(master))

@@ -6,7 +6,14 @@ import { sentinelViews } from '../../../core/model/health/node-health';
 import { LockLost, type OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf, isAt, masterOf, observedRole, offsetOf } from '../../../core/model/topology';
+import {
+  containerOf,
+  isAt,
+  masterOf,
+  observedRole,
+  offsetOf,
+  sentinelNodes,
+} from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { provePingsAnswered } from '../../failover/answered-pings';
@@ -139,10 +146,7 @@ export async function finishHandOver(
   if (!isMaster(chosen)) await makeMaster(master);
   for (const replica of replicas) await redirect(replica, master);
   if (sentinelViews(topology).some(({ view }) => !isAt(chosen, view.masterIp, view.masterPort))) {
-    const sentinels = topology.nodes
-      .filter((node) => !isDataNode(node))
-      .map(nodeRef)
-      .map(resolve);
+    const sentinels = sentinelNodes(topology).map(nodeRef).map(resolve);
     const deployment = await readDeployment(monitor, topology, sentinels);
     const update = await prepareSentinels(
       sentinels,

@@ -9,9 +9,8 @@ import { applySettings, readSettings } from '../../nodes/server-settings';
 import { changedConfig, type NodeConfig, readConfig } from '../../servers/node-config';
 import { runningImage } from '../../servers/running-image';
 import { LOADED_MS } from '../../servers/temporary-server';
-import { OVERRIDDEN, withTrialServer } from '../../servers/trial-server';
+import { OVERRIDDEN, TRIAL_DIR, trialConf, withTrialServer } from '../../servers/trial-server';
 import { isDataNode } from './restart-plan';
-import { TRIAL_DIR, trialConf } from './trial-config';
 
 /** A server refuses to exit while it writes its first append-only file. */
 const isLeftOut = (name: string): boolean =>

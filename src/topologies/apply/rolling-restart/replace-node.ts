@@ -10,12 +10,13 @@ import { errorMessage, existing, Failure } from '../../../core/model/failure';
 import { LockLost, NEVER, type OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf } from '../../../core/model/topology';
-import type { NodeControl, Provisioner } from '../../../core/monitor/roles';
+import { containerOf, mastersOf } from '../../../core/model/topology';
+import type { NodeControl, Provisioner, TopologyReader } from '../../../core/monitor/roles';
+import type { NodeConnection } from '../../../core/redis/connection';
+import { nodeRef, replicaOfCommand } from '../../failover/failover-plan';
 import type { Remark } from '../../nodes/remark';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { takeDown } from '../../start-stop/take-down';
-import { restoreRole } from './restore-role';
 
 /**
  * {@link recreateNode} with any changes. The old container is only removed once the data was found in the new one.
@@ -190,4 +191,36 @@ async function awaitServer(
     { signal: NEVER, timeoutMs: UP_MS, everyMs: 100 },
   );
   if (outcome instanceof Failure) throw outcome;
+}
+
+/**
+ * Gives a restarted server the role that it had. It starts with the role in its command or file, which may be from
+ * before a failover.
+ * @param before the topology before the restart
+ * @param role the server's reply to ROLE
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+async function restoreRole(
+  monitor: TopologyReader,
+  before: TopologySnapshot,
+  node: NodeSnapshot,
+  connection: NodeConnection,
+  role: unknown,
+): Promise<void> {
+  if (node.answer.kind !== 'data' || node.answer.cluster || !Array.isArray(role)) return;
+  const was = node.answer.replication;
+  const [is, host, port] = role;
+  const wasFollowing =
+    was.role === 'replica' &&
+    replicaOfCommand({ ...nodeRef(node), ip: was.masterHost, port: was.masterPort });
+  if (is === 'master') return wasFollowing ? void (await connection.run(wasFollowing)) : undefined;
+  if (was.role === 'replica' && host === was.masterHost && Number(port) === was.masterPort) return;
+  // After a failover, the sentinels decide whom it follows.
+  if (await hasNewMaster(monitor, before)) return;
+  await connection.run(wasFollowing || ['REPLICAOF', 'NO', 'ONE']);
+}
+
+async function hasNewMaster(monitor: TopologyReader, before: TopologySnapshot): Promise<boolean> {
+  const known = mastersOf(before).map(({ name }) => name);
+  return mastersOf(await monitor.query(before.id)).some(({ name }) => !known.includes(name));
 }

@@ -3,7 +3,7 @@ import { LockLost, NEVER, type OperationContext } from '../../../core/model/oper
 import { afterChanges } from '../../../core/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { nameList, type Text, text } from '../../../core/model/text';
-import { masterOf, topologyStructure } from '../../../core/model/topology';
+import { masterOf, membersOf, topologyStructure } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
 import { removeUnkeptSnapshots } from '../../backup/snapshots/sync-snapshot';
 import { nodeHandles } from '../../nodes/node-handle';
@@ -203,7 +203,7 @@ async function backOut(
   }
   const topology = await settledTopology(monitor, initial, new Set(), NEVER);
   const keeping = topologyStructure(topology)
-    .shards.flatMap(({ master, replicas }) => [...(master ? [master] : []), ...replicas])
+    .shards.flatMap(membersOf)
     .filter(({ id }) => !pending.has(id))
     .map(({ name }) => name);
   const details = { why, remedies: ['showLog' as const] };

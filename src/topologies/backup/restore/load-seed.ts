@@ -4,7 +4,6 @@ import { inspectContainer } from '../../../core/docker/containers/containers';
 import { stageFile } from '../../../core/docker/files/staged-file';
 import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
 import { LockLost, type OperationContext } from '../../../core/model/operation-context';
-import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { containerOf, masterOf } from '../../../core/model/topology';
 import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
@@ -18,15 +17,11 @@ import { dataMasters } from '../data-masters';
 import type { DataSource, FoundData } from '../data-sources';
 import { assertCanDecompress, copyIn } from '../import-data';
 import { dumpFileOf, written } from '../snapshots/consistent-save';
-import { loadSnapshot } from './load-snapshot';
+import { loadSnapshot, unconfirmedReplicas } from './load-snapshot';
+import type { ShardLoad } from './prepare-loading';
 import { unfitNodes, unfitServers } from './prepare-loading';
 import type { Restored } from './restore-backup';
 import { type Master, openTarget } from './restore-target';
-
-interface Shard {
-  readonly master: Master;
-  readonly replicas: readonly NodeSnapshot[];
-}
 
 /**
  * @returns undefined if the data has to be imported instead; nothing was changed then
@@ -88,7 +83,7 @@ async function unfitSettings(monitor: EngineAccess, master: Master): Promise<str
 
 async function load(
   monitor: NodeControl,
-  shard: Shard,
+  shard: Omit<ShardLoad, 'source'>,
   source: DataSource,
   bytes: number,
   operation: OperationContext,
@@ -112,15 +107,7 @@ async function load(
     const staged = { ...shard, file, dumpFile, compresses: false };
     const { counts, replicas, synchronized } = await loadSnapshot(monitor, staged, operation, true);
     if (!counts) throw new Failure(text('The backup could not be read'), { why: 'the master saved over it' });
-    if (synchronized < replicas)
-      throw new Failure(
-        text(
-          'Only {0} of the {1} replicas of {2} have confirmed that they received the data.',
-          synchronized,
-          replicas,
-          master.name,
-        ),
-      );
+    if (synchronized < replicas) throw new Failure(unconfirmedReplicas(master, synchronized, replicas));
     // The file has another server's replication id, which a restart would adopt. A synchronization has replaced it.
     if (dumpFile.itsOwn && (replicas === 0 || (await settingOf(master, 'repl-diskless-sync')) !== 'no')) {
       await runIn(master, 0, [['BGSAVE']]);

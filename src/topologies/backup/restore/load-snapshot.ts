@@ -1,6 +1,7 @@
 import { errorMessage, throwIfCancelled } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { parseInfo } from '../../../core/model/parse/info';
+import type { Text } from '../../../core/model/text';
 import { text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
 import type { NodeControl, TopologyReader } from '../../../core/monitor/roles';
@@ -75,6 +76,14 @@ export async function loadSnapshot(
     for (const { connection } of replicas) connection.close();
   }
 }
+
+export const unconfirmedReplicas = ({ name }: Server, confirmed: number, all: number): Text =>
+  text(
+    'Only {0} of the {1} replicas of {2} have confirmed that they received the data.',
+    confirmed,
+    all,
+    name,
+  );
 
 /** Only speed and the size of files depend on this, so failures are just logged. @returns what turns it on again */
 async function pauseCompression(

@@ -11,7 +11,7 @@ import { memoryAfterEviction, readMemory } from '../../nodes/read-memory';
 import { settleAll } from '../../nodes/wait';
 import { dataMasters } from '../data-masters';
 import { compareKeys, type Differences, keysByDatabase } from './compare-keys';
-import { type LoadedShard, loadSnapshot } from './load-snapshot';
+import { type LoadedShard, loadSnapshot, unconfirmedReplicas } from './load-snapshot';
 import { resetMaster } from './module-data';
 import type { RestorePlan } from './prepare-restore';
 import { progressCounter } from './progress';
@@ -209,14 +209,7 @@ async function waitForReplicas({ master, before }: Baseline, loaded?: LoadedShar
   const [reply] = await runIn(master, 0, [['WAIT', String(awaited), String(REPLICAS_MS)]]);
   const confirmed = Math.min(Number(reply), awaited);
   if (confirmed >= replicas) return [];
-  return [
-    text(
-      'Only {0} of the {1} replicas of {2} have confirmed that they received the data.',
-      confirmed,
-      replicas,
-      master.name,
-    ),
-  ];
+  return [unconfirmedReplicas(master, confirmed, replicas)];
 }
 
 /** After a failover, what was compared is about to be replaced by the data of the new master. */

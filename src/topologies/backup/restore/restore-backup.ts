@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import {
   abandonRestore,
   beginRestore,
@@ -13,7 +12,6 @@ import { errorMessage, Failure } from '../../../core/model/failure';
 import { refuseLoss } from '../../../core/model/loss';
 import { LockLost, NEVER, type OperationContext } from '../../../core/model/operation-context';
 import { SENDER_KEY } from '../../../core/model/sample-traffic';
-import { randomPassword } from '../../../core/model/secrets';
 import { type Text, text } from '../../../core/model/text';
 import { withAllowedSizes } from '../../../core/model/validate-spec';
 import type { NodeControl, Provisioner } from '../../../core/monitor/roles';
@@ -21,6 +19,7 @@ import { indexesOf, librariesOf } from '../../compare-data/beside-keys';
 import { infoOf, keyCounts, type Server, sum } from '../../compare-data/keyspace';
 import { choosePorts } from '../../create/choose-ports';
 import { createTopology } from '../../create/create-topology';
+import { generatePassword } from '../../create/new-secrets';
 import { explained } from '../../nodes/node-handle';
 import { removeByLabel } from '../../removal/remove-topology';
 import { stopTrafficForRestore } from '../../traffic/restore-exclusion';
@@ -28,10 +27,9 @@ import { nameBeforeRestore, type Snapshots, totalKeys } from '../backup-layout';
 import { createBackup, discardBackup } from '../create-backup';
 import { areMixed, dataMasters, imageOf } from '../data-masters';
 import { type LockoutPlan, planLockout, withLockout } from '../lockout/lock-out-clients';
-import { removeHiddenDuplicates } from './foreign-keys';
 import { withLoaded } from './loaded-server';
 import { loadedModules } from './modules';
-import { type Overlap, removeOverlap } from './overlap';
+import { type Overlap, removeHiddenDuplicates, removeOverlap } from './overlap';
 import { LOAD_FROM_BYTES } from './prepare-loading';
 import { planRestore, type RestorePlan } from './prepare-restore';
 import { type Replaced, replaceData } from './replace-data';
@@ -192,7 +190,7 @@ export async function restoreAnew(
   }
   const engine = await monitor.connect();
   const spec = await choosePorts(engine, { ...withAllowedSizes(backup.spec), name });
-  const secrets = spec.auth === 'password' ? { password: randomPassword((n) => randomInt(n)) } : {};
+  const secrets = spec.auth === 'password' ? { password: generatePassword() } : {};
   const { id } = await createTopology(monitor, spec, secrets, operation);
   try {
     return { id, restored: await restore(id) };
@@ -300,14 +298,9 @@ async function undo(
       ),
       {
         why: `${errorMessage(first)}; ${errorMessage(error)}`,
-        ...(before
-          ? {
-              next: text(
-                'The previous data is kept as "{0}". Restore it once the cause is resolved.',
-                before.name,
-              ),
-            }
-          : {}),
+        next:
+          before &&
+          text('The previous data is kept as "{0}". Restore it once the cause is resolved.', before.name),
         remedies: ['showLog'],
         cause: error,
       },

@@ -134,7 +134,7 @@ export const isSaving = (info: ReadonlyMap<string, string>): boolean =>
   BUSY.some((field) => Number(info.get(field)) > 0);
 
 /** Writing several gigabytes to a slow disk takes a while. In ms. */
-const WRITTEN_MS = 900_000;
+export const WRITTEN_MS = 900_000;
 
 /** How long to wait for a file that is no longer needed, in ms. */
 const UNWANTED_MS = 30_000;

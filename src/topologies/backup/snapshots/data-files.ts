@@ -10,10 +10,7 @@ import { infoOf } from '../../compare-data/keyspace';
 import type { RedisCommand } from '../../failover/failover-plan';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { reportedValues } from '../../servers/node-config';
-import { idle, type SavingMaster } from './consistent-save';
-
-/** Writing several gigabytes to a slow disk takes a while. In ms. */
-const WRITTEN_MS = 900_000;
+import { idle, type SavingMaster, WRITTEN_MS } from './consistent-save';
 
 const PREAMBLE = 'aof-use-rdb-preamble';
 

@@ -6,7 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
 import { readStartup, type Startup } from '../../../core/startup/read-startup';
 import { settleAll } from '../../nodes/wait';
-import { SERVER_GID, SERVER_UID } from '../../servers/inspect-image';
+import { PRIVATE_FILE } from '../../servers/inspect-image';
 import { dumpFileOf, type SavingMaster, tidy } from './consistent-save';
 import { readSnapshotBeginning } from './decode-snapshot';
 
@@ -30,13 +30,7 @@ export async function discardSyncSnapshots(monitor: NodeControl, nodeIds: readon
     const { snapshotFile } = startup;
     // No file can be deleted in a stopped container.
     const content = Buffer.from(EMPTY_SNAPSHOT, 'latin1');
-    const file = {
-      path: posix.basename(snapshotFile),
-      content,
-      mode: 0o600,
-      uid: SERVER_UID,
-      gid: SERVER_GID,
-    };
+    const file = { path: posix.basename(snapshotFile), content, ...PRIVATE_FILE };
     await putFiles(engine, id, posix.dirname(snapshotFile), [file]);
   };
   await settleAll(nodeIds.map(discard));

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { withChange } from '../../../../src/core/model/config/edit';
 import { defaultSpec } from '../../../../src/core/model/spec';
-import { forImage, type ImageTraits } from '../../../../src/topologies/apply/rolling-restart/changed-config';
-import { trialConf, trialNodesConf } from '../../../../src/topologies/apply/rolling-restart/trial-config';
+import { forImage, type ImageTraits } from '../../../../src/topologies/servers/node-config';
+import { trialConf, trialNodesConf } from '../../../../src/topologies/servers/trial-server';
 
 const redis = (major: number, minor: number, module: string): ImageTraits => ({
   server: { product: 'redis', major, minor, full: '' },

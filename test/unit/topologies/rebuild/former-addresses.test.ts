@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { couldBeNodeAddress } from '../../../../src/topologies/rebuild/former-addresses';
+import { couldBeNodeAddress } from '../../../../src/topologies/rebuild/assign-addresses';
 
 test.each<[address: string, subnet: string, known: string[], isNode: boolean]>([
   ['172.19.0.2', '172.19.0.0/16', [], true],

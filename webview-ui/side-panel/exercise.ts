@@ -8,9 +8,9 @@ import {
 import { seriousIn } from '../../src/core/model/health/topology-health';
 import type { Text } from '../../src/core/model/text';
 import { groupBy } from '../../src/core/model/util/group-by';
+import { futileMeetings } from '../../src/learn/console/addresses';
 import { joinWords } from '../../src/learn/console/command-line';
 import { planStep, type StepAction } from '../../src/learn/console/exercise-step';
-import { futileMeetings } from '../../src/learn/console/futile-meetings';
 import { EXERCISES, LESSONS } from '../../src/learn/exercises/goals/lessons';
 import { shortcomings } from '../../src/learn/exercises/goals/progress';
 import { mistake, type Shortcoming } from '../../src/learn/exercises/goals/shortcoming';

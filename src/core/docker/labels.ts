@@ -62,7 +62,7 @@ export const LABEL = {
   exercise: `${PREFIX}exercise`,
   /** Beside it: the keys that the nodes have merely copied, as JSON. */
   copiedKeys: `${PREFIX}copied-keys`,
-  /** On the volume that keeps the commands of an exercise: the compressed entries (learn/exercises/exercise-transcripts.ts). */
+  /** On the volume that keeps the commands of an exercise: the compressed entries (learn/exercises/transcript.ts). */
   transcript: `${PREFIX}transcript`,
   /** On the volume that offers an unused topology to the next run (reuse-offers.ts). */
   reusable: `${PREFIX}reusable`,

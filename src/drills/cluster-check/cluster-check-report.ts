@@ -3,6 +3,7 @@ import { existing } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { powerShellString, shellWord } from '../../core/model/quoting';
 import { joinTexts, type Text, text } from '../../core/model/text';
+import { distinctBy, groupBy } from '../../core/model/util/group-by';
 import { namingWords } from '../programs/child-program';
 import { consequenceOf, fixesOf } from './advice';
 import {
@@ -165,14 +166,11 @@ const headline = (finding: ClusterFinding): string =>
 
 /** Findings with the same fix come together, so that it is given once. */
 function findingParts(findings: readonly ClusterFinding[]): SectionPart[] {
-  const byFix = new Map<string, ClusterFinding[]>();
-  for (const finding of findings) {
+  const groups = groupBy(findings, (finding) => {
     const fixes = fixesOf(finding);
     // Advice for the same patterns differs only in the keys that it uses as an example.
-    const id = JSON.stringify(finding.hashTag ? [fixes.map(({ key }) => key), finding.patterns] : fixes);
-    byFix.set(id, [...(byFix.get(id) ?? []), finding]);
-  }
-  const groups = [...byFix.values()];
+    return JSON.stringify(finding.hashTag ? [fixes.map(({ key }) => key), finding.patterns] : fixes);
+  });
   const libraryNote = text(
     'If a library chooses these key names, put the hash tag in the library’s prefix or namespace option, and check that the library supports clusters.',
   );
@@ -185,21 +183,20 @@ function findingParts(findings: readonly ClusterFinding[]): SectionPart[] {
   ]);
 }
 
-function groupParts(group: readonly ClusterFinding[]): SectionPart[] {
-  const first = existing(group[0]);
+function groupParts(group: readonly [ClusterFinding, ...ClusterFinding[]]): SectionPart[] {
+  const [first] = group;
   const fix = joinTexts(fixesOf(first), ' ') ?? '';
   const example = joinTexts(
     first.example.map(({ key, slot }) => text('“{0}” (slot {1})', key, slot)),
     ', ',
   );
-  const consequences = new Map(group.map(consequenceOf).map((what) => [JSON.stringify(what), what]));
   const isCertain =
     first.outcome !== 'depends' ||
     first.isCleanup ||
     (first.owner !== undefined && first.rule !== 'pipeline');
   return [
     { kind: 'commands', lines: group.map(headline) },
-    ...[...consequences.values()].map(note),
+    ...distinctBy(group.map(consequenceOf), (what) => JSON.stringify(what)).map(note),
     ...(example ? [note(text('Example: {0}', example))] : []),
     note(
       isCertain ? text('Fix: {0}', fix) : text('Fix, needed only if this fails on a real cluster: {0}', fix),

@@ -1,5 +1,6 @@
 import type { SentCommand } from '../../core/model/parse/monitor';
 import type { Bytes } from '../../core/model/slots/key-names';
+import { itemsIn } from '../../core/model/util/json';
 
 /** By command, or command and subcommand. `last` counts from the end if it is negative. */
 export type KeyPositions = ReadonlyMap<string, Positions>;
@@ -11,16 +12,15 @@ type Positions =
 
 /** Reads the reply to COMMAND. */
 export function keyPositions(reply: unknown): KeyPositions {
-  const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
   const positions = new Map<string, Positions>();
   const add = (entry: unknown): void => {
-    const [name, , flags, first, last, step, , , , subcommands] = listOf(entry);
+    const [name, , flags, first, last, step, , , , subcommands] = itemsIn(entry);
     const fixed = { first: Number(first), last: Number(last), step: Math.max(Number(step), 1) };
-    const own = listOf(flags).includes('movablekeys') ? 'movable' : fixed;
-    positions.set(String(name).toUpperCase(), listOf(subcommands).length > 0 ? 'container' : own);
-    listOf(subcommands).forEach(add);
+    const own = itemsIn(flags).includes('movablekeys') ? 'movable' : fixed;
+    positions.set(String(name).toUpperCase(), itemsIn(subcommands).length > 0 ? 'container' : own);
+    itemsIn(subcommands).forEach(add);
   };
-  listOf(reply).forEach(add);
+  itemsIn(reply).forEach(add);
   return positions;
 }
 

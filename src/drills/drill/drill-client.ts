@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, isAggregate } from '../../core/model/failure';
 import { monitoredName } from '../../core/model/health/node-health';
 import type { Log } from '../../core/model/log';
 import type { Fault, Outage, WriteCounts, WriteError } from '../../core/model/observed/drill-report';
 import { OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
+import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -12,10 +13,11 @@ import { dataNodes, nodeAt, observedRole, sentinelNodes } from '../../core/model
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { NoRoute, overNetwork } from '../../core/redis/dial';
-import { type Reply, ServerError } from '../../core/redis/reply';
+import { ConnectionLost, NoReply, type Reply, ServerError } from '../../core/redis/reply';
+import { isUntrusted } from '../../core/redis/tls';
 import { startTimeout, timeLimits } from '../../core/time-limits';
 import { shardFor } from '../../topologies/failover/plan-failover';
-import { clientError } from './client-errors';
+import { FAULT_KINDS } from '../faults/faults';
 import { countMoments } from './drill-result';
 
 /** Pause between two writes, in ms. */
@@ -176,15 +178,15 @@ export function searchFor(
 ): MasterLookup {
   const sentinels = sentinelNodes(topology);
   const data = dataNodes(topology);
-  const isMaster = async (node: NodeSnapshot) => {
+  const ifMaster = async (node: NodeSnapshot) => {
     const role = await connections.run(node, ['ROLE'], ASK_MS);
-    return Array.isArray(role) && role[0] === 'master';
+    return Array.isArray(role) && role[0] === 'master' ? node : undefined;
   };
   switch (topology.shape) {
     case 'replication': {
       const shard = shardFor(topology, masterId);
       const known = shard?.master ? [shard.master, ...shard.replicas] : data;
-      return () => first(known, async (node) => ((await isMaster(node)) ? node : undefined));
+      return () => first(known, ifMaster);
     }
     case 'sentinel': {
       const asking = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', monitoredName(topology)];
@@ -197,7 +199,7 @@ export function searchFor(
         });
         // Sentinels may be out of date, so the node they name must confirm its role (redis.io, "Guidelines for Redis
         // clients with Sentinel").
-        return first([named], async (node) => ((await isMaster(node)) ? node : undefined));
+        return first([named], ifMaster);
       };
     }
     case 'cluster': {
@@ -207,7 +209,7 @@ export function searchFor(
           const { peers } = parseClusterNodes(
             String(await connections.run(node, ['CLUSTER', 'NODES'], ASK_MS)),
           );
-          const owner = peers.find((peer) => peer.slots.some(([from, to]) => from <= slot && slot <= to));
+          const owner = peers.find((peer) => includesSlot(peer.slots, slot));
           return data.find((n) => n.answer.kind === 'data' && n.answer.cluster?.myId === owner?.id);
         });
     }
@@ -335,4 +337,29 @@ export async function removeKeys(
       if ((await connections.run(master, ['DEL', ...keys], timeLimits.batchReply)) === 0) break;
     }
   }
+}
+
+const REFUSED = 'ECONNREFUSED connection refused';
+const RESET = 'ECONNRESET connection closed by the server';
+const TIMED_OUT = 'ETIMEDOUT no reply in time';
+
+/**
+ * A failed write as a program would see it. Our own errors list every route that we tried, including the tunnel
+ * through the container, which no program uses.
+ */
+export function clientError(error: unknown, fault: Fault): string {
+  if (isAggregate(error)) {
+    // Of the nodes that were asked for the master, the broken one is the one that a program was using.
+    const broken: unknown = error.errors.find(
+      (one) => one instanceof NoRoute || one instanceof NoReply || one instanceof ServerError,
+    );
+    return broken ? clientError(broken, fault) : errorMessage(error);
+  }
+  if (error instanceof ConnectionLost) return RESET;
+  if (error instanceof NoReply) return TIMED_OUT;
+  if (!(error instanceof NoRoute) || isUntrusted(error)) return errorMessage(error);
+  const direct = error.tried.findLast(({ route, how }) => route !== 'tunnel' && how !== 'unreachable');
+  if (direct) return direct.how === 'refused' ? REFUSED : RESET;
+  // Only the tunnel could tell more. Nothing listens on the port of a stopped container; other faults leave it silent.
+  return FAULT_KINDS[fault].stopsServer ? REFUSED : TIMED_OUT;
 }

@@ -110,26 +110,18 @@ function lossWords(felt: readonly ClientImpact[]): Text {
 }
 
 /** What a drill teaches: why clients had to wait or lost writes, and what would change that. */
-export function lessons({
-  rescue: recovery,
-  shape,
-  fault,
-  victim,
-  felt,
-  masterAfter,
-  lastedMs,
-}: DrillResult): Text[] {
+export function lessons({ rescue, shape, fault, victim, felt, masterAfter, lastedMs }: DrillResult): Text[] {
   const found: Text[] = [];
   const waited = longestWait(felt) > 0;
-  if (recovery.kind === 'failover' && masterAfter === victim.name) {
+  if (rescue.kind === 'failover' && masterAfter === victim.name) {
     found.push(
       text(
         'No replica took over within {0}, although one should have. A failover can take much longer if the vote is split, or if the sentinels are in TILT mode because their machine was suspended.',
         formatDuration(lastedMs),
       ),
     );
-  } else if (waited && recovery.kind === 'failover') {
-    const silence = formatDuration(recovery.silenceMs);
+  } else if (waited && rescue.kind === 'failover') {
+    const silence = formatDuration(rescue.silenceMs);
     found.push(
       shape === 'cluster'
         ? text(
@@ -144,7 +136,7 @@ export function lessons({
   }
   const { lesson, isTakenForDown } = FAULT_KINDS[fault];
   if (lesson) found.push(lesson);
-  if (waited && recovery.kind === 'none' && shape === 'replication' && isTakenForDown)
+  if (waited && rescue.kind === 'none' && shape === 'replication' && isTakenForDown)
     found.push(
       text(
         'With sentinels, a replica would take over automatically: use {0}.',

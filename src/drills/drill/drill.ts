@@ -2,8 +2,10 @@ import { eventsSince, MAX_ENTRIES } from '../../core/activity/timeline';
 import type { Application } from '../../core/application';
 import type { Document } from '../../core/document';
 import { assertPossible } from '../../core/model/conditions';
+import { exactDuration } from '../../core/model/format';
 import type { DrillReport, ProgramRun } from '../../core/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { TextArg } from '../../core/model/text';
 import { type Text, text } from '../../core/model/text';
 import { selectNode } from '../../core/select-node';
 import { settlePorts } from '../../topologies/create/published-ports';
@@ -12,8 +14,8 @@ import { runOperation } from '../../topologies/run-operation';
 import { sharedContainerWarnings } from '../../topologies/start-stop/node-consequences';
 import { checkedFaultMs } from '../faults/fault-duration';
 import { faultNamed } from '../faults/fault-names';
+import { faultWords } from '../faults/faults';
 import { baselineFor } from './compare-drills';
-import { drillQuestion, drillWarnings } from './drill-question';
 import { comparisonDocument } from './drill-reports';
 import { drillOutcome, isAboutPrograms, longestWait } from './drill-result';
 import type { DrillPlan } from './plan-drill';
@@ -157,3 +159,26 @@ export async function proposeDrill(
       runDrill(app, topology, plan, { ...operation, report, through }, finish),
   };
 }
+
+/** From the moment that a master is considered down until the test clients have written for a while again. ms */
+const USUAL_TAKEOVER_MS = 5000;
+
+/** Such as "Freeze demo-6381 for about 10 s?" */
+function drillQuestion(plan: DrillPlan, victim: TextArg = plan.victim.name): Text {
+  const { rescue, atMostMs } = plan;
+  const ms = rescue.kind === 'failover' ? rescue.silenceMs + USUAL_TAKEOVER_MS : atMostMs;
+  return faultWords(plan).ask(victim, `${Math.round(ms / 1000)} s`);
+}
+
+/** Who is affected, and why it may take longer than the question says. */
+const drillWarnings = ({ rescue, holdMs }: DrillPlan, topology: string): Text[] => [
+  text('This failure drill affects everyone who uses {0}.', topology),
+  ...(rescue.kind === 'failover' && holdMs > 0
+    ? [
+        text(
+          'The fault is extended by up to {0} if one of your programs does not switch to the new master.',
+          exactDuration(holdMs),
+        ),
+      ]
+    : []),
+];

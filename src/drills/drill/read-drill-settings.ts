@@ -3,6 +3,7 @@ import { errorMessage } from '../../core/model/failure';
 import { monitoredName } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { DrillSettings } from '../../core/model/observed/drill-report';
+import { DRILL_SETTINGS } from '../../core/model/observed/drill-report';
 import type { OperationContext } from '../../core/model/operation-context';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -12,15 +13,19 @@ import type { ServerAccess } from '../../core/monitor/roles';
 import { shardFor } from '../../topologies/failover/plan-failover';
 import { explained } from '../../topologies/nodes/node-handle';
 import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
-import { pickSettings } from './drill-settings';
 
 type Named = Pick<NodeRef, 'id' | 'name'>;
 
+/** Explains why a node could not be asked while a drill is being prepared. @throws Failure */
+export const failBeforeFault =
+  (node: string) =>
+  (error: unknown): never => {
+    throw explained(text('{0} does not respond, even before the drill has caused a fault', node), error);
+  };
+
 /** The settings and users that a data node has now. @throws Failure */
 export async function settingsOf(monitor: ServerAccess, { id, name }: Named): Promise<ServerSettings> {
-  return readSettings(await monitor.connectionTo(id)).catch((error: unknown) => {
-    throw explained(text('{0} does not respond, even before the drill has caused a fault', name), error);
-  });
+  return readSettings(await monitor.connectionTo(id)).catch(failBeforeFault(name));
 }
 
 const OF_SENTINELS = ['down-after-milliseconds', 'failover-timeout', 'parallel-syncs', 'quorum'];
@@ -43,12 +48,7 @@ export async function settingsToCompare(
       const connection = await monitor.connectionTo(id);
       const [reply] = await connection
         .batch([['SENTINEL', 'MASTER', monitoredName(topology)]])
-        .catch((error: unknown) => {
-          throw explained(
-            text('{0} does not respond, even before the drill has caused a fault', name),
-            error,
-          );
-        });
+        .catch(failBeforeFault(name));
       return fieldsOf(reply);
     }),
   );
@@ -99,3 +99,7 @@ export async function restoreSettings(
     return [notRestored(errorMessage(error))];
   }
 }
+
+/** Picks settings from all that a server reported. */
+export const pickSettings = (all: ReadonlyMap<string, string> | undefined): DrillSettings =>
+  Object.fromEntries([...(all ?? [])].filter(([name]) => DRILL_SETTINGS.includes(name)));

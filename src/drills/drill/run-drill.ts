@@ -25,8 +25,7 @@ import { EarlyDemotion } from './early-demotion';
 import { type DrillPlan, planDrill, whyClientsCannotWrite } from './plan-drill';
 import { restoreSettings, settingsOf, settingsToCompare } from './read-drill-settings';
 import type { DrillStage } from './running-drill';
-import type { DrillTimes, ProgramWatch } from './with-programs/drill-programs';
-import { isSingleServer, noFailoverTried, TRY_A_FAILOVER } from './with-programs/single-server';
+import type { DrillPrograms, DrillTimes } from './with-programs/drill-programs';
 import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/watch-programs';
 
 /** A drill also reports several times a second how its clients are doing. */
@@ -185,7 +184,7 @@ async function breakNode(
   monitor: Provisioner,
   record: DrillRecord,
   plan: DrillPlan,
-  { clients, programs }: { readonly clients: DrillClients; readonly programs: ProgramWatch },
+  { clients, programs }: { readonly clients: DrillClients; readonly programs: DrillPrograms },
   witness: FaultWitness,
   work: DrillWork,
 ) {
@@ -335,3 +334,15 @@ const leaseRecord = (
     script: 'exec cat > /dev/null',
     labels: { [LABEL.topology]: topologyId, [LABEL.drill]: JSON.stringify(record) },
   });
+
+const isSingleServer = ({ shape, nodes }: TopologySnapshot): boolean =>
+  shape === 'replication' && nodes.length === 1;
+
+const TRY_A_FAILOVER: Text = text(
+  'To test a failover with a program that knows only one address, put an endpoint in front of a Sentinel topology: use {0}.',
+  userAction('openEndpoint'),
+);
+
+/** Without it, a program that passes would seem ready for a managed service, where the server is replaced. */
+const noFailoverTried = ({ name }: TopologySnapshot): Text =>
+  text('No failover was tried, because {0} is a single server. {1}', name, TRY_A_FAILOVER);

@@ -8,7 +8,6 @@ const wasKilled = (node: string): Text =>
     node,
   );
 
-/** A script runs for long, and all other clients have to wait. */
 export const busy: FaultKind = {
   words: {
     name: text('Keep it busy'),

@@ -3,7 +3,6 @@ import type { FaultKind } from './fault-kind';
 import { freeze } from './freeze';
 import { needsFixedAddress } from './requirements';
 
-/** The server keeps running, but cannot be reached. */
 export const cutOff: FaultKind = {
   words: {
     name: text('Disconnect it from the network'),

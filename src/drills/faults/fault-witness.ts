@@ -7,10 +7,10 @@ import type { ServerAccess } from '../../core/monitor/roles';
 import { NoRoute } from '../../core/redis/dial';
 import { ConnectionLost, ServerError, within } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
-import { explained } from '../../topologies/nodes/node-handle';
 import { settleAll } from '../../topologies/nodes/wait';
 import { ClientConnections, NOTICED_MS } from '../drill/drill-client';
 import type { DrillPlan } from '../drill/plan-drill';
+import { failBeforeFault } from '../drill/read-drill-settings';
 import { disconnects, FAULT_KINDS } from './faults';
 import { runScript } from './scripts';
 
@@ -50,12 +50,7 @@ export class FaultWitness {
   /** Connects before the fault, so that silence can only be its effect. @throws Failure */
   async open(): Promise<void> {
     for (const node of this.#nodes) {
-      const info = await this.#info(node, 'server').catch((error: unknown) => {
-        throw explained(
-          text('{0} does not respond, even before the drill has caused a fault', node.name),
-          error,
-        );
-      });
+      const info = await this.#info(node, 'server').catch(failBeforeFault(node.name));
       this.#runIds.set(node, info.get('run_id'));
     }
   }

@@ -7,7 +7,6 @@ import { needsFixedAddress } from './requirements';
 /** @param ms since the fault began */
 const isAway = (ms: number): boolean => ms % 4000 < 1000;
 
-/** The node is disconnected for a second, again and again. */
 export const flaky: FaultKind = {
   words: {
     name: text('Give it a bad connection'),

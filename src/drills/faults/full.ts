@@ -12,7 +12,6 @@ export const writesFail = ({ name }: NodeSnapshot): ExpectedRecovery => ({
   ),
 });
 
-/** The memory is used up, so that a master refuses writes. */
 export const full: FaultKind = {
   words: {
     name: text('Fill its memory'),

@@ -8,8 +8,8 @@ import type { Text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
 import type { NodeControl, Provisioner } from '../../core/monitor/roles';
 import { restartNodes } from '../../topologies/start-stop/lifecycle';
-import { pickSettings } from '../drill/drill-settings';
 import type { DrillPlan } from '../drill/plan-drill';
+import { pickSettings } from '../drill/read-drill-settings';
 import { disconnects, FAULT_KINDS } from './faults';
 import { victimOf } from './victim';
 

@@ -2,7 +2,6 @@ import { text } from '../../core/model/text';
 import type { FaultKind } from './fault-kind';
 import { needsSecondCopy } from './requirements';
 
-/** The processes end at once, as in a crash. */
 export const kill: FaultKind = {
   words: {
     name: text('Kill it'),

@@ -1,7 +1,6 @@
 import { text } from '../../core/model/text';
 import type { FaultKind } from './fault-kind';
 
-/** As for maintenance. */
 export const restart: FaultKind = {
   words: {
     name: text('Restart it'),

@@ -29,11 +29,11 @@ const KILL_MS = 15_000;
 /** Runs a long script on a connection of its own. @throws Failure if the node is gone; ServerError if it is refused */
 export async function startScript(
   monitor: ServerAccess,
-  { id, name }: Node,
+  victim: Node,
   forMs: number,
   onKilled?: () => void,
 ): Promise<void> {
-  const connection = ownConnection(monitor, { id, name });
+  const connection = ownConnection(monitor, victim);
   // Opening a connection can take longer than a refusal is waited for.
   await connection.run(['PING']).catch((error: unknown) => {
     connection.close();

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
-import type { ConnectionListener, ForwardedCommand } from '../programs/exchange';
+import type { ConnectionListener, NewConnection } from '../programs/exchange';
 import { ForwardedConnection } from './forwarded-connection';
 import type { Translation } from './translate-addresses';
 
@@ -11,14 +11,6 @@ export interface Upstream {
   /** The server's name. */
   readonly node: string;
   readonly stream: Duplex;
-}
-
-export interface NewConnection {
-  readonly node: string;
-  /** The client's address. */
-  readonly host: string;
-  /** The commands that wait for a reply, the oldest first. */
-  unanswered(): readonly ForwardedCommand[];
 }
 
 export interface ForwarderOptions {

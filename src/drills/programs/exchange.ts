@@ -71,3 +71,11 @@ export interface ConnectionListener extends ExchangeListener {
   onPause?(isPaused: boolean): void;
   onClose(at: number): void;
 }
+
+export interface NewConnection {
+  readonly node: string;
+  /** The client's address. */
+  readonly host: string;
+  /** The commands that wait for a reply, the oldest first. */
+  unanswered(): readonly ForwardedCommand[];
+}

@@ -1,6 +1,7 @@
 // The one rule for all observers: a program has survived if its regular work is served again as it was before the fault.
 
 import type { ProgramImpact, Refusal, WaitedWork } from '../../core/model/observed/program-impact';
+import { distinctBy } from '../../core/model/util/group-by';
 import type { ProgramEvidence, ProgramState, Wait, WorkEvidence } from './evidence';
 import { isPassing } from './forwarded/reply-record';
 import { NOTICED_MS, programVerdict } from './program-impact';
@@ -100,13 +101,9 @@ function waitedAtRelease(program: ProgramEvidence, atRelease: ProgramState): Wai
 const MAX_NAMED = 20;
 
 function distinct(waits: readonly WaitedWork[]): WaitedWork[] {
-  const byWork = new Map(
-    waits.map(({ work, kind, on, node, blockMs, library }) => [
-      `${work} ${kind} ${library}`,
-      { work, kind, on, node, blockMs, library },
-    ]),
-  );
-  return [...byWork.values()].filter(({ kind }, i) => kind !== 'command' || i < MAX_NAMED);
+  return distinctBy(waits, ({ work, kind, library }) => `${work} ${kind} ${library}`)
+    .map(({ work, kind, on, node, blockMs, library }) => ({ work, kind, on, node, blockMs, library }))
+    .filter(({ kind }, i) => kind !== 'command' || i < MAX_NAMED);
 }
 
 const labelsOf = (work: readonly Pick<WorkEvidence, 'label'>[]): string[] =>

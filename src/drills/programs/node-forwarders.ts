@@ -7,10 +7,9 @@ import type { ServerAccess } from '../../core/monitor/roles';
 import { Forwarder, type ForwarderOptions, type Upstream } from '../forwarder/forwarder';
 import { FORWARDER_HOST, type Translation } from '../forwarder/translate-addresses';
 import { LATE_REPLY_MS } from './exchange';
-import { MasterFollower } from './follow-masters';
 import type { Naming } from './forwarded/program-traffic';
 import type { TrafficLog } from './forwarded/traffic-log';
-import { dialForClient, FOLLOW_MS, openTrafficLog } from './forwarding';
+import { dialForClient, FOLLOW_MS, MasterFollower, openTrafficLog } from './forwarding';
 
 /** Linux reports "no route to host" after this long, if nothing answers at an address of its own network. ms */
 const NO_ROUTE_MS = 3000;

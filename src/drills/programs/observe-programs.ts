@@ -12,7 +12,7 @@ import { KNOWN_WAITING, waitingCommands } from '../../core/model/parse/command-f
 import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { topologyStructure } from '../../core/model/topology';
+import { membersOf, topologyStructure } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/cache';
 import type { ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
@@ -162,8 +162,8 @@ export class ProgramObserver {
     // A failover changes the roles of nodes, but not their shards.
     if (topology)
       this.#shards = new Map(
-        topologyStructure(topology).shards.flatMap(({ master, replicas }, i) =>
-          [...(master ? [master] : []), ...replicas].map(({ name }) => [name, i] as const),
+        topologyStructure(topology).shards.flatMap((shard, i) =>
+          membersOf(shard).map(({ name }) => [name, i] as const),
         ),
       );
     const isSilent = topology?.nodes.some(({ answer }) => answer.kind === 'unreachable');
@@ -183,7 +183,7 @@ export class ProgramObserver {
   evidence(at: number, goneAfterMs?: number): ProgramEvidence[] {
     const period = { ...this.#period(at), ...(goneAfterMs !== undefined && { goneAfterMs }) };
     return sampledEvidence(this.#log, this.#replaced.dropped, period).filter(({ facts }) =>
-      this.#isWanted(facts),
+      this.#isReported(facts),
     );
   }
 
@@ -234,7 +234,7 @@ export class ProgramObserver {
   /** Which nodes each program uses. @param at when the event happened, if it has; ms since 1970 */
   positions(at = Date.now()): ProgramPosition[] {
     return sampledPositions(joinAcrossVersions(this.#log.records, this.#period(at))).filter((one) =>
-      this.#isWanted(one),
+      this.#isReported(one),
     );
   }
 
@@ -301,7 +301,6 @@ export class ProgramObserver {
 
   stop(): void {
     clearTimeout(this.#timer);
-    this.#timer = undefined;
     this.#isStopped = true;
     this.#connections.closeAll();
     this.#replaced.close();
@@ -318,7 +317,7 @@ export class ProgramObserver {
     this.#executed?.away(node);
   }
 
-  #isWanted({ name }: ProgramIdentity): boolean {
+  #isReported({ name }: ProgramIdentity): boolean {
     return this.#names?.has(name) ?? true;
   }
 

@@ -1,11 +1,15 @@
 import { formatCount, formatDuration } from '../../core/model/format';
-import type { ProgramIdentity, ProgramImpact } from '../../core/model/observed/program-impact';
+import type {
+  ChangedWork,
+  ProgramIdentity,
+  ProgramImpact,
+  StoppedWork,
+  StuckLock,
+} from '../../core/model/observed/program-impact';
 import { OUTCOMES } from '../../core/model/observed/program-impact';
 import { TERMINAL_NAME } from '../../core/model/parse/client-list';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { bullQueueOf } from './bullmq';
-import { describeLock } from './locks/stuck-lock';
-import { describeChanged, describeStopped } from './work/work-report';
 
 /** Shorter interruptions cannot be told from the time between two samples. ms */
 export const NOTICED_MS = 700;
@@ -321,4 +325,33 @@ export function methodFor(programs: readonly ProgramImpact[]): Text {
   if (!programs.some(({ via }) => via)) return PROGRAMS_METHOD;
   if (programs.every(({ via }) => via)) return FORWARDED_METHOD;
   return joinTexts([FORWARDED_METHOD, PROGRAMS_METHOD], ' ') ?? FORWARDED_METHOD;
+}
+
+function expiryOf({ expiresInMs, state }: StuckLock): Text {
+  if (expiresInMs === undefined) return text('its expiry could not be read');
+  if (expiresInMs < 0) return text('it never expires');
+  const left = formatDuration(expiresInMs);
+  return state === 'blocked'
+    ? text('it expires in {0}', left)
+    : text('it expires in {0} unless it is renewed', left);
+}
+
+const describeLock = (lock: StuckLock): Text =>
+  lock.state === 'blocked'
+    ? text('{0} has stayed locked since the fault, and {1}', lock.key, expiryOf(lock))
+    : text('{0} stays locked by one client, and {1}', lock.key, expiryOf(lock));
+
+/** Such as "RPUSH orders ran 10 times a second, and never again". */
+function describeStopped({ work, perSecond }: StoppedWork): Text {
+  return perSecond >= 1.5
+    ? text('{0} ran {1} times a second, and never again', work, formatCount(Math.round(perSecond)))
+    : text('{0} ran every {1}, and never again', work, formatDuration(Math.round(1000 / perSecond)));
+}
+
+function describeChanged({ work, change }: ChangedWork): Text {
+  if (change === 'slower') return text('{0} runs far less often than before', work);
+  if (change === 'silent') return text('{0} no longer gets messages', work);
+  return change === 'empty'
+    ? text('{0} now gets only empty replies', work)
+    : text('{0} now gets only errors', work);
 }

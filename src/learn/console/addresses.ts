@@ -87,3 +87,17 @@ export function redirectionIn(
   const to = nodeWithId(topology, peer?.id) ?? nodeAt(topology, host, Number(port));
   return { kind, slot: Number(slot), address: `${host}:${port}`, to };
 }
+
+export const notConnected = ({ name }: NodeSnapshot, host: string, port: number, why: Text): Text =>
+  text('Despite the OK, {0} has not connected to {1}: {2}.', name, `${host}:${port}`, why);
+
+/** The CLUSTER MEETs that lead nowhere. A node lists such an address only until its handshake times out. */
+export const futileMeetings = (
+  snapshot: TopologySnapshot,
+): { readonly address: string; readonly what: Text }[] =>
+  snapshot.nodes.flatMap((node) =>
+    peersOf(node).flatMap(({ flags, ip, port }) => {
+      const why = ip && flags.includes('handshake') && wrongAddress(snapshot, node, ip, port)?.why;
+      return why ? { address: `${ip} ${port}`, what: notConnected(node, ip, port, why) } : [];
+    }),
+  );

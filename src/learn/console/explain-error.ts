@@ -173,11 +173,11 @@ const byCode: Explanation = (rejected) => {
 };
 
 function crossSlot({ keys, words, node }: Rejected): Note {
-  if (new Set(keys.map(keySlot)).size < 2)
+  const found = [...new Set(keys.map(keySlot))];
+  if (found.length < 2)
     return warning(
       text('All keys of a command or transaction must be in one slot: give their names the same {tag}.'),
     );
-  const found = [...new Set(keys.map(keySlot))];
   const tagged = words.map((word, i) => (i > 0 && keys.includes(word) ? `{tag}${word}` : word));
   // If a value equals a key, we cannot tell which of the two to change.
   const isCertain = tagged.filter((word, i) => word !== words[i]).length === keys.length;

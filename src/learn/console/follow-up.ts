@@ -3,7 +3,7 @@ import { currentStep, MASTER_NAME } from '../../core/model/exercise-steps';
 import { isInLoop } from '../../core/model/health/replica-chains';
 import { hasOption, isCommand } from '../../core/model/parse/typed-command';
 import { majorityOf } from '../../core/model/sizes';
-import { SLOT_COUNT } from '../../core/model/slot-ranges';
+import { countSlots, SLOT_COUNT } from '../../core/model/slot-ranges';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
@@ -20,7 +20,7 @@ import {
   viewsOf,
 } from '../../core/model/topology';
 import { SENTINEL_SETTINGS } from '../exercises/goals/nodes';
-import { addressWords, nodeWithId, wrongAddress } from './addresses';
+import { addressWords, nodeWithId, notConnected, wrongAddress } from './addresses';
 import { joinWords, type Typed } from './command-line';
 import { info, type Note, warning } from './entry';
 import { withSoundAdvice } from './suggestions';
@@ -77,10 +77,8 @@ export function awaitsGossip({ words, node, topology }: Typed): boolean {
       topology.nodes.some((other) => other !== one && knows(other, one));
     return master !== undefined && !knows(node, master) && isIntroduced(node) && isIntroduced(master);
   }
-  const masters = mastersOf(topology);
-  const claimed = masters.flatMap(ownSlots).reduce((sum, [first, last]) => sum + last - first + 1, 0);
   return (
-    claimed === SLOT_COUNT &&
+    countSlots(mastersOf(topology).flatMap(ownSlots)) === SLOT_COUNT &&
     !isCommand(words, 'CLUSTER MEET') &&
     topology.nodes.some(
       ({ answer }) =>
@@ -108,7 +106,7 @@ function unreached(
     text('the cause is not known yet; the suggested command gives more details');
   return {
     note: warning(
-      text('Despite the OK, {0} has not connected to {1}: {2}.', node.name, `${host}:${port}`, why),
+      notConnected(node, host, port, why),
       node,
       wrong?.meant ? commands.correct(addressWords(wrong.meant)) : commands.inspect,
     ),
@@ -187,19 +185,14 @@ const link: FollowUp = (now) => {
       note: info(text('{0} has begun to copy the data of {1}.', node.name, name)),
       patienceMs: USUAL_MS,
     };
-  if (master && masterOf(master, topology) === master)
-    return settled(
-      warning(
-        text(
-          'Despite the OK, {0} has not connected to {1}: {2}.',
-          node.name,
-          `${masterHost}:${masterPort}`,
-          text('{0} is configured to replicate itself ({1})', master.name, `${masterHost}:${masterPort}`),
-        ),
-        master,
-        undo,
-      ),
+  if (master && masterOf(master, topology) === master) {
+    const why = text(
+      '{0} is configured to replicate itself ({1})',
+      master.name,
+      `${masterHost}:${masterPort}`,
     );
+    return settled(warning(notConnected(node, masterHost, masterPort, why), master, undo));
+  }
   if (facts.link !== 'up')
     return unreached(now, masterHost, masterPort, { correct, inspect: 'INFO replication' });
   if (master && observedRole(master) === 'replica') {

@@ -36,8 +36,7 @@ import { Observer } from './observer';
 import { mayWrite, needsLock, whyTerminal } from './precautions';
 import { printReply } from './print-reply';
 import { coversOneNode, noteOnReply } from './reply-note';
-import { ConsoleStream } from './stream';
-import { isStream, STREAM_LIMITS } from './stream-command';
+import { ConsoleStream, isStream, STREAM_LIMITS } from './stream';
 
 /** Asks the user. @throws Cancelled if the answer is no */
 export type Confirm = (question: Text, remarks: readonly Text[]) => Promise<void>;
@@ -211,21 +210,19 @@ export class ConsoleSession {
       const exclusive = this.#connection(node).executedBy(words).some(needsLock);
       const leavesNothing =
         topology.temporary !== undefined && !mayWrite(words, await this.#observer.commands(node));
-      const shown = { doing: text('A command in the console'), exclusive, leavesNothing };
-      const operation: OperationContext = { signal, step: () => {} };
-      const send = () =>
-        runOperation(this.#app, topology, shown, operation, (own) => this.#send(attempt, own));
-      return await this.#show(entry, attempt, await (exclusive ? this.#inTurn(send, signal) : send()));
+      const read = await this.#operate(attempt, { exclusive, leavesNothing }, (own) =>
+        this.#send(attempt, own),
+      );
+      return await this.#show(entry, attempt, read);
     } catch (error) {
       return this.#transcript.update(entry, withoutReply(attempt, error));
     }
   }
 
   async #runTool(begun: ConsoleEntry, attempt: Attempt, call: ToolCall): Promise<ConsoleEntry> {
-    const { node, topology, signal } = attempt;
+    const { node, topology } = attempt;
     this.#target(node);
     const exclusive = call.action === 'call' ? needsLock(call.operands) : !onlyReads(call);
-    const shown = { doing: text('A command in the console'), exclusive, leavesNothing: onlyReads(call) };
     let entry = begun;
     let output: Partial<ConsoleEntry> = {};
     let shownAt = 0;
@@ -235,23 +232,17 @@ export class ConsoleSession {
       shownAt = Date.now();
       entry = this.#transcript.update(entry, output);
     };
-    const operation: OperationContext = { signal, step: () => {} };
-    const run = () =>
-      runOperation(this.#app, topology, shown, operation, async (own) => {
-        await own.proveLock?.();
-        attempt.isSent = true;
-        const passwords = this.#passwords;
-        return runClusterTool(this.#app.monitor, {
-          call,
-          node,
-          topology,
-          passwords,
-          signal: own.signal,
-          onOutput,
-        });
-      });
     try {
-      const code = await (exclusive ? this.#inTurn(run, signal) : run());
+      const code = await this.#operate(
+        attempt,
+        { exclusive, leavesNothing: onlyReads(call) },
+        async (own) => {
+          await own.proveLock?.();
+          attempt.isSent = true;
+          const run = { call, node, topology, passwords: this.#passwords, signal: own.signal, onOutput };
+          return runClusterTool(this.#app.monitor, run);
+        },
+      );
       await this.#app.monitor.askAll(this.#id);
       const note = code === 0 ? undefined : warning(text('redis-cli exited with code {0}.', code));
       return this.#transcript.update(entry, { ...output, state: code === 0 ? 'done' : 'failed', note });
@@ -263,6 +254,16 @@ export class ConsoleSession {
       );
       return this.#transcript.update(entry, { ...output, state: 'failed', note });
     }
+  }
+
+  #operate<T>(
+    { topology, signal }: Attempt,
+    effects: { readonly exclusive: boolean; readonly leavesNothing: boolean },
+    act: (operation: OperationContext) => Promise<T>,
+  ): Promise<T> {
+    const shown = { doing: text('A command in the console'), ...effects };
+    const run = () => runOperation(this.#app, topology, shown, { signal, step: () => {} }, act);
+    return effects.exclusive ? this.#inTurn(run, signal) : run();
   }
 
   /** A command on another node may still hold the lock, which would refuse this one. */

@@ -15,8 +15,12 @@ interface Collection {
 
 const collections = new WeakMap<Transcript, Collection>();
 
-/** Records what the servers now show and the report still lacks. What fails is logged, and tried again next time. */
-function recordEvidence(monitor: Monitor, topologyId: string): Promise<void> {
+/**
+ * Records what the servers of an exercise now show and its report still lacks. Await it before anything that may end that
+ * state. What fails is logged, and tried again next time.
+ */
+export async function collectEvidence(monitor: Monitor, topologyId: string): Promise<void> {
+  if (!monitor.store.get(topologyId)?.exercise) return;
   const own = getOrCreate(collections, transcriptOf(monitor, topologyId), () => ({
     collected: new Set<string>(),
     turn: Promise.resolve(),
@@ -28,7 +32,7 @@ function recordEvidence(monitor: Monitor, topologyId: string): Promise<void> {
         monitor.log.warn(`evidence of an exercise (${id}): ${errorMessage(error)}`),
       );
   });
-  return own.turn;
+  await own.turn;
 }
 
 async function record(
@@ -60,9 +64,4 @@ async function record(
       ...(i === 0 && { layout: layoutOf(topology) }),
     });
   collected.add(id);
-}
-
-/** Records what an exercise's report needs of the present state. Await it before anything that may end that state. */
-export async function collectEvidence(monitor: Monitor, topologyId: string): Promise<void> {
-  if (monitor.store.get(topologyId)?.exercise) await recordEvidence(monitor, topologyId);
 }

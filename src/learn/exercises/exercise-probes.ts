@@ -4,6 +4,7 @@ import { readFile } from '../../core/docker/files/files';
 import { MASTER_NAME } from '../../core/model/exercise-steps';
 import { existing } from '../../core/model/failure';
 import { decode } from '../../core/model/parse/typed-command';
+import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
@@ -138,7 +139,7 @@ export class Probes {
   async #redirect(masters: readonly NodeSnapshot[]): Promise<Seen[]> {
     const key = 'user:1';
     const slot = keySlot(key);
-    const owners = masters.filter((node) => ownSlots(node).some(([from, to]) => from <= slot && slot <= to));
+    const owners = masters.filter((node) => includesSlot(ownSlots(node), slot));
     const other = masters.filter((node) => !owners.includes(node)).slice(0, 1);
     const seen = [
       ...(await this.#ask(other, `CLUSTER KEYSLOT ${key}`)),

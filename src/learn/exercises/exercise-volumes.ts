@@ -3,13 +3,14 @@ import { LABEL } from '../../core/docker/labels';
 import { listTopologyVolumes } from '../../core/docker/volumes/volumes';
 import { EXERCISE_ORDER } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
+import { seriousIn } from '../../core/model/health/topology-health';
 import type { ExerciseProgress, TopologySnapshot } from '../../core/model/snapshot';
 import type { Diagnoser } from '../../core/monitor/diagnoser';
 import { writeExercise } from '../../core/monitor/listing/exercise-records';
 import type { Store } from '../../core/monitor/store';
 import type { TopologySource } from '../../core/monitor/topology-source';
 import { readExerciseRecord } from '../../core/stored/exercise-records';
-import { finishExercises } from './finish-exercises';
+import { awaitsDiagnosis } from './goals/progress';
 import { flushTranscripts, type Monitor } from './transcript';
 
 export interface Exercise {
@@ -70,4 +71,39 @@ export class ExerciseVolumes {
     await this.#writing;
     await flushTranscripts(this.#monitor);
   }
+}
+
+/** The pause between diagnoses while a finding keeps the last step open, ms. */
+const PAUSE_MS = 2000;
+
+/**
+ * Ticks the last step of an exercise when a fresh diagnosis finds no problem.
+ * @returns a function that stops this
+ */
+function finishExercises({ store, log, now }: TopologySource, diagnostics: Diagnoser): () => void {
+  const notBefore = new Map<string, number>();
+  const stopped = new AbortController();
+  const diagnose = async (id: string): Promise<void> => {
+    notBefore.set(id, Number.POSITIVE_INFINITY);
+    try {
+      const result = await diagnostics.diagnose(id, stopped.signal);
+      // The servers may have left the step's state meanwhile.
+      const latest = store.get(id);
+      if (result && seriousIn(result.findings).length === 0 && latest && awaitsDiagnosis(latest))
+        store.finishExercise(id);
+    } catch (error) {
+      if (!stopped.signal.aborted) log.warn(`last step of an exercise: ${errorMessage(error)}`);
+    } finally {
+      notBefore.set(id, now() + PAUSE_MS);
+    }
+  };
+  const unsubscribe = store.subscribe((change) => {
+    const topology = change.kind === 'topology' ? store.get(change.id) : undefined;
+    if (topology && awaitsDiagnosis(topology) && now() >= (notBefore.get(topology.id) ?? 0))
+      void diagnose(topology.id);
+  });
+  return () => {
+    unsubscribe();
+    stopped.abort();
+  };
 }

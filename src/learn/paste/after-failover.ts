@@ -1,7 +1,8 @@
 /** The sentinels here may promote another replica than the author's did. The two replicas then change places. */
 
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { dataNodes, observedRole, sentinelsMaster, viewsOf } from '../../core/model/topology';
+import { dataNodes, observedRole, sentinelsMaster } from '../../core/model/topology';
+import { hasFailedOver } from '../exercises/goals/evidence';
 import { type Alias, DEFAULT_PORT, splitAlias } from './aliases';
 import type { Role } from './headings';
 import type { Interruption } from './interruptions';
@@ -19,9 +20,11 @@ export function afterFailover(
 ): { readonly servers: readonly TutorialServer[]; readonly names: NodeNames } {
   const { topology, remembered } = setting;
   const ours = sentinelsMaster(topology);
-  const hasFailedOver = topology.nodes.flatMap(viewsOf).some(({ configEpoch }) => configEpoch > 0);
   const theirs =
-    ours && hasFailedOver && observedRole(ours) === 'master' && promotedInText(matched, paste, setting, ours);
+    ours &&
+    hasFailedOver(topology) &&
+    observedRole(ours) === 'master' &&
+    promotedInText(matched, paste, setting, ours);
   const swap = new Map(
     theirs
       ? [

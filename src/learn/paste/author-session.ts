@@ -52,7 +52,7 @@ type Terminal =
 
 const NONE: Session = { kind: 'none' };
 
-const DEFAULT_ADDRESS = `:${DEFAULT_PORT}`;
+export const DEFAULT_ADDRESS = `:${DEFAULT_PORT}`;
 
 export class Author {
   #session = NONE;

@@ -16,7 +16,8 @@ export class ConfigFile {
   /** `mentioned`: only a sentence or a server's start names a file. `shown`: the latest lines are those of one. */
   state: 'closed' | 'mentioned' | 'shown' = 'closed';
   origin: FileOrigin = {};
-  #server: Alias | undefined;
+  /** The server that the file is for, if known. */
+  server: Alias | undefined;
   #hasPort = false;
   /** Its REPLICAOF, if that came before any sign of whose it is. */
   #unowned: { server: Alias | undefined } | undefined;
@@ -27,9 +28,9 @@ export class ConfigFile {
     if (names.length === 0 || /^include /.test(line)) return;
     this.#begin(names.length === 1 ? (fileAlias(line) ?? machine) : undefined);
     const path = names.length === 1 ? pathIn(line) : undefined;
-    const port = this.#server?.startsWith(':') ? splitAlias(this.#server).port : undefined;
+    const port = this.server?.startsWith(':') ? splitAlias(this.server).port : undefined;
     this.origin = port === undefined ? { path, owner: machine } : { path, owner: machine, port };
-    if (this.#server !== undefined) this.state = 'shown';
+    if (this.server !== undefined) this.state = 'shown';
   }
 
   noteDirective(line: string): void {
@@ -40,19 +41,14 @@ export class ConfigFile {
     this.#hasPort = true;
     this.origin.port = Number(port);
     if (Number(port) === DEFAULT_PORT) return;
-    this.#server = `:${port}`;
-    if (this.#unowned) this.#unowned.server = this.#server;
+    this.server = `:${port}`;
+    if (this.#unowned) this.#unowned.server = this.server;
     this.#unowned = undefined;
-  }
-
-  /** The server that the file is for, if known. */
-  get server(): Alias | undefined {
-    return this.#server;
   }
 
   /** Gives a REPLICAOF its server. A file has only one, so the next belongs to another. */
   own(command: { server: Alias | undefined }): void {
-    command.server = this.#server ?? command.server;
+    command.server = this.server ?? command.server;
     const isAnonymous = command.server === undefined && !this.#hasPort;
     this.#begin(undefined);
     if (isAnonymous) this.#unowned = command;
@@ -71,7 +67,7 @@ export class ConfigFile {
   #begin(server: Alias | undefined): void {
     if (this.state === 'closed') this.state = 'mentioned';
     this.origin = {};
-    this.#server = server;
+    this.server = server;
     this.#hasPort = false;
     this.#unowned = undefined;
   }

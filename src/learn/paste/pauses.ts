@@ -88,11 +88,9 @@ export function nextInterruption(
 
 /** The pause before a command whose printed reply shows a role that its node will not have. */
 export function roleMismatch(
-  {
-    command,
-    at,
-    node,
-  }: { readonly command: PastedCommand; readonly at: number; readonly node: NodeSnapshot },
+  command: PastedCommand,
+  at: number,
+  node: NodeSnapshot,
   links: PlannedLinks,
   { topology, progress }: Pick<Required<PasteSetting>, 'topology' | 'progress'>,
 ): Pause | undefined {

@@ -12,7 +12,6 @@ import { Cautions, hasPassword } from './cautions';
 import { ConfiguredReplicas, type Place } from './configured-replicas';
 import { takesDown } from './interruptions';
 import { PASTE_LIMITS } from './lines';
-import { masterNames } from './master-names';
 import { type Mention, matchServers, type NodeNames, type TutorialServer } from './match-servers';
 import { createdFrom, idInComment, mentionsIn, mentionsOf } from './mentions';
 import type { Paste } from './paste';
@@ -20,7 +19,7 @@ import { NOT_BEGUN, type PasteSetting, type Progress } from './paste-setting';
 import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';
 import { nextInterruption, type Pause, roleMismatch } from './pauses';
 import { PlannedLinks } from './planned-links';
-import { argumentIn, choose, rewritten, rewrittenTool } from './rewrite-command';
+import { argumentIn, choose, masterNames, rewritten, rewrittenTool } from './rewrite-command';
 import { asSentinelConfig } from './sentinel-files';
 
 /** A pasted command as it would run here. */
@@ -149,7 +148,7 @@ export function planPaste(paste: Paste, setting: PasteSetting): PastePlan {
       const isNext = (): boolean =>
         i >= progress.from && !progress.done.has(id) && (!pause || i < pause.before);
       if (node && isNext() && (progress.ticks.get(id) ?? !doubt))
-        pause = roleMismatch({ command, at: i, node }, links, { topology, progress }) ?? pause;
+        pause = roleMismatch(command, i, node, links, { topology, progress }) ?? pause;
       if (isTicked && isNext()) links.noteTicked(command, node, target);
       return {
         id,

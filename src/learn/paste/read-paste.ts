@@ -1,14 +1,14 @@
 import type { ListedCommand } from '../console/command-list';
+import { addressAlias, DEFAULT_PORT, type Fact, isLocal } from './aliases';
 import { Author } from './author-session';
 import { ConfigFile } from './config-file';
-import { hasCodeBlocks, hasRootPrompts } from './conventions';
+import { headingAlias } from './headings';
 import { interruptionsOf } from './interruptions';
-import { hasSeveralMachines } from './line-patterns';
+import { hasCodeBlocks, hasRootPrompts, hasSeveralMachines, WIRING } from './line-patterns';
 import { isTooLarge, linesOf, PASTE_LIMITS } from './lines';
 import { doubtByList } from './looks-like-command';
-import { withMissingWiring } from './missing-wiring';
-import { addressesOfNames } from './named-addresses';
 import type { LeftOutLine, Paste } from './paste';
+import type { PastedCommand } from './pasted-command';
 import { masterNamedBy } from './pasted-command';
 import { readLine } from './read-line';
 import { readComposeService } from './read-shell-lines';
@@ -94,4 +94,54 @@ function asWhole(
       ...leftOut.map(({ line }) => Number(/^(?:#\s+)?connected_slaves:(\d+)/.exec(line)?.[1] ?? 0)),
     ),
   };
+}
+
+/** The way in which a line connects servers: by itself, and with each port and address that the line has. */
+function linksIn(line: string): string[] {
+  const found = WIRING.exec(line)?.[0].toLowerCase();
+  if (!found) return [];
+  const way = /^(?:cluster +)?(meet|addslots|replicate|sentinel)|(create|add-node)$/.exec(found);
+  const places = line.match(/\b(?!127\.)(?:\d{1,3}\.){3}\d{1,3}|(?<!\d)[2-9]\d{3,4}(?!\d)/g) ?? [];
+  return ['', ...places].map((place) => `${way?.[1] ?? way?.[2] ?? 'replicaof'} ${place}`);
+}
+
+/** Marks the lines that connect servers in a way that none of the commands does. */
+function withMissingWiring(
+  leftOut: readonly Omit<LeftOutLine, 'matters'>[],
+  commands: readonly PastedCommand[],
+): LeftOutLine[] {
+  const links = new Set(commands.flatMap(({ line, server = '' }) => linksIn(`${line} ${server}`)));
+  const sentences = new Set(commands.map(({ quotedIn }) => quotedIn));
+  // `--cluster create` meets, assigns slots and replicates.
+  const isMade = (link: string): boolean =>
+    links.has(link) || links.has(link.replace(/^(?:meet|addslots|replicate) /, 'create '));
+  return leftOut.map(({ line, why }) => {
+    if (why === 'comment' || why === 'reply' || sentences.has(line)) return { line, why, matters: false };
+    // Prose and forms with placeholders mostly explain a command that the text also has.
+    const mayExplain = why === 'text' || !/[$%`]/.test(line);
+    return { line, why, matters: linksIn(line).some((link) => !mayExplain || !isMade(link)) };
+  });
+}
+
+/** The first two cells of a row, whatever separates them. */
+const CELLS = /^[\s#|*-]*([\w.:-]+)[\s|:：=>[(（]+([\w.:-]+)/;
+
+const ADDRESS = /^(\d{1,3}(?:\.\d{1,3}){3})(?::(\d+))?$/;
+
+/** Reads the rows that give an address to a machine or container in which commands run, as in a table, a heading or /etc/hosts. */
+function addressesOfNames(lines: readonly string[], commands: readonly PastedCommand[]): Fact[] {
+  const names = new Set(commands.map(({ server }) => server));
+  const facts = new Map<string, Fact>();
+  for (const line of lines) {
+    // Without a number, a role may stand for several servers.
+    const heading = /^(?:replica|slave)-?\d$/.exec(headingAlias(line) ?? '')?.[0];
+    const cells = heading
+      ? [heading, /[(（]([\d.:]+)/.exec(line)?.[1] ?? '']
+      : (CELLS.exec(line)?.slice(1) ?? []).map((cell) => cell.replace(/:$/, ''));
+    const subject = cells.find((cell) => names.has(cell) && !cell.includes(':'));
+    const [, host, port = DEFAULT_PORT] = cells.map((cell) => ADDRESS.exec(cell)).find(Boolean) ?? [];
+    if (subject && !isLocal(host) && !facts.has(subject))
+      facts.set(subject, { subject, aliases: [addressAlias(host, port)] });
+  }
+  return [...facts.values()];
 }

@@ -3,9 +3,9 @@
 import { joinWords } from '../console/command-line';
 import { withAsciiSyntax } from '../console/full-width';
 import { type Alias, addressAlias, DEFAULT_PORT } from './aliases';
-import type { ComposeService } from './compose-services';
 import { interruptionsInProse, interruptionsInShell } from './interruptions';
 import { LOOP_START } from './line-patterns';
+import type { ComposeService } from './lines';
 import type { PastedCommand } from './pasted-command';
 import { readProgram } from './read-programs';
 import type { Reading, Why } from './reading';

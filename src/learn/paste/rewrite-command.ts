@@ -1,15 +1,15 @@
 /** Replaces the tutorial's addresses, ids and names in a command with ours. */
 
+import { currentStep, MASTER_NAME } from '../../core/model/exercise-steps';
 import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes } from '../../core/model/topology';
+import { dataNodes, viewsOf } from '../../core/model/topology';
 import { addressAt, addressWords, clusterIdOf, idAt } from '../console/addresses';
 import { type ToolCall, toolWords, withIds } from '../console/cluster-tool-command';
 import type { ListedCommand } from '../console/command-list';
 import { asSentinelSet, slotRangesIn } from '../console/rewrite';
 import { type Alias, addressAlias, aliasLabel, aliasOfAddress } from './aliases';
-import type { MasterNames } from './master-names';
 import type { PastedCommand } from './pasted-command';
 import { asSentinelConfig } from './sentinel-files';
 import { expandBraces } from './shell-line';
@@ -106,4 +106,30 @@ export function rewritten(
   return ours
     ? { ...replacing(argument.at, argument.length, ours.split(' ')), target }
     : { words, replaced: renamed, obstacle: text('{0} is not responding', target.name) };
+}
+
+/** The name under which our sentinels know a master of the text. `monitored`: it is the one in SENTINEL MONITOR. */
+type MasterNames = (theirs: string, monitored: boolean) => string;
+
+export function masterNames(commands: readonly PastedCommand[], topology: TopologySnapshot): MasterNames {
+  const monitors = commands
+    .filter(({ words }) => isCommand(words, 'SENTINEL MONITOR'))
+    .map(({ words: [, , name = '', host, port = ''] }) => ({
+      name,
+      address: /^\d+$/.test(port) && `${host} ${port}`,
+    }));
+  const real = monitors.filter(({ address }) => address);
+  const main = real.find(({ name }) => name === MASTER_NAME) ?? real[0];
+  // An exercise prescribes the name of one master.
+  const renamed = new Set(
+    monitors.flatMap(({ name, address }) =>
+      currentStep(topology) && (!address || address === main?.address) ? name : [],
+    ),
+  );
+  const ours = (name: string): string => (renamed.has(name) ? MASTER_NAME : name);
+  const [only, another] = new Set([
+    ...topology.nodes.flatMap(viewsOf).map(({ masterName }) => masterName),
+    ...monitors.map(({ name }) => ours(name)),
+  ]);
+  return (theirs, monitored) => (monitored || another || !only ? ours(theirs) : only);
 }

@@ -8,7 +8,7 @@ import {
   variableName,
 } from '../../core/startup/images';
 import { type Alias, addressAlias, DEFAULT_PORT, type Fact, published } from './aliases';
-import type { ComposeService } from './compose-services';
+import type { ComposeService } from './lines';
 
 export interface ServerStart {
   /** Undefined if nothing tells it from other servers. */

@@ -7,7 +7,6 @@ import { toolCallIn } from '../console/cluster-tool-command';
 import {
   type Alias,
   aliasOfAddress,
-  DEFAULT_PORT,
   type Fact,
   isLocal,
   isSentinelPort,
@@ -15,12 +14,10 @@ import {
   splitAlias,
   unplacedAlias,
 } from './aliases';
-import { IMPLIED } from './author-session';
+import { DEFAULT_ADDRESS, IMPLIED } from './author-session';
 import type { Role } from './headings';
 import { headingAlias } from './headings';
 import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';
-
-const DEFAULT_ADDRESS = `:${DEFAULT_PORT}`;
 
 /** For all other commands, one node of a cluster is as good as another. */
 const ABOUT_ONE_NODE =

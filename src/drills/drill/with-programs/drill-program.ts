@@ -3,13 +3,14 @@ import { Cancelled, Failure, throwIfCancelled } from '../../../core/model/failur
 import type { DrillReport } from '../../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import type { OperationContext } from '../../../core/model/operation-context';
+import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { observedRole } from '../../../core/model/topology';
+import { onlyMaster } from '../../../core/model/topology';
 import { faultNamed } from '../../faults/fault-names';
 import type { BackgroundProgram } from '../../programs/child-program';
 import type { ForwardedNodes } from '../../programs/forward-nodes';
-import { withRateLimit } from '../../programs/rate-limited';
+import { NOTICED_MS } from '../../programs/program-impact';
 import type { FinishRun } from '../drill';
 import { proposeDrill } from '../drill';
 import type { DrillWork } from '../run-drill';
@@ -21,8 +22,8 @@ import {
   programsBefore,
   type StartingProgram,
 } from './await-program';
-import type { DrilledEndpoint } from './endpoint-programs';
-import { type ConnectionHelp, withConnectionHint } from './first-connection';
+import { type ConnectionHelp, withConnectionHint } from './connection-hint';
+import type { DrilledEndpoint } from './forwarded-programs';
 import { PlainClientWatch } from './plain-client';
 import { markStillRunning } from './program-run';
 import { RequestLoad, type RequestOptions } from './request-load';
@@ -207,13 +208,37 @@ export async function drillProgram(
   return runningDrills.track(topology.id, begun, (tracker) => {
     const work = trackedBy(tracker, operation);
     return withWorkingProgram(app, topology, program, work, async ({ steady, through, finish }) => {
-      const masters = topology.nodes.filter((one) => observedRole(one) === 'master');
       // The drill can prepare itself already, unless it has to choose a master or would sample the program's start.
-      const used = masters.length === 1 && program.front ? undefined : await steady;
+      const used = onlyMaster(topology) && program.front ? undefined : await steady;
       const node = victim ?? used;
       const proposal = await proposeDrill(app, topology, { node, fault, holdMs, finish }, through);
       const starting = { ...work, programStarted: steady };
       return proposal.run(starting, report);
     });
   });
+}
+
+/** Consumers and subscribers wait whether or not there are requests. */
+const needsNoRequest = (work: string): boolean =>
+  /^[PS]?SUBSCRIBE\b/.test(work) || KNOWN_WAITING.has(work.replace(/ .*/, '').toLowerCase());
+
+/**
+ * A server that turns our requests away has no reason to do their work, so its absence proves nothing. Errors, hangs and
+ * lost writes still count.
+ * @param outageMs for how long the requests were not answered
+ */
+export function withRateLimit(program: ProgramImpact, outageMs: number): ProgramImpact {
+  const { ending, missingWork = [], hasExited, hung, stuckLocks } = program;
+  const hasOtherCause = ending === 'refused' || ending === 'silent' || hasExited || hung || stuckLocks;
+  if (hasOtherCause || missingWork.length === 0 || missingWork.some(needsNoRequest)) return program;
+  const silentMs = outageMs >= NOTICED_MS ? outageMs : 0;
+  return {
+    ...program,
+    ...(program.outcome === 'gone' && { outcome: silentMs > 0 ? 'back' : 'unaffected', silentMs, fromMs: 0 }),
+    ending: undefined,
+    missingWork: undefined,
+    stoppedWork: undefined,
+    changedWork: undefined,
+    limitedWork: missingWork,
+  };
 }

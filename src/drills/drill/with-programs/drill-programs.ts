@@ -66,9 +66,6 @@ interface WatchOptions extends DrillTimes {
 
 type Progress = Pick<OperationContext, 'signal'> & { report(line: Text): void };
 
-/** What a drill needs to know about the user's programs. */
-export type ProgramWatch = Pick<DrillPrograms, keyof DrillPrograms>;
-
 const namesOf = (programs: readonly ProgramEvidence[]): Text | undefined =>
   joinTexts(
     programs.map(({ facts }) => programName(facts)),

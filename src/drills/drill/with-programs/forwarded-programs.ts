@@ -1,8 +1,10 @@
+import type { MasterEndpoint } from '../../programs/endpoint-forwarder';
 import type { ProgramEvidence } from '../../programs/evidence';
 import { forwardedEvidence, releasePrograms } from '../../programs/forwarded/forwarded-evidence';
 import { forwardedPositions, type ProgramPosition } from '../../programs/forwarded/program-positions';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import type { KeyPlace, KeyState } from '../../programs/locks/watched-lock';
+import type { OldConnections } from '../../programs/old-connections';
 import type { DrillObserver, WatchedFault } from './drill-programs';
 
 type KeyReader = (place: KeyPlace) => Promise<KeyState | undefined>;
@@ -71,4 +73,38 @@ export class ForwardedPrograms implements DrillObserver {
   }
 
   stop(): void {}
+}
+
+/** An endpoint whose programs a drill is to judge. */
+export interface DrilledEndpoint {
+  readonly endpoint: MasterEndpoint;
+  /** For this drill only. */
+  readonly oldConnections?: OldConnections;
+  /** Aborted when the program has exited, so that there is nothing to wait for. */
+  readonly exited?: AbortSignal;
+}
+
+/** The programs that use an endpoint during a drill, which decides what happens to their old connections. */
+export class EndpointPrograms extends ForwardedPrograms {
+  readonly #endpoint: MasterEndpoint;
+  readonly #oldConnections: { readonly usual: OldConnections; readonly drilled: OldConnections };
+  readonly #victim: string;
+
+  constructor({ endpoint, oldConnections = endpoint.oldConnections }: DrilledEndpoint, plan: WatchedFault) {
+    super(endpoint.traffic, 'endpoint', plan, (place) => endpoint.readKey(place));
+    this.#endpoint = endpoint;
+    this.#oldConnections = { usual: endpoint.oldConnections, drilled: oldConnections };
+    this.#victim = plan.victim.name;
+  }
+
+  override beforeFault(): Promise<void> {
+    this.#endpoint.oldConnections = this.#oldConnections.drilled;
+    this.#endpoint.victim = this.#victim;
+    return super.beforeFault();
+  }
+
+  override stop(): void {
+    this.#endpoint.oldConnections = this.#oldConnections.usual;
+    this.#endpoint.victim = undefined;
+  }
 }

@@ -4,9 +4,8 @@ import { directClientNames } from '../../programs/direct-clients';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import { readKeyState } from '../../programs/key-state';
 import type { DrillPlan } from '../plan-drill';
-import { DrillPrograms, type DrillTimes, type ProgramWatch } from './drill-programs';
-import { type DrilledEndpoint, EndpointPrograms } from './endpoint-programs';
-import { ForwardedPrograms } from './forwarded-programs';
+import { DrillPrograms, type DrillTimes } from './drill-programs';
+import { type DrilledEndpoint, EndpointPrograms, ForwardedPrograms } from './forwarded-programs';
 import { SampledPrograms } from './sampled-programs';
 
 /** What a drill is told about the user's programs, beyond what the nodes say. */
@@ -26,15 +25,10 @@ export function watchDrilledPrograms(
   plan: DrillPlan,
   through: DrilledPrograms = {},
   { deadline, watchMs }: DrillTimes = {},
-): ProgramWatch {
-  const { exited } = through;
+): DrillPrograms {
+  const options = { deadline, watchMs, exited: through.exited };
   const traffic = 'endpoint' in through ? through.endpoint.traffic : through.traffic;
-  if (!traffic)
-    return new DrillPrograms(new SampledPrograms(monitor, topology, plan), plan, {
-      deadline,
-      watchMs,
-      exited,
-    });
+  if (!traffic) return new DrillPrograms(new SampledPrograms(monitor, topology, plan), plan, options);
   const forwarded =
     'endpoint' in through
       ? new EndpointPrograms(through, plan)
@@ -45,5 +39,5 @@ export function watchDrilledPrograms(
     const names = await directClientNames(monitor, topology, traffic);
     return names.size > 0 ? new SampledPrograms(monitor, topology, plan, names) : undefined;
   };
-  return new DrillPrograms(forwarded, plan, { deadline, watchMs, exited, findOthers });
+  return new DrillPrograms(forwarded, plan, { ...options, findOthers });
 }

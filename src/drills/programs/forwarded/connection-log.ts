@@ -2,6 +2,7 @@ import { plainClientName } from '../../../core/model/parse/client-list';
 import { keyName } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/cache';
 import type { ClientOptions } from '../client-options';
+import type { NewConnection } from '../exchange';
 import {
   type ConnectionListener,
   type ForwardedCommand,
@@ -13,13 +14,7 @@ import { SUBSCRIPTIONS, type WorkKinds } from '../work/work-kinds';
 import type { Workload } from '../work/workload';
 import { LINGER_MS } from './dropped-writes';
 import { ConnectionLosses } from './forwarded-losses';
-import {
-  libraryOf,
-  type OpenedConnection,
-  type TrafficConnection,
-  type TrafficPrograms,
-  type Work,
-} from './program-traffic';
+import { libraryOf, type TrafficConnection, type TrafficPrograms, type Work } from './program-traffic';
 import { isRefusal } from './reply-record';
 
 /** A client that closes a connection sooner than this has not run into a timeout. ms */
@@ -55,7 +50,7 @@ export class ConnectionLog implements ConnectionListener {
   readonly #programs: TrafficPrograms;
   readonly #connection: TrafficConnection;
 
-  constructor(log: AllTraffic, programs: TrafficPrograms, opened: OpenedConnection) {
+  constructor(log: AllTraffic, programs: TrafficPrograms, opened: NewConnection) {
     this.#log = log;
     this.#programs = programs;
     this.#connection = {

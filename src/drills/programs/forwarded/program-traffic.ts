@@ -2,7 +2,7 @@ import type { ClientBehavior, ProgramIdentity, Refusal } from '../../../core/mod
 import { stemOf } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/cache';
 import type { ProgramState } from '../evidence';
-import type { ForwardedCommand } from '../exchange';
+import type { ForwardedCommand, NewConnection } from '../exchange';
 import { identityOf, programKey } from '../program-identity';
 import type { Workload } from '../work/workload';
 import { ClientLibraries } from './client-work';
@@ -46,13 +46,7 @@ export interface Work {
   readonly workload: Workload;
 }
 
-export interface OpenedConnection {
-  readonly node: string;
-  readonly host: string;
-  unanswered(): readonly ForwardedCommand[];
-}
-
-export interface TrafficConnection extends OpenedConnection {
+export interface TrafficConnection extends NewConnection {
   name: string;
   library: string;
   libraryVersion: string;

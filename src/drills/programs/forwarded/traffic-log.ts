@@ -3,7 +3,7 @@ import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
 import { getOrCreate } from '../../../core/model/util/cache';
 import { silences } from '../../faults/faults';
 import { ClientOptions } from '../client-options';
-import type { ConnectionListener, ForwardedCommand } from '../exchange';
+import type { ConnectionListener, ForwardedCommand, NewConnection } from '../exchange';
 import { LockLog } from '../locks/lock-log';
 import { SUBSCRIPTIONS, WorkKinds } from '../work/work-kinds';
 import { Workload } from '../work/workload';
@@ -11,7 +11,6 @@ import { ConnectionLog } from './connection-log';
 import type { PatternTracker } from './pattern-trackers';
 import {
   type Naming,
-  type OpenedConnection,
   type ProgramTraffic,
   type TrafficConnection,
   TrafficPrograms,
@@ -179,7 +178,7 @@ export class TrafficLog {
     return this.isBroken(node) && this.#fault?.kind === 'cutOff';
   }
 
-  open(opened: OpenedConnection): ConnectionListener {
+  open(opened: NewConnection): ConnectionListener {
     return new ConnectionLog(this, this.#programs, opened);
   }
 

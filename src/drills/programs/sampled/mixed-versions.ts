@@ -1,5 +1,5 @@
 import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { groupBy } from '../../../core/model/util/group-by';
 import { keyWithoutLibrary } from '../program-identity';
 import type { ProgramRecord } from './program-log';
 import { GONE_MS, missing, type Period, workloadsOf } from './sampled-workloads';
@@ -17,9 +17,7 @@ export interface JoinedRecord extends ProgramRecord {
 
 /** Joins the records that old and new servers have of the same program. */
 export function joinAcrossVersions(records: readonly ProgramRecord[], period: Period): JoinedRecord[] {
-  const groups = new Map<string, ProgramRecord[]>();
-  for (const record of records) getOrCreate(groups, keyWithoutLibrary(record.program), () => []).push(record);
-  return [...groups.values()].flatMap((group) => {
+  return groupBy(records, ({ program }) => keyWithoutLibrary(program)).flatMap((group) => {
     const unknown = group.find(isLibraryUnknown);
     if (!unknown) return group.map((record) => alone(record, []));
     const known = group.filter((record) => record !== unknown);

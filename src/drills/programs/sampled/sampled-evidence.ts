@@ -1,15 +1,14 @@
-import type { ProgramIdentity, Refusal } from '../../../core/model/observed/program-impact';
+import type { ProgramIdentity, ProgramImpact, Refusal } from '../../../core/model/observed/program-impact';
 import type { ProgramEvidence, Wait, WorkEvidence } from '../evidence';
 import { SUBSCRIPTION } from '../forwarded/connection-work';
 import { type DroppedWrites, LINGER_MS } from '../forwarded/dropped-writes';
 import { judge } from '../judge';
 import { keyWithoutLibrary, programKey } from '../program-identity';
-import { wasObserved } from '../program-impact';
+import { NOTICED_MS, wasObserved } from '../program-impact';
 import type { CommandStatsTrackers } from './command-stats-trackers';
 import { type JoinedRecord, joinAcrossVersions, mayContinueAsLookalike } from './mixed-versions';
-import type { ProgramLog, ProgramRecord, RefusedSpan } from './program-log';
-import { isLasting, isNew, longestBreak, withoutFailures } from './sampled-breaks';
-import { lossOf } from './sampled-losses';
+import { JOINED_MS } from './node-sample';
+import type { ProgramLog, ProgramRecord, RefusedSpan, Span } from './program-log';
 import {
   GONE_MS,
   hasMoved,
@@ -272,4 +271,80 @@ function rateBefore({ served, usualRates }: ProgramRecord, at: number): number |
     return sum + (ms > 0 ? (commands * 1000) / ms : (usualRates.get(name) ?? 0));
   }, 0);
   return Math.round(rate * 10) / 10;
+}
+
+/** How much longer than usual a break must be to count as an interruption: requests do not arrive evenly. */
+const UNUSUAL = 5;
+
+/** Errors that a program got before the event are not its effect. */
+const isNew = ({ from }: RefusedSpan, { at }: Period): boolean => from >= at - JOINED_MS;
+
+const isLasting = ({ to, gapMs }: RefusedSpan, { until }: Period): boolean => until - to <= gapMs + JOINED_MS;
+
+/** When a workload was served without getting errors as well. */
+function withoutFailures({ served, refused }: SampledWorkload, period: Period): readonly Span[] {
+  return refused
+    .filter((failure) => failure.kind === 'failing' && isNew(failure, period))
+    .reduce((spans, failure) => {
+      const end = isLasting(failure, period) ? period.until : failure.to;
+      return spans.flatMap((span) => {
+        if (span.to < failure.from || span.from > end) return span;
+        // The commands that precede the first error on a new connection are no recovery.
+        const hasStart = span.from <= period.at || failure.from - span.from > JOINED_MS;
+        return [
+          ...(hasStart ? [{ ...span, to: Math.max(span.from, failure.from) }] : []),
+          ...(span.to > end ? [{ ...span, from: end }] : []),
+        ];
+      });
+    }, served);
+}
+
+/**
+ * The longest break after the event, or the one that still lasts; and the longest pause, however usual it is.
+ * @param usualMs the average time between two commands
+ */
+function longestBreak(spans: readonly Span[], usualMs: number, { at, until, goneAfterMs = GONE_MS }: Period) {
+  const [first, ...rest] = spans.toSorted((a, b) => a.from - b.from);
+  let servedUntil = first?.to ?? until;
+  let usual = usualMs;
+  let pauseMs = 0;
+  let longest = { from: at, forMs: 0, node: rest.at(-1)?.node ?? first?.node, isOver: true };
+  for (const { from, to, node } of rest) {
+    const forMs = from - servedUntil;
+    if (from > at) pauseMs = Math.max(pauseMs, forMs);
+    if (from <= at) usual = Math.max(usual, forMs);
+    else if (forMs > longest.forMs && forMs > Math.max(NOTICED_MS, usual * UNUSUAL))
+      longest = { from: servedUntil, forMs, node, isOver: true };
+    servedUntil = Math.max(servedUntil, to);
+  }
+  const forMs = until - servedUntil;
+  const isOpen = forMs > Math.max(goneAfterMs, usual * UNUSUAL);
+  return { ...(isOpen ? { from: servedUntil, forMs, node: undefined, isOver: false } : longest), pauseMs };
+}
+
+/** A program that had moved on well before the old master answered was no longer waiting for it, unless it stayed connected. */
+function lossOf(
+  record: ProgramRecord,
+  dropped: readonly DroppedWrites[],
+  period: Period,
+): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites'> {
+  let lost = 0;
+  let possibly = 0;
+  const workloads = workloadsOf(record, period).filter(({ part }) => part !== SUBSCRIPTION);
+  for (const { node, at, writes, acknowledgment, inFlight = 0 } of dropped) {
+    const own = workloads.filter(({ covers }) => covers(node));
+    const movedBy = (until: number): boolean =>
+      own.length > 0 && own.every((workload) => hasMoved(workload, period, { node, until }));
+    if (acknowledgment === 'received' || (acknowledgment === 'likely' && !movedBy(at))) {
+      lost += writes - inFlight;
+      possibly += inFlight;
+    } else if (acknowledgment === 'unknown' || !movedBy(at - LINGER_MS)) possibly += writes;
+    // A server needs a moment for a long backlog, so that alone does not show that a connection was left behind.
+    else if (
+      acknowledgment === 'likely' &&
+      own.some((workload) => missing(workload, { ...period, until: at }) > 0)
+    )
+      possibly += writes;
+  }
+  return { lostWrites: lost, ...(possibly > 0 && { possiblyLostWrites: possibly }) };
 }

@@ -10,7 +10,7 @@ import {
   ownSlots,
   viewsOf,
 } from '../../../core/model/topology';
-import { isRecord } from '../../../core/model/util/json';
+import { each, isString, objectWith, optional } from '../../../core/model/util/guards';
 
 /** What a report says about a node. It is stored with each check, because a stopped node has no role and no port. */
 export interface NodeLayout {
@@ -47,22 +47,21 @@ export const layoutOf = (topology: TopologySnapshot): NodeLayout[] =>
     };
   });
 
-const FIELDS: readonly (keyof NodeLayout)[] = [
-  'name',
-  'container',
-  'containerId',
-  'address',
-  'publishedPort',
-  'role',
-  'master',
-  'slots',
-];
+const isNodeLayout = objectWith<NodeLayout>({
+  ...each(
+    isString,
+    'name',
+    'container',
+    'containerId',
+    'address',
+    'publishedPort',
+    'role',
+    'master',
+    'slots',
+  ),
+  version: optional(isString),
+});
 
 /** Whether a value from a label is a layout. */
 export const isLayout = (value: unknown): value is readonly NodeLayout[] =>
-  Array.isArray(value) &&
-  value.every(
-    (node) =>
-      isRecord(node) &&
-      [node.version ?? '', ...FIELDS.map((field) => node[field])].every((fact) => typeof fact === 'string'),
-  );
+  Array.isArray(value) && value.every(isNodeLayout);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { failedRoute, NoRoute } from '../../../../src/core/redis/dial';
 import { ConnectionLost, NoReply, ServerError } from '../../../../src/core/redis/reply';
-import { clientError } from '../../../../src/drills/drill/client-errors';
+import { clientError } from '../../../../src/drills/drill/drill-client';
 
 const tunnel = failedRoute('tunnel', new Error(`"sh" could not be run in container ${'f'.repeat(64)}`));
 const refused = failedRoute('published', new Error('connect ECONNREFUSED 127.0.0.1:6379'));

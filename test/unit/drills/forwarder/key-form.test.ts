@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
-import { formOf, hasForm } from '../../../../src/drills/programs/forwarded/key-form';
+import { formOf, hasForm } from '../../../../src/drills/programs/forwarded/pattern-trackers';
 
 const key = fc.string({ unit: fc.constantFrom(...'/09:'), maxLength: 5 });
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { Answer } from '../../../../src/core/model/snapshot';
-import { MasterFollower } from '../../../../src/drills/programs/follow-masters';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
+import { MasterFollower } from '../../../../src/drills/programs/forwarding';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 const SILENT: Answer = { kind: 'notRunning', since: 0 };

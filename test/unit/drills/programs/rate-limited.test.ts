@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
+import { withRateLimit } from '../../../../src/drills/drill/with-programs/drill-program';
 import { endsLimited } from '../../../../src/drills/drill/with-programs/request-load';
 import { adviceFor } from '../../../../src/drills/programs/advice/program-advice';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { programsOutcome } from '../../../../src/drills/programs/programs-outcome';
-import { withRateLimit } from '../../../../src/drills/programs/rate-limited';
 
 const STOPPED: ProgramImpact = {
   name: 'shop',

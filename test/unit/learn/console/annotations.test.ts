@@ -4,7 +4,7 @@ import { render } from '../../../../src/core/model/text';
 import { wrongAddress } from '../../../../src/learn/console/addresses';
 import { annotate, namesOfNodes } from '../../../../src/learn/console/annotate';
 import { nodeCompletions } from '../../../../src/learn/console/complete-node';
-import { maskMonitored, StreamTail } from '../../../../src/learn/console/stream-command';
+import { maskMonitored, StreamTail } from '../../../../src/learn/console/stream';
 import { idOf, unmet } from './surroundings';
 
 const cluster = unmet();

@@ -12,7 +12,7 @@ import { CLIENT_PLACES, type ClientPlace } from '../../core/model/observed/clien
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { diagnoseForClients } from '../../diagnosis/findings/diagnose';
 import { describeGaps } from '../../diagnosis/findings/inputs';
-import { reportOf } from '../../diagnosis/findings/report-of';
+import { reportOf } from '../../diagnosis/reports/diagnostics-report';
 import { inCommands } from '../core/advice';
 import { lineOf, partsOf } from '../core/arguments/typed-line';
 import { performOn, withUrl } from '../core/find-topology';

@@ -4,24 +4,17 @@ import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
 import type { ClientEvidence, Settings } from '../../core/model/observed/evidence';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { containerOf } from '../../core/model/topology';
-import type { Target } from '../../core/redis/dial';
 import { type TlsFilePaths, tlsWords } from '../../core/startup/configuration';
 import { readStartup } from '../../core/startup/read-startup';
-
-interface ClientSources {
-  /** Undefined for a server that is watched by address. */
-  readonly engine: Engine | undefined;
-  readonly target: Target | undefined;
-  readonly settings: Settings | undefined;
-  /** Whether the extension created the node's certificates. */
-  readonly certified: boolean;
-}
+import type { EvidenceRound } from './evidence-round';
 
 /** How the user reaches a node from a shell, as we do. @throws Failure */
 export async function clientEvidence(
   node: NodeSnapshot,
-  { engine, target, settings, certified }: ClientSources,
+  settings: Settings | undefined,
+  { engine, targetTo, certified }: EvidenceRound,
 ): Promise<ClientEvidence> {
+  const target = targetTo(node.id);
   const login = await target?.login?.();
   const known = { user: login?.user, needsPassword: login !== undefined };
   if (target?.passwordInPod)

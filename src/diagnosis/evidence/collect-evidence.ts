@@ -1,31 +1,43 @@
+import type { ContainerRow } from '../../core/docker/containers/container-row';
 import { cpuUsage, inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
+import { readFile } from '../../core/docker/files/files';
 import { maskedEntries } from '../../core/known-passwords';
+import { directivesIn } from '../../core/model/config/directives';
 import { holdsIn } from '../../core/model/copies/take-down-record';
 import { errorMessage } from '../../core/model/failure';
 import type { NodeEvidence, StrandedKeys } from '../../core/model/observed/evidence';
 import { settingsIn } from '../../core/model/observed/evidence';
+import { readSentinelFile } from '../../core/model/parse/sentinel';
 import { startsWithIn } from '../../core/model/rules/owners-choice';
-import type { NodeSnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { sourceCan } from '../../core/model/sources';
-import { containerOf, observedRole, selfPeer, serversBeside } from '../../core/model/topology';
+import {
+  containerOf,
+  masterOf,
+  observedRole,
+  ownSlots,
+  selfPeer,
+  serversBeside,
+} from '../../core/model/topology';
 import { leftContainerOf } from '../../core/monitor/listing/left-containers';
+import { passwordFingerprint } from '../../core/redis/queries/query-access';
 import { readStartup, type Startup } from '../../core/startup/read-startup';
+import { areNeighbors } from '../discovery/grouping/compose';
 import { foreignSentinels } from '../findings/sentinel/foreign-sentinels';
-import { isMeantAsMaster, mayBeByChoice } from './choice-evidence';
+import { createsOnlyMasters } from '../repair/plans/create-cluster';
 import { clientEvidence } from './client-evidence';
 import {
   certificateEvidence,
   containerEvidence,
-  type Inspected,
   modulesEvidence,
+  portsSearchMisses,
 } from './container-evidence';
 import type { EvidenceRound } from './evidence-round';
 import { hasNoLink, logEvidence, needsLog, readLogFile, readOutput } from './log-evidence';
 import { lookupEvidence } from './lookup-evidence';
+import type { Inspected } from './mount-evidence';
 import { otherServer, serversNear, unreadConfig } from './mount-evidence';
-import { portsSearchMisses } from './search-evidence';
-import { pathInCommand, sentinelFile, sharesSentinelId } from './sentinel-evidence';
 import { probeWrites, risenErrors, serverEvidence, strandedKeysOf } from './server-evidence';
 
 /** Makes a failed question leave out its own piece of evidence, and no other. */
@@ -70,9 +82,7 @@ export async function gatherEvidence(
         )
       : undefined,
   ]);
-  const client = await trying('client', () =>
-    clientEvidence(node, { ...round, target: round.targetTo(node.id), settings: server?.evidence.settings }),
-  );
+  const client = await trying('client', () => clientEvidence(node, server?.evidence.settings, round));
   const newErrors = risenErrors(server?.evidence.errors, before?.errors);
   if (!engine) {
     const told = { at: round.now(), ...server?.evidence, newErrors, writesPaused, strandedKeys, client };
@@ -190,3 +200,58 @@ const startsNode = (
   { isServer, several, expectedPort, otherPort }: Startup,
   { port }: NodeSnapshot,
 ): boolean => isServer && (several || port === expectedPort || port === otherPort);
+
+async function sentinelFile(
+  engine: Engine,
+  node: NodeSnapshot,
+  path: string,
+): Promise<Pick<NodeEvidence, 'file' | 'settings'>> {
+  const content = (await readFile(engine, containerOf(node).id, path))?.toString('utf8');
+  if (content === undefined) return {};
+  return {
+    file: readSentinelFile(path, content, passwordFingerprint),
+    settings: settingsIn(directivesIn(content)),
+  };
+}
+
+const sharesSentinelId = ({ id, answer: own }: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
+  own.kind === 'sentinel' &&
+  nodes.some(
+    (other) => other.id !== id && other.answer.kind === 'sentinel' && other.answer.myId === own.myId,
+  );
+
+/** The configuration file in a sentinel's command, for sentinels that do not respond. */
+const pathInCommand = (args: readonly string[] | undefined): string | undefined =>
+  args?.find((arg) => arg.startsWith('/') && arg.endsWith('.conf'));
+
+/** Whether a replica has a setting about which a finding asks who made it. Reading that for every replica would be slow. */
+function mayBeByChoice(
+  node: NodeSnapshot,
+  evidence: Partial<NodeEvidence> | undefined,
+  topology: TopologySnapshot,
+): boolean {
+  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  if (topology.origin !== 'discovered' || facts?.role !== 'replica') return false;
+  const above = masterOf(node, topology);
+  return (
+    !facts.readOnly ||
+    evidence?.settings?.['cluster-replica-no-failover'] === 'yes' ||
+    (above !== undefined && observedRole(above) === 'replica')
+  );
+}
+
+/** Whether a container beside a cluster node without slots creates the cluster without replicas. */
+function isMeantAsMaster(
+  node: NodeSnapshot,
+  topology: TopologySnapshot,
+  rows: readonly ContainerRow[],
+): boolean | undefined {
+  if (topology.origin !== 'discovered' || !selfPeer(node) || ownSlots(node).length > 0) return undefined;
+  const own = rows.find(({ facts }) => facts.id === node.container?.id);
+  return rows.some(
+    (row) =>
+      own !== undefined &&
+      (row === own || areNeighbors(own, row)) &&
+      createsOnlyMasters(row.command, topology.nodes.length),
+  );
+}

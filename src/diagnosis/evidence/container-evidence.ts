@@ -1,24 +1,27 @@
 import { X509Certificate } from 'node:crypto';
-import type { inspectContainer } from '../../core/docker/containers/containers';
 import { readLogTail } from '../../core/docker/containers/logs';
 import { bundledModulesOf } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { readFile, readPlainFile } from '../../core/docker/files/files';
+import { listeningPorts } from '../../core/docker/networks/ports';
+import { HOST_NAME } from '../../core/model/addresses/addresses';
 import { bundledLines } from '../../core/model/config/bundled-modules';
+import { isAnnouncedSearch } from '../../core/model/config/loopback-relay';
 import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
 import type {
   CertificateEvidence,
   ContainerEvidence,
   ModulesEvidence,
   NetworkEvidence,
+  NodeEvidence,
 } from '../../core/model/observed/evidence';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { NODE_CERTIFICATE } from '../../topologies/create/tls';
 import type { PortHolder } from './evidence-round';
+import type { Inspected } from './mount-evidence';
 import { mountsOf } from './mount-evidence';
 
 export const LOG_LINES = 60;
-
-export type Inspected = Awaited<ReturnType<typeof inspectContainer>>;
 
 /** @param port that of its server */
 export function containerEvidence(
@@ -125,4 +128,24 @@ export async function modulesEvidence(
 function refusedModule(log: string): string | undefined {
   const since = log.slice(Math.max(0, log.lastIndexOf('Ready to accept connections')));
   return /Can't load module from .*/.exec(since)?.[0].trim();
+}
+
+/**
+ * The ports of masters that a node's search module dials at 127.0.0.1, although nothing listens there in its container.
+ * Undefined if it does not dial that address, or if the container does not show its sockets.
+ * @throws Failure
+ */
+export async function portsSearchMisses(
+  engine: Engine,
+  { answer, container, port }: NodeSnapshot,
+  { searchVersion = 0, settings }: Pick<NodeEvidence, 'searchVersion' | 'settings'>,
+): Promise<number[] | undefined> {
+  if (!isAnnouncedSearch(searchVersion) || settings?.['cluster-preferred-endpoint-type'] !== 'hostname')
+    return undefined;
+  const peers = (answer.kind === 'data' && answer.cluster?.peers) || [];
+  const dialed = peers.filter(({ hostname, slots }) => hostname === HOST_NAME && slots.length > 0);
+  if (!container || dialed.length === 0) return undefined;
+  const open = await listeningPorts(engine, container.id, false);
+  if (!open.includes(port)) return undefined;
+  return dialed.map((peer) => peer.port).filter((wanted) => !open.includes(wanted));
 }

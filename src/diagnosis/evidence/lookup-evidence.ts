@@ -1,5 +1,4 @@
 import { posix } from 'node:path';
-import type { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { modifiedAt, readPlainFile } from '../../core/docker/files/files';
 import { wouldLookupBlock } from '../../core/docker/networks/name-lookups';
@@ -8,8 +7,7 @@ import type { LookupEvidence } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { nodeAt } from '../../core/model/topology';
 import { hasName, setting } from '../links/ends';
-
-type Inspected = Awaited<ReturnType<typeof inspectContainer>>;
+import type { Inspected } from './mount-evidence';
 
 type MasterHost = Pick<LookupEvidence, 'name' | 'isGuess'>;
 

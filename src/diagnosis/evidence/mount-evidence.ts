@@ -1,4 +1,3 @@
-import type { ContainerRow } from '../../core/docker/containers/container-row';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { isFolder } from '../../core/docker/files/files';
@@ -13,12 +12,12 @@ import {
 } from '../../core/model/observed/evidence';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { containerOf, hasContainer } from '../../core/model/topology';
-import type { NodeConnection } from '../../core/redis/connection';
 import { askDataEvidence } from '../../core/redis/queries/query-evidence';
 import { imageNamed } from '../../core/startup/images';
 import type { Startup } from '../../core/startup/read-startup';
+import type { EvidenceRound } from './evidence-round';
 
-type Inspected = Awaited<ReturnType<typeof inspectContainer>>;
+export type Inspected = Awaited<ReturnType<typeof inspectContainer>>;
 
 export function mountsOf({ Mounts, HostConfig }: Inspected): Mount[] {
   // `docker inspect` shows a volume's subpath only in HostConfig.Mounts, not in Mounts.
@@ -71,18 +70,12 @@ export async function unreadConfig(
   return copied === undefined ? undefined : { path: copied, source: undefined, isFolder: false };
 }
 
-interface Surroundings {
-  readonly rows: readonly ContainerRow[];
-  readonly now: () => number;
-  readonly connectionTo: (nodeId: string) => Promise<NodeConnection>;
-}
-
 /** Other servers that mount this node's data folder. */
 export function serversNear(
   node: NodeSnapshot,
   evidence: NodeEvidence,
   others: readonly NodeSnapshot[],
-  { rows }: Surroundings,
+  { rows }: EvidenceRound,
 ): NodeSnapshot[] {
   const files = dataFilesOf(node, evidence, evidence.container?.mounts ?? []);
   if (files.length === 0) return [];
@@ -103,7 +96,7 @@ export function serversNear(
 export async function otherServer(
   engine: Engine,
   node: NodeSnapshot,
-  { connectionTo, now }: Surroundings,
+  { connectionTo, now }: EvidenceRound,
 ): Promise<OtherServer> {
   const [inspected, asked] = await Promise.all([
     inspectContainer(engine, containerOf(node).id),

@@ -16,6 +16,7 @@ import { observation } from '../../core/model/rules/rule';
 import { recentRefusals, refusalLine } from '../../core/model/rules/server-records';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
+import { viewsOf } from '../../core/model/topology';
 import { ALLOW_PLAIN_BUS, protectsBus } from '../../topologies/create/cluster-bus';
 import {
   haveOwnLoopbacks,
@@ -186,14 +187,6 @@ interface Credentials {
   readonly password: string;
 }
 
-const masterNameOf = ({ answer }: NodeSnapshot): string =>
-  (answer.kind === 'sentinel' && answer.views[0]?.masterName) || '';
-
-function hearsFromMaster({ answer }: NodeSnapshot): boolean {
-  const view = answer.kind === 'sentinel' ? answer.views[0] : undefined;
-  return view !== undefined && Boolean(view.masterRunId) && !isDown(view.flags);
-}
-
 /** Undefined if they are unknown, or the link needs none. */
 function credentialsOf({ kind, from }: Link): Credentials | undefined {
   if (kind === 'bus' || kind === 'redirection') return undefined;
@@ -205,10 +198,11 @@ function credentialsOf({ kind, from }: Link): Credentials | undefined {
   if (!file) return undefined;
   if (kind === 'voting')
     return { login: file.peerLogin, user: 'sentinel-user', password: 'sentinel-pass or requirepass' };
+  const [view] = viewsOf(from);
   // What SENTINEL SET changes never reaches such a file, so the master's answers count for more.
-  if (blockingMount(from, file.path) && hearsFromMaster(from)) return undefined;
+  if (blockingMount(from, file.path) && view?.masterRunId && !isDown(view.flags)) return undefined;
   return {
-    login: file.logins.find(({ name }) => name === masterNameOf(from)),
+    login: file.logins.find(({ name }) => name === (view?.masterName ?? '')),
     user: 'auth-user',
     password: 'auth-pass',
   };

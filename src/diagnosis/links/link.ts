@@ -7,11 +7,6 @@ import type { Text } from '../../core/model/text';
 /** What a rule reads by checking a link. */
 export const LINK_INPUTS: readonly Input[] = ['container', 'config', 'acl', 'file', 'log'];
 
-interface Endpoint {
-  readonly host: string;
-  readonly port: number;
-}
-
 /** A connection that one node should have to another. */
 export interface Link {
   /**
@@ -22,7 +17,7 @@ export interface Link {
   readonly from: NodeSnapshot;
   readonly to: NodeSnapshot;
   /** Where `from` has tried in vain; undefined if it has not learned of `to`. */
-  readonly dialed?: Endpoint | undefined;
+  readonly dialed?: { readonly host: string; readonly port: number } | undefined;
 }
 
 /** What the two ends of a link disagree about. */

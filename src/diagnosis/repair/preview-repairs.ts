@@ -139,16 +139,13 @@ export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
 /** Who is refused a repair often tries `down` and `up` next. */
 function withLossWarning(failure: Failure, start: NextStart | undefined): Failure {
   const loss = start?.problems.find(({ losesData }) => losesData);
-  if (!loss) return failure;
-  const { what, why, remedies, about, next } = failure;
-  const warning = text('At the next start: {0}', loss.what);
-  return new Failure(what, {
-    why,
-    remedies,
-    about,
-    next: joinTexts([next ?? [], warning].flat(), ' '),
-    cause: failure,
-  });
+  return loss ? withMoreAdvice(failure, [text('At the next start: {0}', loss.what)], ' ') : failure;
+}
+
+export function withMoreAdvice(failure: Failure, more: readonly Text[], separator: string): Failure {
+  const { what, why, remedies, about } = failure;
+  const next = joinTexts([failure.next ?? [], more].flat(), separator);
+  return new Failure(what, { why, remedies, about, next, cause: failure });
 }
 
 export const examine = async ({ diagnostics }: Application, topologyId: string): Promise<Examination> =>

@@ -3,18 +3,18 @@ import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { isNotFound } from '../../core/docker/engine-errors';
 import { copyFile, putFiles, readFile } from '../../core/docker/files/files';
+import { isIdentitySetting, type ServerSettings } from '../../core/model/config/server-settings';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { isBelow } from '../../core/model/observed/evidence';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
-import type { Provisioner } from '../../core/monitor/roles';
+import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
 import { type Changes, replaceNode } from '../../topologies/apply/rolling-restart/replace-node';
-import { readSettings } from '../../topologies/nodes/server-settings';
+import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
 import { SERVER_GID, SERVER_UID } from '../../topologies/servers/inspect-image';
 import { waitUntilLoaded } from '../../topologies/servers/wait-until-loaded';
-import { keepSettings } from './keep-settings';
 import type { RecreateStep } from './plans/repair-plan';
 import { volumeNameFor } from './plans/repair-plan';
 import { moveSentinelFile } from './plans/sentinels';
@@ -147,4 +147,22 @@ async function sentinelChanges(engine: Engine, node: NodeSnapshot, path: string)
     },
     fill: (newId, signal) => putFiles(engine, newId, OWN_FOLDER, [file], { signal }),
   };
+}
+
+/**
+ * Gives a restarted server the settings and users that it had only in memory, such as a `masterauth` that an earlier
+ * repair could not save.
+ * @returns a remark on those that it refuses
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+async function keepSettings(
+  monitor: ServerAccess,
+  node: NodeSnapshot,
+  settings: ServerSettings,
+): Promise<Text[]> {
+  // A new container may have another address, from which its start script has set these.
+  const { refused } = await applySettings(await monitor.connectionTo(node.id), settings, isIdentitySetting);
+  if (refused.length === 0) return [];
+  const list = refused.map(({ name, why }) => `${name} (${why})`).join(', ');
+  return [text('These settings of {0} could not be restored after its restart: {1}.', node.name, list)];
 }

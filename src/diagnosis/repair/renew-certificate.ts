@@ -30,8 +30,7 @@ export async function renewCertificate(
   if (step.how === 'restart') await restartNodes(monitor, [node.id], operation);
   if (step.how === 'reload')
     await sendCommands(monitor, topology, { ...step, kind: 'command', commands: [READ_CERTIFICATES] });
-  if (issued && (step.how === 'restart' || step.how === 'reload'))
-    await waitUntilServed(monitor, node, issued, operation);
+  if (issued && step.how !== 'atNextStart') await waitUntilServed(monitor, node, issued, operation);
 }
 
 /** How long a restarted sentinel may take to accept connections, ms. */

@@ -29,6 +29,7 @@ import {
   type RepairPreview,
   type RepairRequest,
   tryPlan,
+  withMoreAdvice,
 } from './preview-repairs';
 import { recordRepair } from './repair-record';
 import { prepareRepair, runRepair } from './run-repair';
@@ -114,14 +115,14 @@ export async function runRepairs(
   const left = named === undefined ? choiceRemarks(run.check.advice) : [];
   const result = resultOf(run.applied, run.check, [...run.remarks, ...changed.remarks, ...skipped, ...left]);
   const { examined: topology, remaining: problems, advice } = result;
-  const isWanted = ({ severity }: Finding): boolean => named !== undefined || severity !== 'info';
+  const isToLast = ({ severity }: Finding): boolean => named !== undefined || severity !== 'info';
   const nextStart =
     run.applied.length === 0 && planned
       ? planned
       : await app.features.nextStartOf(
           app,
           { topology, findings: [...problems, ...advice] },
-          plans.map(({ finding }) => finding).filter(isWanted),
+          plans.map(({ finding }) => finding).filter(isToLast),
           ignore,
         );
   return {
@@ -132,7 +133,7 @@ export async function runRepairs(
     edits: guessedEdits(run.applied, nextStart),
     needsEdits:
       guessedEdits(
-        run.applied.filter(({ finding }) => isWanted(finding)),
+        run.applied.filter(({ finding }) => isToLast(finding)),
         nextStart,
       ).length > 0,
   };
@@ -152,14 +153,7 @@ async function watchFiles(
 /** Steps are not shown everywhere. Callers tell the kinds of Failure apart, so only a plain one is replaced. */
 function withRemarks(error: unknown, remarks: readonly Text[]): unknown {
   if (!(error instanceof Failure) || error.constructor !== Failure || remarks.length === 0) return error;
-  const { what, why, remedies, about, next } = error;
-  return new Failure(what, {
-    why,
-    remedies,
-    about,
-    next: joinTexts([next ?? [], remarks].flat(), '\n'),
-    cause: error,
-  });
+  return withMoreAdvice(error, remarks, '\n');
 }
 
 /** A repair in progress. */

@@ -1,3 +1,4 @@
+import type { Application } from '../../core/application';
 import { type Document, markdownText, note, rows, type Section, type SectionPart } from '../../core/document';
 import { describeNode, describeShape } from '../../core/model/health/describe';
 import { diagnosedHealth } from '../../core/model/health/topology-health';
@@ -7,10 +8,12 @@ import type { FailoverCondition, Gap } from '../../core/model/rules/examination'
 import { repairText } from '../../core/model/rules/repair-text';
 import type { Finding, FindingSeverity } from '../../core/model/rules/rule';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { sourceCan } from '../../core/model/sources';
 import { render, type Text, type Translate, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/group-by';
 import { accessStatement, CURE_FOR, cureParts, failingPlace, SHUT_OUT } from '../client-access/client-access';
+import type { Diagnosis } from '../findings/diagnose';
 import { describeGaps } from '../findings/inputs';
 import { conditionSections } from './failover-conditions';
 
@@ -174,4 +177,24 @@ function peerLine(p: ClusterPeer, open: readonly string[]): string {
     ...slots,
     ...open,
   ].join(' ');
+}
+
+/** Everything that somebody who helps needs to know, as Markdown without secrets. */
+export function reportOf(
+  { monitor, version }: Application,
+  { topology, findings, gaps, conditions, access }: Diagnosis,
+  translate?: Translate,
+  client?: ClientPlace,
+): string {
+  const { engine } = monitor.store;
+  const namespace = topology.nodes.find(({ pod }) => pod)?.pod?.namespace;
+  const on = !sourceCan(topology, 'containers')
+    ? namespace
+      ? `Kubernetes, namespace ${namespace}`
+      : 'watched by address'
+    : engine.kind === 'ready'
+      ? `Docker ${engine.version} (${engine.name})`
+      : '';
+  const at = { now: monitor.now(), engine: on, extension: version, gaps, conditions, access, client };
+  return diagnosticsReport(topology, findings, at, translate);
 }

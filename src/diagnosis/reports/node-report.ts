@@ -171,13 +171,10 @@ async function found<T>(asking: Promise<T>): Promise<ReadResult<T>> {
   try {
     return { kind: 'known', value: await asking };
   } catch (error) {
-    return { kind: 'unknown', why: causeOf(error) };
+    const why =
+      error instanceof Failure ? withCause(error) : text('It is not responding: {0}', errorMessage(error));
+    return { kind: 'unknown', why };
   }
-}
-
-function causeOf(error: unknown): Text {
-  if (!(error instanceof Failure)) return text('It is not responding: {0}', errorMessage(error));
-  return withCause(error);
 }
 
 /** @throws NoRoute, NoReply, ServerError */

@@ -120,18 +120,13 @@ const EVENT = / [#*] (?!\+set )[+-][a-z]/;
 
 async function readEvents(
   { monitor }: Application,
-  { name, container }: NodeSnapshot,
+  node: NodeSnapshot,
   signal: AbortSignal,
 ): Promise<SentinelLog> {
   try {
-    const log = await readLogTail(
-      await monitor.connect(),
-      containerOf({ name, container }).id,
-      LOG_LINES,
-      signal,
-    );
+    const log = await readLogTail(await monitor.connect(), containerOf(node).id, LOG_LINES, signal);
     return {
-      node: name,
+      node: node.name,
       events: log
         .split(/\r?\n/)
         .filter((line) => EVENT.test(line))
@@ -139,6 +134,6 @@ async function readEvents(
     };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return { node: name, unread: withCause(error) };
+    return { node: node.name, unread: withCause(error) };
   }
 }

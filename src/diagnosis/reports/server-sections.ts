@@ -86,7 +86,7 @@ export function keyspaceSection(info: Info): Section {
     title: text('Keyspace'),
     parts:
       databases.length === 0
-        ? [{ kind: 'note', note: text('No keys.') }]
+        ? [note(text('No keys.'))]
         : [
             {
               kind: 'table',

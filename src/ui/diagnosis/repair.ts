@@ -14,7 +14,6 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { type Diagnosis, diagnoseTopology } from '../../diagnosis/findings/diagnose';
-import { reportOf } from '../../diagnosis/findings/report-of';
 import { verifyAndDiagnose } from '../../diagnosis/findings/verify';
 import { adviceOf } from '../../diagnosis/repair/plans/by-hand';
 import type { Conflict, ConflictChoice, Planned, RepairPlan } from '../../diagnosis/repair/plans/repair-plan';
@@ -22,6 +21,7 @@ import { planRepairs, previewOf, type RepairRequest } from '../../diagnosis/repa
 import { proposeRepair } from '../../diagnosis/repair/propose-repair';
 import type { RepairResult } from '../../diagnosis/repair/repair';
 import { prepareRepair } from '../../diagnosis/repair/run-repair';
+import { reportOf } from '../../diagnosis/reports/diagnostics-report';
 import { verifyDocument } from '../../diagnosis/reports/verify-report';
 import { fixFilesCommand, offerPatch, warnOfNextStart } from '../compose/fix-files';
 import type { Command, CommandContext } from '../core/command-context';

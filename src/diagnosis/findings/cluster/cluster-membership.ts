@@ -18,7 +18,7 @@ import { isListed } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { isAt, isMasterElsewhere, nodeAt } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import { groupBy } from '../../../core/model/util/group-by';
+import { distinctBy, groupBy } from '../../../core/model/util/group-by';
 import { setting, settingLine } from '../../links/ends';
 import { clusteredIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
@@ -72,8 +72,8 @@ export const equalEpochs: Rule = {
   severities: ['warning'],
   repairs: ['separateEpochs'],
   afterMs: 10_000,
-  find: (snapshot) => {
-    return groupBy(listedMasters(snapshot), ({ line }) => line.configEpoch)
+  find: (snapshot) =>
+    groupBy(listedMasters(snapshot), ({ line }) => line.configEpoch)
       .filter((same) => same.length > 1)
       .map((same) => {
         const epoch = same[0].line.configEpoch;
@@ -88,8 +88,7 @@ export const equalEpochs: Rule = {
           evidence: same.map(({ by, line }) => evidenceLine(by.node, lineOf(line))),
           remedy: repairWith({ kind: 'separateEpochs', nodes: idsOf(nodes) }),
         };
-      });
-  },
+      }),
 };
 
 const GONE = ['fail', 'noaddr', 'handshake'];
@@ -105,13 +104,10 @@ export const leftovers: Rule = {
   afterMs: 20_000,
   find: (snapshot) => {
     const members = membersIn(snapshot);
-    const listed = new Map<string, ClusterPeer>();
-    for (const { view } of members) {
-      for (const peer of view.peers) {
-        if (peer.flags.some((f) => GONE.includes(f)) && isGone(peer, snapshot)) listed.set(peer.id, peer);
-      }
-    }
-    return [...listed.values()].map((peer): Match => {
+    const gone = members.flatMap(({ view }) =>
+      view.peers.filter((peer) => peer.flags.some((f) => GONE.includes(f)) && isGone(peer, snapshot)),
+    );
+    return distinctBy(gone, ({ id }) => id).map((peer): Match => {
       const address = `${peer.ip}:${peer.port}`;
       const forget = { kind: 'forgetNodes', clusterIds: [peer.id] } as const;
       const match = {

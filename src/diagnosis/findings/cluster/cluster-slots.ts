@@ -13,7 +13,7 @@ import { countSlots, formatSlots, includesSlot, rangesWhere } from '../../../cor
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { isAloneByChoice, isMasterElsewhere, nodeAt } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/group-by';
+import { distinctBy, groupBy } from '../../../core/model/util/group-by';
 import { unlessOutOfSight } from '../out-of-sight';
 import { isGone, majorityIsLost } from './cluster-membership';
 import {
@@ -44,13 +44,10 @@ export const ownerAway: Rule = {
     const members = membersIn(snapshot);
     if (majorityIsLost(snapshot)) return [];
     const answering = new Set(members.map((m) => m.view.myId));
-    const away = new Map<string, ClusterPeer>();
-    for (const { view } of members) {
-      for (const peer of view.peers) {
-        if (peer.slots.length > 0 && !answering.has(peer.id)) away.set(peer.id, peer);
-      }
-    }
-    return [...away.values()]
+    const away = members.flatMap(({ view }) =>
+      view.peers.filter((peer) => peer.slots.length > 0 && !answering.has(peer.id)),
+    );
+    return distinctBy(away, ({ id }) => id)
       .filter(({ ip, port }) => !isMasterElsewhere(nodeAt(snapshot, ip, port), snapshot))
       .filter(({ ip, port }) => !turnsUsAway(nodeAt(snapshot, ip, port)))
       .map((peer) => awayOwner(snapshot, members, peer));
@@ -246,7 +243,7 @@ function ownersIn({ view }: ClusterMember): (string | undefined)[] {
 }
 
 function ownerLine({ view }: ClusterMember, slot = 0): string {
-  const owner = view.peers.find((p) => p.slots.some(([a, b]) => a <= slot && slot <= b));
+  const owner = view.peers.find((p) => includesSlot(p.slots, slot));
   return owner ? `slot ${slot}: ${owner.id.slice(0, 8)} ${owner.ip}:${owner.port}` : `slot ${slot}: -`;
 }
 

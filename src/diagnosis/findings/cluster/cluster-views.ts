@@ -1,7 +1,7 @@
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
 import { configSignature } from '../../../core/model/parse/cluster-nodes';
 import { oncePerSnapshot } from '../../../core/model/rules/rule';
-import { includesSlot, SLOT_COUNT, type SlotRange } from '../../../core/model/slot-ranges';
+import { eachSlot, rangesOf, SLOT_COUNT, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { peersById } from '../../../core/model/topology';
 import { oncePer } from '../../../core/model/util/cache';
@@ -202,15 +202,8 @@ export function claimedAt(claims: readonly Claimed[], slot: number): Claimed | u
 }
 
 export function slotsWhere(claims: readonly Claimed[], test: (claimed: Claimed) => boolean): SlotRange[] {
-  const ranges: SlotRange[] = [];
-  for (const claimed of claims) {
-    if (!test(claimed)) continue;
-    const { first, last } = claimed;
-    const before = ranges.at(-1);
-    if (before?.[1] === first - 1) ranges[ranges.length - 1] = [before[0], last];
-    else ranges.push([first, last]);
-  }
-  return ranges;
+  const ranges = claims.filter(test).map(({ first, last }): SlotRange => [first, last]);
+  return uniteSlots(ranges, []);
 }
 
 /**
@@ -228,11 +221,6 @@ export function unownedSlots(snapshot: TopologySnapshot): SlotRange[] {
 
 /** Slots that are unowned or open. How they are repaired depends on which nodes hold keys in them. */
 export function doubtfulSlots(snapshot: TopologySnapshot): readonly number[] {
-  const members = membersIn(snapshot);
-  if (members.length === 0) return [];
-  const unowned = unownedSlots(snapshot);
-  const open = new Set(members.flatMap((m) => m.view.open.map((o) => o.slot)));
-  return Array.from({ length: SLOT_COUNT }, (_, s) => s).filter(
-    (s) => open.has(s) || includesSlot(unowned, s),
-  );
+  const open = membersIn(snapshot).flatMap((m) => m.view.open.map((o) => o.slot));
+  return [...eachSlot(uniteSlots(rangesOf(open), unownedSlots(snapshot)))];
 }

@@ -3,12 +3,11 @@ import { repairWith } from '../../../core/model/rules/remedy';
 import {
   type EvidenceLine,
   evidenceLine,
-  type FindingSeverity,
   type Match,
   observation,
   type Rule,
 } from '../../../core/model/rules/rule';
-import { formatSlots, rangesWhere } from '../../../core/model/slot-ranges';
+import { formatSlots, rangesOf } from '../../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
@@ -26,27 +25,25 @@ export const openSlotsRule: Rule = {
   repairs: ['closeSlots'],
   afterMs: 15_000,
   find: (snapshot) => {
-    const members = membersIn(snapshot);
-    const claims = slotClaims(snapshot);
-    const all = opened(members, (s) => claimedAt(claims, s)?.claimants ?? []);
-    const alike = groupBy(all, (open) =>
+    const alike = groupBy(opened(snapshot), (open) =>
       [wayOpen(open), ...[...open.migrating, ...open.importing].map((m) => m.node.id)].join(' '),
     );
     return alike.map((open) => finding(open, snapshot));
   },
 };
 
-function finding(alike: readonly OpenedSlot[], snapshot: TopologySnapshot): Match {
-  const [first] = alike as readonly [OpenedSlot];
+function finding(alike: readonly [OpenedSlot, ...OpenedSlot[]], snapshot: TopologySnapshot): Match {
+  const [first] = alike;
   const slots = alike.map((o) => o.slot);
-  const ranges = formatSlots(rangesWhere((s) => slots.includes(s)));
+  const ranges = formatSlots(rangesOf(slots));
   const who = [...new Set([...first.migrating, ...first.importing])];
-  const { what, severity } = wordsFor(first, ranges);
+  const way = wayOpen(first);
+  const what = wordsFor(first, ranges);
   const peerId = who[0]?.view.open.find(({ slot }) => slot === first.slot)?.peerId;
   const unasked = snapshot.nodes.find((node) => peerId && peerReportOn(node, snapshot)?.id === peerId);
   return {
-    about: `${wayOpen(first)} ${ranges}`,
-    severity,
+    about: `${way} ${ranges}`,
+    severity: way === 'severalWithKeys' || way === 'notOwner' ? 'error' : 'warning',
     what: unasked ? text('Slots {0} are open between {1} and {2}', ranges, names(who), unasked.name) : what,
     why: text(
       'While a slot’s migration is unfinished, multi-key commands on that slot are rejected, and the slot cannot be moved again.',
@@ -85,10 +82,9 @@ type WayOpen =
   | 'severalWithKeys'
   | 'notOwner';
 
-function opened(
-  members: readonly ClusterMember[],
-  ownersOf: (slot: number) => readonly ClusterMember[],
-): OpenedSlot[] {
+function opened(snapshot: TopologySnapshot): OpenedSlot[] {
+  const members = membersIn(snapshot);
+  const ownersOf = (slot: number) => claimedAt(slotClaims(snapshot), slot)?.claimants ?? [];
   const found = new Map<number, { migrating: ClusterMember[]; importing: ClusterMember[] }>();
   for (const member of members) {
     for (const { slot, kind } of member.view.open) {
@@ -125,46 +121,28 @@ const keysIn = ({ node }: ClusterMember, slot: number): number =>
 const names = (members: readonly ClusterMember[]) => members.map((m) => m.node.name).join(', ');
 
 /** Describes slots that are open in the same way. @param ranges the slots, as text */
-function wordsFor(open: OpenedSlot, ranges: string): { what: Text; severity: FindingSeverity } {
+function wordsFor(open: OpenedSlot, ranges: string): Text {
   const from = names(open.migrating);
   const to = names(open.importing);
   switch (wayOpen(open)) {
     case 'moving':
-      return {
-        severity: 'warning',
-        what: text('The migration of slots {0} from {1} to {2} has stalled', ranges, from, to),
-      };
+      return text('The migration of slots {0} from {1} to {2} has stalled', ranges, from, to);
     case 'elsewhere':
-      return {
-        severity: 'warning',
-        what: text(
-          '{2} is importing slots {0}, but {1} is migrating them to a different node',
-          ranges,
-          from,
-          to,
-        ),
-      };
+      return text(
+        '{2} is importing slots {0}, but {1} is migrating them to a different node',
+        ranges,
+        from,
+        to,
+      );
     case 'onlyMigrating':
-      return {
-        severity: 'warning',
-        what: text('{1} is migrating slots {0}, but no node is importing them', ranges, from),
-      };
+      return text('{1} is migrating slots {0}, but no node is importing them', ranges, from);
     case 'onlyImporting':
-      return {
-        severity: 'warning',
-        what: text('{1} is importing slots {0}, but no node is migrating them', ranges, to),
-      };
+      return text('{1} is importing slots {0}, but no node is migrating them', ranges, to);
     case 'several':
-      return { severity: 'warning', what: text('Several nodes are importing slots {0}: {1}', ranges, to) };
+      return text('Several nodes are importing slots {0}: {1}', ranges, to);
     case 'severalWithKeys':
-      return {
-        severity: 'error',
-        what: text('Several nodes are importing slots {0} and already hold keys: {1}', ranges, to),
-      };
+      return text('Several nodes are importing slots {0} and already hold keys: {1}', ranges, to);
     case 'notOwner':
-      return {
-        severity: 'error',
-        what: text('{1} is migrating slots {0}, which it does not own', ranges, from),
-      };
+      return text('{1} is migrating slots {0}, which it does not own', ranges, from);
   }
 }

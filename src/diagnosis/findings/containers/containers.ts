@@ -17,10 +17,9 @@ import { exitsOf, symptomsOfAbsence } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { processOf, runnerOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { containerOf } from '../../../core/model/topology';
+import { containerOf, isPaused } from '../../../core/model/topology';
 import { SOON_MS } from '../../../topologies/create/tls';
 
-/** A running node that is connected to no network. */
 export const cutOff: Rule = {
   id: 'cut-off',
   needs: ['container'],
@@ -308,7 +307,7 @@ export const paused: Rule = {
   repairs: ['unpauseNodes'],
   afterMs: 0,
   find: (snapshot) => {
-    const found = snapshot.nodes.filter((n) => n.container?.state === 'paused');
+    const found = snapshot.nodes.filter(isPaused);
     if (found.length === 0) return [];
     const ours = found.filter(({ evidence }) => evidence?.isPausedByUs);
     return [

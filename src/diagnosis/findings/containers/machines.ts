@@ -12,7 +12,6 @@ import { userAction } from '../../../core/model/user-actions';
 import { vitalMachines } from '../../../topologies/create/placement';
 import { unseenMachinesOf } from '../../../topologies/create/unseen-machines';
 
-/** A machine of a Swarm that does not respond. */
 export const machineAway: Rule = {
   id: 'machine-away',
   needs: ['container'],
@@ -80,7 +79,6 @@ export const machineStopped: Rule = {
 /** With fewer masters or sentinels, any failure stops failover, wherever they are. */
 const MIN_VOTERS = 3;
 
-/** A machine of a Swarm without which the others could not go on. */
 export const vitalMachine: Rule = {
   id: 'vital-machine',
   needs: ['container'],

@@ -1,5 +1,5 @@
 import { describeMissing } from '../../../core/model/health/describe-missing';
-import { shellWord } from '../../../core/model/quoting';
+import { shellLine } from '../../../core/model/quoting';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
 import { observation, type Rule } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
@@ -88,9 +88,7 @@ const unfinishedRestore: Rule = {
           remedy: advise(text('The next operation on the topology lets them in again.')),
         },
       ];
-    const keep = [...(engineOf(snapshot).docker ?? ['docker']), 'volume', 'rm', volume]
-      .map(shellWord)
-      .join(' ');
+    const keep = shellLine(...(engineOf(snapshot).docker ?? ['docker']), 'volume', 'rm', volume);
     return [
       {
         ...common,

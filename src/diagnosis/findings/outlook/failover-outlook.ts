@@ -4,9 +4,6 @@ import { type Text, text } from '../../../core/model/text';
 export const outcomeWords = ({ outcome }: FailoverCondition): Text =>
   ({ confirmed: text('confirmed'), violated: text('violated'), notChecked: text('not checked') })[outcome];
 
-const countOf = (conditions: readonly FailoverCondition[], wanted: FailoverCondition['outcome']): number =>
-  conditions.filter(({ outcome }) => outcome === wanted).length;
-
 /** The condition that decides the outlook; undefined if all are confirmed. */
 export function decisiveCondition(conditions: readonly FailoverCondition[]): FailoverCondition | undefined {
   const violated = conditions.filter(({ outcome }) => outcome === 'violated');
@@ -29,6 +26,7 @@ export function failoverOutlook(conditions: readonly FailoverCondition[], reason
 
 /** What has to be added to “healthy”, which would otherwise promise a failover. */
 export function failoverCaveat(conditions: readonly FailoverCondition[]): Text | undefined {
-  if (countOf(conditions, 'violated') > 0) return text('automatic failover is not assured');
-  return countOf(conditions, 'notChecked') > 0 ? text('failover was not fully checked') : undefined;
+  const outcome = decisiveCondition(conditions)?.outcome;
+  if (outcome === 'violated') return text('automatic failover is not assured');
+  return outcome === 'notChecked' ? text('failover was not fully checked') : undefined;
 }

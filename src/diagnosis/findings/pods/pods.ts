@@ -20,8 +20,7 @@ import { groupBy } from '../../../core/model/util/group-by';
 import { describeLine, logLine } from '../../kubernetes/kubectl-lines';
 import { isRestarting } from '../containers/exits';
 import { tryCommand } from '../next-step';
-import { type InPod, inPods, podNames } from './in-pods';
-import { serviceMissesMaster } from './services';
+import { type InPod, inPods, podNames, serviceMissesMaster } from './services';
 
 const podNotRunning: Rule = {
   id: 'pod-not-running',

@@ -1,14 +1,14 @@
-import type { PodService } from '../../../core/model/observed/pod-facts';
+import { someNames } from '../../../core/model/node-names';
+import type { PodFacts, PodService } from '../../../core/model/observed/pod-facts';
 import { advise } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, type Match, observation, type Rule } from '../../../core/model/rules/rule';
-import type { TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
 import { failingOver } from '../../../topologies/failover/plan-failover';
 import { labelLine, patchServiceLine } from '../../kubernetes/kubectl-lines';
 import { isSelected, POD_NAME_LABEL } from '../../kubernetes/services';
 import { onlyMaster } from '../replication/replication-links';
-import { type InPod, inPods, podNames } from './in-pods';
 
 type Cure = Pick<Match, 'remedy' | 'commands'>;
 
@@ -158,3 +158,11 @@ export function servicesOfUnknownUse(snapshot: TopologySnapshot): string[] {
     .map(({ name }) => name);
   return [...new Set(names)];
 }
+
+export type InPod = NodeSnapshot & { readonly pod: PodFacts };
+
+export const inPods = (nodes: readonly NodeSnapshot[]): InPod[] =>
+  nodes.filter((node): node is InPod => node.pod !== undefined);
+
+export const podNames = (nodes: readonly InPod[]): string =>
+  someNames([...new Set(nodes.map(({ pod }) => pod.name))].map((name) => ({ name })));

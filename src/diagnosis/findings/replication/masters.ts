@@ -13,7 +13,6 @@ import {
   observation,
   type Rule,
   replicasIn,
-  sentinelsIn,
   wakeNodes,
 } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
@@ -35,6 +34,7 @@ import { isProtected } from '../../links/handshake';
 import { LINK_INPUTS } from '../../links/link';
 import { masterPlace } from '../../repair/plans/repair-plan';
 import { unlessOutOfSight } from '../out-of-sight';
+import { masterLine, opinionsIn } from '../sentinel/sentinel-views';
 import { failoverEvidence, stalledFailover } from '../sentinel/stalled-failover';
 import { brokenLinks, isInRing, onlyMaster } from './replication-links';
 
@@ -262,9 +262,7 @@ export const twoMasters: Rule = {
           ...others
             .filter(({ evidence }) => evidence?.startsAsMaster)
             .map((node) => observation(node, 'no replicaof in its command or file')),
-          ...sentinelsIn(snapshot).flatMap(({ node, view }) =>
-            view ? [evidenceLine(node, `${view.masterName} ${view.masterIp}:${view.masterPort}`)] : [],
-          ),
+          ...opinionsIn(snapshot).map(masterLine),
         ],
         remedy:
           chosen && isClear
@@ -274,6 +272,44 @@ export const twoMasters: Rule = {
                   'Compare their data, decide which one should be master, and make the others its replicas.',
                 ),
               ),
+      },
+    ];
+  },
+};
+
+/** Also stops the sentinels, which have one password for all. That is the lesser fault, so this rule comes before theirs. */
+export const masterLacksPassword: Rule = {
+  id: 'master-lacks-password',
+  needs: ['config'],
+  uses: LINK_INPUTS,
+  summary: 'The replicas of a Sentinel setup were given a password, but their master was not',
+  severities: ['error'],
+  repairs: ['setMasterPassword'],
+  afterMs: 5000,
+  find: (snapshot) => {
+    if (snapshot.shape !== 'sentinel') return [];
+    const links = brokenLinks(snapshot).filter(
+      ({ node, mismatch }) =>
+        mismatch?.aspect === 'unwantedPassword' && node.evidence?.config?.access?.unnamed === 'password',
+    );
+    const [{ master, mismatch } = {}] = links;
+    if (!master || !mismatch) return [];
+    const replicas = links.map(({ node }) => node);
+    return [
+      {
+        about: master.id,
+        what: text(
+          'The master {0} has no password, although a password is required and sent by {1}',
+          master.name,
+          someNames(replicas),
+        ),
+        why: text(
+          'The master rejects the AUTH command of these replicas, so they get no data. A failover needs the same password on every node.',
+        ),
+        nodes: idsOf(replicas),
+        evidence: [...mismatch.evidence, ...replicas.map((node) => observation(node, 'requirepass is set'))],
+        remedy: repairWith({ kind: 'setMasterPassword', nodes: idsOf(replicas) }),
+        explains: [{ rules: ['sync-fails'], on: idsOf(replicas) }],
       },
     ];
   },

@@ -28,9 +28,11 @@ import {
   isMasterElsewhere,
   keysOf,
   masterOf,
+  mastersOf,
   nodeAt,
   observedRole,
 } from '../../../core/model/topology';
+import { only } from '../../../core/model/util/group-by';
 import { mayBeOver, missingName, whyUnresolved } from '../../kubernetes/pod-names';
 import { checkLink } from '../../links/check-link';
 import { boundAddresses, isOwnHost, isOwnLoopback } from '../../links/ends';
@@ -185,10 +187,8 @@ function linkEvidence({ node, facts, master, cause, mismatch }: BrokenLink): Evi
 
 /** The only node that answers as master; undefined if there is none or several. */
 export function onlyMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  const { nodes } = snapshot;
-  if (nodes.some((node) => isMasterElsewhere(node, snapshot))) return undefined;
-  const [master, ...more] = nodes.filter((n) => observedRole(n) === 'master');
-  return more.length === 0 ? master : undefined;
+  if (snapshot.nodes.some((node) => isMasterElsewhere(node, snapshot))) return undefined;
+  return only(mastersOf(snapshot));
 }
 
 interface LinkRule extends Pick<Rule, 'id' | 'needs' | 'summary' | 'repairs' | 'settleMs'> {

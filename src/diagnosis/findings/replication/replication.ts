@@ -14,7 +14,7 @@ import {
   replicasIn,
   saidOnce,
 } from '../../../core/model/rules/rule';
-import type { NodeSnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot, ServerFacts } from '../../../core/model/snapshot';
 import { processOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
@@ -204,9 +204,7 @@ export const mixedVersions: Rule = {
   },
 };
 
-type Server = Extract<NodeSnapshot['answer'], { kind: 'data' }>['server'];
-
-const versionOf = ({ product, version }: Server): string => `${product} ${version}`;
+const versionOf = ({ product, version }: ServerFacts): string => `${product} ${version}`;
 
 /** Seconds a link should be able to be down without causing a full sync. */
 const SHOULD_LAST = 10;
@@ -287,7 +285,6 @@ function rateOf({ evidence }: NodeSnapshot): number {
     : (counters?.currentRate ?? Number.NaN);
 }
 
-/** A master that refuses writes because it has fewer up-to-date replicas than min-replicas-to-write requires. */
 export const tooFewGoodReplicas: Rule = {
   id: 'too-few-good-replicas',
   needs: ['config'],

@@ -5,6 +5,7 @@ import { advise } from '../../../core/model/rules/remedy';
 import { evidenceLine, mastersIn, observation, type Rule } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
+import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
@@ -15,11 +16,8 @@ const liveReplicas = ({ replicas }: SentinelView) =>
   replicas.filter(({ runId, flags }) => runId !== '' && !isDown(flags));
 
 /** The sentinels among `others` that have another master than this one, but share its votes or one of its replicas. */
-export function foreignSentinels(
-  { answer }: NodeSnapshot,
-  others: readonly NodeSnapshot[],
-): ForeignSentinel[] {
-  const own = answer.kind === 'sentinel' ? answer.views[0] : undefined;
+export function foreignSentinels(node: NodeSnapshot, others: readonly NodeSnapshot[]): ForeignSentinel[] {
+  const [own] = viewsOf(node);
   if (!own || !hasLiveMaster(own)) return [];
   return others.flatMap(({ name, answer: theirs }) => {
     if (theirs.kind !== 'sentinel' || theirs.views.some(({ masterRunId }) => masterRunId === own.masterRunId))

@@ -23,7 +23,14 @@ import type {
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { isAt, isMasterElsewhere, masterOf, nodeAt, observedRole } from '../../../core/model/topology';
+import {
+  isAt,
+  isMasterElsewhere,
+  masterOf,
+  nodeAt,
+  observedRole,
+  viewsOf,
+} from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
 import { mayBeOver, whyUnresolved } from '../../kubernetes/pod-names';
 import { cannotComeUp, checkLink } from '../../links/check-link';
@@ -41,29 +48,21 @@ import {
 import { unexplainedLink } from '../next-step';
 import { onlyMaster } from '../replication/replication-links';
 import type { MonitoringSentinel } from './sentinel-views';
-import { idsOfSentinels, opinionsIn } from './sentinel-views';
+import { idsOfSentinels, masterLine, opinionsIn } from './sentinel-views';
 import { runningButUnreached } from './silent-peers';
 
 // A failover needs the sentinels to reach the master, each other and a replica (sentinelSelectSlave in sentinel.c).
 
 /** A log keeps its old entries, so a failed lookup counts only while the node still misses someone. */
-export function missesPeer({ answer }: NodeSnapshot): boolean {
-  if (answer.kind === 'unreachable') return answer.reason === 'timeout';
-  return (
-    answer.kind === 'sentinel' &&
-    answer.views.some((view) =>
-      [view, ...view.replicas, ...view.otherSentinels].some(({ flags }) => isDown(flags)),
-    )
-  );
+export function missesPeer(node: NodeSnapshot): boolean {
+  if (node.answer.kind === 'unreachable') return node.answer.reason === 'timeout';
+  return unreachedHosts(node).length > 0;
 }
 
-const stillMisses = ({ answer }: NodeSnapshot, host: string): boolean =>
-  answer.kind === 'sentinel' &&
-  answer.views.some((view) =>
-    [{ ...view, ip: view.masterIp }, ...view.replicas, ...view.otherSentinels].some(
-      ({ ip, flags }) => ip === host && isDown(flags),
-    ),
-  );
+const unreachedHosts = (node: NodeSnapshot): string[] =>
+  viewsOf(node)
+    .flatMap((view) => [{ ip: view.masterIp, flags: view.flags }, ...view.replicas, ...view.otherSentinels])
+    .flatMap(({ ip, flags }) => (isDown(flags) ? ip : []));
 
 export const unresolvedName: Rule = {
   id: 'unresolved-name',
@@ -86,17 +85,16 @@ export const unresolvedName: Rule = {
       const isBack = named.some(
         (node) => 'server' in node.answer && nodes.every((by) => !areApart(by, node)),
       );
+      const stillMisses = (node: NodeSnapshot): boolean => unreachedHosts(node).includes(name);
       // A pod that answers us need not have this name in the cluster's DNS.
       const pod = named[0]?.pod;
-      const isLasting =
-        pod && !named.some((node) => mayBeOver(name, node)) && nodes.some((node) => stillMisses(node, name));
+      const isLasting = pod && !named.some((node) => mayBeOver(name, node)) && nodes.some(stillMisses);
       if (isBack && !isLasting) return [];
       const hint = pod && whyUnresolved(name, pod);
       const inPods = nodes.some(({ pod }) => pod);
       // `stale-sentinels` and `stale-replicas` report a pod that was scaled away.
       const isMaster = opinionsIn(snapshot).some(({ view }) => view.masterIp === name);
-      if (inPods && named.length === 0 && !isMaster && nodes.every((node) => stillMisses(node, name)))
-        return [];
+      if (inPods && named.length === 0 && !isMaster && nodes.every(stillMisses)) return [];
       const isStuck = nodes.some(({ answer }) => answer.kind !== 'sentinel' || answer.tilt);
       return {
         about: name,
@@ -308,12 +306,7 @@ export const monitorsReplica: Rule = {
         ),
         why: text('Writes fail with READONLY, and nothing monitors the real master.'),
         nodes: idsOfSentinels(opinions),
-        evidence: [
-          evidenceLine(named, 'role:slave'),
-          ...opinions.map(({ node, view }) =>
-            evidenceLine(node, `${view.masterName} ${view.masterIp}:${view.masterPort}`),
-          ),
-        ],
+        evidence: [evidenceLine(named, 'role:slave'), ...opinions.map(masterLine)],
         remedy: repairWith({
           kind: 'monitorMaster',
           sentinels: idsOfSentinels(opinions),

@@ -159,7 +159,6 @@ export const noCandidate: Rule = {
   },
 };
 
-/** Too few sentinels are up to agree on a failover or to authorize one. */
 export const noQuorum: Rule = {
   id: 'no-quorum',
   needs: ['quorum'],

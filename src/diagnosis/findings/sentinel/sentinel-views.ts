@@ -3,6 +3,7 @@ import { MASTER_NAME } from '../../../core/model/exercise-steps';
 import { namesOf } from '../../../core/model/node-names';
 import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
+import type { EvidenceLine } from '../../../core/model/rules/rule';
 import {
   evidenceLine,
   linkFields,
@@ -17,7 +18,7 @@ import {
 import { exitsOf, MISSING_SENTINELS } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { hostOf, nodeAt, observedRole } from '../../../core/model/topology';
+import { hostOf, nodeAt, observedRole, onlyMaster } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
 import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
@@ -38,6 +39,10 @@ export const monitoredIn = ({ evidence, monitors }: NodeSnapshot): readonly Moni
 
 export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly string[] =>
   sentinels.map((s) => s.node.id);
+
+/** Which master a sentinel names, as evidence. */
+export const masterLine = ({ node, view }: Pick<MonitoringSentinel, 'node' | 'view'>): EvidenceLine =>
+  evidenceLine(node, `${view.masterName} ${addressIn(view)}`);
 
 /** Number of sentinels that this one knows, itself included. */
 export const knownSentinels = (view: SentinelView): number => 1 + view.otherSentinels.length;
@@ -78,8 +83,7 @@ export const ghostFailover: Rule = {
     const link = { kind: 'monitoring', from: first.node, to, dialed } as const;
     const mismatch = checkLink(link, snapshot);
     const suspended = failing.find(
-      ({ node: { answer }, view }) =>
-        answer.kind === 'sentinel' &&
+      ({ answer, view }) =>
         answer.tilt &&
         view.failoverState !== undefined &&
         to.answer.kind === 'data' &&
@@ -171,9 +175,7 @@ export const mastersDiffer: Rule = {
           'Clients are sent to different masters, and each group of sentinels may fail over independently.',
         ),
         nodes: idsOfSentinels(wrong),
-        evidence: opinions.map(({ node, view }) =>
-          evidenceLine(node, `${view.masterName} ${addressIn(view)}`),
-        ),
+        evidence: opinions.map(masterLine),
         remedy:
           mastersIn(snapshot).length === 1 && nodes.length > 0
             ? repairWith({
@@ -198,12 +200,10 @@ function astray(
   snapshot: TopologySnapshot,
   groups: ReadonlyMap<string, readonly MonitoringSentinel[]>,
 ): MonitoringSentinel[] {
-  const [master, ...more] = mastersIn(snapshot);
-  if (master && more.length === 0) {
-    const isRight = ({ view }: MonitoringSentinel) =>
-      nodeAt(snapshot, view.masterIp, view.masterPort) === master.node;
-    return [...groups.values()].flat().filter((o) => !isRight(o));
-  }
+  const master = onlyMaster(snapshot);
+  const namesMaster = ({ view }: MonitoringSentinel) =>
+    nodeAt(snapshot, view.masterIp, view.masterPort) === master;
+  if (master) return [...groups.values()].flat().filter((o) => !namesMaster(o));
   const [, ...rest] = [...groups.values()].sort((a, b) => b.length - a.length);
   return rest.flat();
 }
@@ -310,7 +310,7 @@ export const twoAddresses: Rule = {
         ),
         nodes: [master.node.id, ...idsOfSentinels(opinions)],
         evidence: [
-          ...opinions.map(({ node, view }) => evidenceLine(node, `${view.masterName} ${addressIn(view)}`)),
+          ...opinions.map(masterLine),
           ...other.map(({ node, facts }) => evidenceLine(node, linkFields(facts))),
         ],
         remedy: advise(

@@ -101,16 +101,8 @@ export const blockedCommands: Rule = {
     const keepsMasterDown = wakeNodes(dataNodes(snapshot)) === undefined;
     return [
       ...needlesslyRenamed(snapshot),
-      ...blockedMatch(
-        'renamed',
-        blocked.filter(({ user }) => user === undefined),
-        keepsMasterDown,
-      ),
-      ...blockedMatch(
-        'denied',
-        blocked.filter(({ user }) => user !== undefined),
-        keepsMasterDown,
-      ),
+      ...blockedMatch('renamed', blocked, keepsMasterDown),
+      ...blockedMatch('denied', blocked, keepsMasterDown),
     ];
   },
 };
@@ -155,9 +147,10 @@ function needlesslyRenamed(snapshot: TopologySnapshot): Match[] {
 
 function blockedMatch(
   about: 'renamed' | 'denied',
-  blocked: readonly Blocked[],
+  all: readonly Blocked[],
   keepsMasterDown: boolean,
 ): Match[] {
+  const blocked = all.filter(({ user }) => (user === undefined ? 'renamed' : 'denied') === about);
   if (blocked.length === 0) return [];
   const nodes = [...new Set(blocked.map(({ node }) => node))];
   const commands = [...new Set(blocked.map(({ command }) => command))];

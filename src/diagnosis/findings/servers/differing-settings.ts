@@ -4,6 +4,7 @@ import { advise } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, type Match, type Rule, shardsIn } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
+import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
 import { monitoredIn } from '../sentinel/sentinel-views';
 
@@ -42,8 +43,6 @@ const onSentinels = (name: string, read: SharedSetting['read']): SharedSetting =
   why: text('Each node uses its own value, so the nodes react differently to the same failure.'),
 });
 
-const viewOf = ({ answer }: NodeSnapshot) => (answer.kind === 'sentinel' ? answer.views[0] : undefined);
-
 const SHARED_SETTINGS: readonly SharedSetting[] = [
   {
     ...inShard('maxmemory'),
@@ -73,8 +72,8 @@ const SHARED_SETTINGS: readonly SharedSetting[] = [
   inCluster('cluster-require-full-coverage'),
   { ...inCluster('cluster-databases'), isVital: true },
   { ...inCluster('tls-cluster'), isVital: true },
-  onSentinels('down-after-milliseconds', (node) => viewOf(node)?.downAfterMs),
-  onSentinels('quorum', (node) => viewOf(node)?.quorum),
+  onSentinels('down-after-milliseconds', (node) => viewsOf(node)[0]?.downAfterMs),
+  onSentinels('quorum', (node) => viewsOf(node)[0]?.quorum),
   onSentinels('failover-timeout', (node) => monitoredIn(node)?.[0]?.failoverTimeoutMs),
 ];
 

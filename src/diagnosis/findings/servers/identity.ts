@@ -19,52 +19,34 @@ import { howToSettle } from '../../repair/plans/fragment-guard';
 import { isRestarting } from '../containers/exits';
 import { logCommand, tryCommand } from '../next-step';
 import { announcesMaster } from '../replication/announces-master';
-import { masterLacksPassword } from '../replication/open-master';
+import { masterLacksPassword } from '../replication/masters';
 import { seenAtGateway } from '../replication/seen-at-gateway';
 import { hasRenamedSentinel } from '../sentinel/renamed-sentinel';
+import { masterLine } from '../sentinel/sentinel-views';
 
-function questionOf({ about, containers }: Doubt, name: string): Pick<Match, 'what' | 'why'> {
+const GROUNDS: Readonly<Record<Doubt['about'], Text>> = {
+  cluster: text(
+    'It knows no other cluster node, and does not serve all slots. If it were given all slots, it could no longer join a cluster.',
+  ),
+  replica: text(
+    'They are masters in the same Compose project, and one of them has neither keys nor replicas. That one may be missing a “replicaof” setting.',
+  ),
+  master: text(
+    'The replicas of this topology cannot reach their master, but a master is running that may be the one they are looking for.',
+  ),
+  sentinels: text('Their sentinels monitor the same master name, but some have not found that master.'),
+};
+
+function questionOf({ containers }: Doubt, name: string): Text {
   const names = someNames(containers.map((one) => ({ name: one })));
-  const what: Text =
-    containers.length > 0
-      ? text('Does {0} belong together with {1}?', name, names)
-      : text('Is {0} part of a larger cluster?', name);
-  switch (about) {
-    case 'cluster':
-      return {
-        what,
-        why: text(
-          'It knows no other cluster node, and does not serve all slots. If it were given all slots, it could no longer join a cluster.',
-        ),
-      };
-    case 'replica':
-      return {
-        what,
-        why: text(
-          'They are masters in the same Compose project, and one of them has neither keys nor replicas. That one may be missing a “replicaof” setting.',
-        ),
-      };
-    case 'master':
-      return {
-        what,
-        why: text(
-          'The replicas of this topology cannot reach their master, but a master is running that may be the one they are looking for.',
-        ),
-      };
-    case 'sentinels':
-      return {
-        what,
-        why: text('Their sentinels monitor the same master name, but some have not found that master.'),
-      };
-  }
+  return containers.length > 0
+    ? text('Does {0} belong together with {1}?', name, names)
+    : text('Is {0} part of a larger cluster?', name);
 }
 
 function stateLine(node: NodeSnapshot): Match['evidence'] {
   const { answer } = node;
-  if (answer.kind === 'sentinel')
-    return answer.views.map((view) =>
-      evidenceLine(node, `${view.masterName} ${view.masterIp}:${view.masterPort}`),
-    );
+  if (answer.kind === 'sentinel') return answer.views.map((view) => masterLine({ node, view }));
   if (answer.kind !== 'data') return [];
   const { cluster, replication, server } = answer;
   return [
@@ -92,7 +74,8 @@ const possibleFragment: Rule = {
       {
         about: doubt.about,
         ...(doubt.isUnlikely && { severity: 'info' }),
-        ...questionOf(doubt, name),
+        what: questionOf(doubt, name),
+        why: GROUNDS[doubt.about],
         nodes: [],
         evidence: nodes.flatMap(stateLine).slice(0, 6),
         remedy: advise(howToSettle(snapshot, doubt)),
@@ -152,17 +135,13 @@ const bringBack = (name: string, { shape }: TopologySnapshot): Text =>
 
 function describeSilence(node: NodeSnapshot, snapshot: TopologySnapshot): Pick<Match, 'what' | 'remedy'> {
   const { name, pod } = node;
-  if (!pod)
-    return {
-      what: text('{0} is not responding', name),
-      remedy: advise(bringBack(name, snapshot)),
-    };
-  if (pod.isTerminating)
+  if (pod?.isTerminating)
     return {
       what: text('{0} is not responding, because its pod is being deleted', name),
       remedy: advise(text('Check again when the pod has been replaced or is gone.')),
     };
-  return { what: text('{0} is not responding', name), remedy: advise(tryCommand(logCommand(node))) };
+  const next = pod ? tryCommand(logCommand(node)) : bringBack(name, snapshot);
+  return { what: text('{0} is not responding', name), remedy: advise(next) };
 }
 
 /**

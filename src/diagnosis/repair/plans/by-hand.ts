@@ -7,7 +7,7 @@ import { joinTexts, type Text, text } from '../../../core/model/text';
 import { mastersOf, observedRole } from '../../../core/model/topology';
 import { REWRITE, type RedisCommand } from '../../../topologies/failover/failover-plan';
 import { execLine, fetchPassword, podClientLine, scaleLine } from '../../kubernetes/kubectl-lines';
-import { type ManualStep, type NoRepair, PASSWORD, type RepairStep } from './repair-plan';
+import { type ManualStep, type NoRepair, noRepair, PASSWORD, type RepairStep } from './repair-plan';
 
 /** Starts or unpauses those of the nodes that need it. Not with `docker start`, which would let an empty master wipe its replicas. */
 export function wakeSteps(nodes: readonly NodeSnapshot[]): ManualStep[] {
@@ -17,6 +17,10 @@ export function wakeSteps(nodes: readonly NodeSnapshot[]): ManualStep[] {
     return asleep.length > 0 ? [{ kind: 'lab', command, args: asleep.map(({ name }) => name) }] : [];
   });
 }
+
+/** A refusal because these nodes do not respond, with the steps that would wake them. */
+export const notResponding = (why: Text, ids: readonly string[], { nodes }: TopologySnapshot): NoRepair =>
+  noRepair(why, undefined, wakeSteps(nodes.filter(({ id }) => ids.includes(id))));
 
 /**
  * The steps of a plan as the user would run them; undefined if one takes more than a command.
@@ -162,22 +166,15 @@ function copyLines(node: NodeSnapshot, client: ClientEvidence): string[] | undef
   const file = `./${node.name.replace(/[^\w.-]/g, '-')}-"$(date +%s)".rdb`;
   const { dir, dbfilename } = node.evidence?.settings ?? {};
   const { container, pod } = node;
+  const save = `${clientLine(node, client)} SAVE`;
+  const path = dir && dbfilename && `${dir}/${dbfilename}`;
   // “kubectl cp” needs tar in the container.
-  if (pod)
-    return dir && dbfilename
-      ? [
-          `${clientLine(node, client)} SAVE`,
-          `${execLine(pod)} ${shellLine('cat', `${dir}/${dbfilename}`)} > ${file}`,
-        ]
-      : undefined;
+  if (pod) return path ? [save, `${execLine(pod)} ${shellLine('cat', path)} > ${file}`] : undefined;
   if (!client.docker || !container)
     // A replica without a link refuses SYNC.
     return observedRole(node) === 'master' ? [`${clientLine(node, client)} --rdb ${file}`] : undefined;
-  if (!dir || !dbfilename) return undefined;
-  return [
-    `${clientLine(node, client)} SAVE`,
-    `${shellLine(...client.docker, 'cp', `${container.name}:${dir}/${dbfilename}`)} ${file}`,
-  ];
+  if (!path) return undefined;
+  return [save, `${shellLine(...client.docker, 'cp', `${container.name}:${path}`)} ${file}`];
 }
 
 export const send = ({ id }: { readonly id: string }, ...command: RedisCommand): ManualStep => ({

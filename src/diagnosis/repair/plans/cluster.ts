@@ -11,6 +11,7 @@ import { text } from '../../../core/model/text';
 import {
   hostOf,
   isMasterElsewhere,
+  keysOf,
   masterOf,
   observedRole,
   topologyStructure,
@@ -19,7 +20,17 @@ import { userAction } from '../../../core/model/user-actions';
 import { nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver, promotions } from '../../../topologies/failover/plan-failover';
 import { send, wakeSteps } from './by-hand';
-import { noRepair, onceEach, type Planned, plan, promoteStep, type RepairStep } from './repair-plan';
+import {
+  type Condition,
+  noRepair,
+  onceEach,
+  type Planned,
+  plan,
+  promoteStep,
+  type RepairStep,
+  SYNCED_MS,
+  waitAtEnd,
+} from './repair-plan';
 
 /** A responding cluster node, with what it reports about itself and the others. */
 export interface Clustered {
@@ -103,21 +114,15 @@ export function planForgetNodes(
       forgives: ['ERR Unknown node'],
     }),
   );
-  return plan(repair, lastWaits(steps, gone), lost(knowing));
-}
-
-function lastWaits(steps: RepairStep[], gone: ReadonlySet<string>): RepairStep[] {
-  const last = steps.pop();
-  if (!last) return steps;
-  const until = {
+  const forgotten: Condition = {
     what: text('No node lists the missing nodes any longer'),
     withinMs: GONE_MS,
-    lacks: (now: TopologySnapshot) => {
+    lacks: (now) => {
       const still = clusteredIn(now).find((n) => n.view.peers.some((p) => gone.has(p.id)));
       return still && `${still.node.name} still lists one`;
     },
   };
-  return [...steps, { ...last, until }];
+  return plan(repair, waitAtEnd(steps, forgotten), lost(knowing));
 }
 
 /** Slots owned only by the missing nodes. They are unserved afterwards, as they were before. */
@@ -135,9 +140,6 @@ function lost(knowing: readonly { known: readonly { slots: readonly (readonly [n
 
 /** Time for a handshake and a round of gossip, or for a node marked as failed to be accepted again after a ping. ms */
 const MET_MS = 30_000;
-
-/** Time that allows for a full sync. ms */
-const SYNCED_MS = 60_000;
 
 const SEEN_MS = 20_000;
 
@@ -158,8 +160,7 @@ export function planSeparateTwins(
   if (new Set(folders).size < folders.length) return noRepair(text('Give each node its own volume.'));
   const { id } = first.self;
   const [keeper = first, other] = same.filter(
-    ({ node }) =>
-      node.answer.kind === 'data' && observedRole(node) === 'master' && node.answer.server.keys > 0,
+    ({ node }) => observedRole(node) === 'master' && keysOf(node) > 0,
   );
   if (other)
     return noRepair(

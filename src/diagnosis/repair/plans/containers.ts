@@ -7,6 +7,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { type Text, text } from '../../../core/model/text';
 import {
   containerOf,
+  isPaused,
   nodeAt,
   observedRole,
   othersKnownTo,
@@ -110,10 +111,10 @@ const LINKED_MS = 75_000;
 
 /** Connects running containers to a network, if possible at the addresses where the other nodes look for them. */
 export function planJoinNetwork(
-  { kind, nodes, network }: Extract<Repair, { kind: 'joinNetwork' }>,
+  repair: Extract<Repair, { kind: 'joinNetwork' }>,
   snapshot: TopologySnapshot,
 ): Planned {
-  const repair = { kind, nodes, network } as const;
+  const { nodes, network } = repair;
   const named = snapshot.nodes.filter((n) => nodes.includes(n.id));
   const gone = named.find((n) => !n.container);
   if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
@@ -213,7 +214,7 @@ export function planPublishPort(
     );
   const steps = [
     ...hidden.map((n) => recreation(n, { kind: 'publish' })),
-    ...members.map((m, i) => announcing(m, i === members.length - 1)),
+    ...waitAtEnd(members.map(announcing), allAnnounce),
   ];
   return steps.length === 0
     ? noRepair(text('Their ports are already published.'))
@@ -230,7 +231,7 @@ export function planPublishPort(
 }
 
 /** Only clients use the host name. The nodes themselves keep using addresses. */
-function announcing(m: Clustered, last: boolean): RepairStep {
+function announcing(m: Clustered): RepairStep {
   return {
     kind: 'command',
     what: text('{0} announces itself as {1}', m.node.name, HOST_NAME),
@@ -241,7 +242,6 @@ function announcing(m: Clustered, last: boolean): RepairStep {
       REWRITE,
     ],
     forgives: NO_FILE,
-    ...(last ? { until: allAnnounce } : {}),
   };
 }
 
@@ -279,12 +279,8 @@ export function planRecreate(repair: Recreation, snapshot: TopologySnapshot): Pl
 }
 
 function changeFor(repair: Recreation, n: NodeSnapshot): ContainerChange {
-  switch (repair.kind) {
-    case 'moveSentinelFile':
-      return { kind: 'sentinelFile', path: n.evidence?.file?.path ?? repair.path };
-    case 'recreateWithVolume':
-      return { kind: 'volume' };
-  }
+  if (repair.kind === 'recreateWithVolume') return { kind: 'volume' };
+  return { kind: 'sentinelFile', path: n.evidence?.file?.path ?? repair.path };
 }
 
 /** Why these nodes' containers cannot be re-created now; undefined if they can. */
@@ -383,13 +379,8 @@ export function planRenewCertificates(
   const nodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
   const gone = nodes.find((n) => !n.container);
   if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
-  const paused = nodes.find((n) => n.container?.state === 'paused');
-  if (paused)
-    return noRepair(
-      text('{0} is paused', paused.name),
-      undefined,
-      wakeSteps(nodes.filter(({ container }) => container?.state === 'paused')),
-    );
+  const paused = nodes.filter(isPaused);
+  if (paused[0]) return noRepair(text('{0} is paused', paused[0].name), undefined, wakeSteps(paused));
   if (nodes.length === 0) return noRepair(text('None of these nodes exists any longer.'));
   return plan(repair, nodes.map(certification), costsOf(nodes));
 }

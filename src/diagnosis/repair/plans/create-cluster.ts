@@ -13,7 +13,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { keysOf } from '../../../core/model/topology';
 import { allotSlots } from '../../../topologies/create/cluster-config';
-import { nodeByRef, type RedisCommand } from '../../../topologies/failover/failover-plan';
+import { nodeByRef } from '../../../topologies/failover/failover-plan';
 import { wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn } from './cluster';
 import { claimSameSlot, meetSteps } from './meet';
@@ -27,6 +27,7 @@ import {
   type RepairStep,
 } from './repair-plan';
 import { masterPasswordSteps, replicate } from './replication';
+import { addSlots } from './settle-slots';
 import { shareOut } from './slots';
 
 /** With fewer masters, no majority is left to replace one that fails. */
@@ -209,7 +210,7 @@ function creationSteps(
           kind: 'command',
           what: text('{0} gets slots {1}', master.node.name, formatSlots(slots)),
           node: master.place,
-          commands: [addSlots(master, slots)],
+          commands: addSlots(master, slots),
           ...(i === ranges.findLastIndex((some) => some.length > 0) && { until: CLUSTER_IS_UP }),
         },
       ];
@@ -220,13 +221,6 @@ function creationSteps(
         .map((replica) => replicate(replica, master)),
     ),
   ];
-}
-
-function addSlots({ node: { answer } }: Clustered, slots: readonly SlotRange[]): RedisCommand {
-  const hasRanges = answer.kind === 'data' && Number.parseInt(answer.server.version, 10) >= 7;
-  return hasRanges
-    ? ['CLUSTER', 'ADDSLOTSRANGE', ...slots.flat().map(String)]
-    : ['CLUSTER', 'ADDSLOTS', ...Array.from(eachSlot(slots), String)];
 }
 
 const CLUSTER_IS_UP: Condition = {

@@ -1,8 +1,8 @@
 import type { Repair } from '../../../core/model/rules/remedy';
-import type { SlotRange } from '../../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { type Clustered, clusteredIn, clusterMasters } from './cluster';
+import { claimSameSlot } from './meet';
 import { type Condition, noRepair, type Planned, plan, type RepairStep } from './repair-plan';
 
 const SEEN_MS = 20_000;
@@ -56,13 +56,9 @@ const sharing = (masters: readonly Clustered[]) => masters.filter((m) => earlier
 /** The names of two masters that claim the same slot. */
 function rivals(masters: readonly Clustered[]): [string, string] | undefined {
   for (const [i, a] of masters.entries())
-    for (const b of masters.slice(i + 1))
-      if (overlap(a.self.slots, b.self.slots)) return [a.node.name, b.node.name];
+    for (const b of masters.slice(i + 1)) if (claimSameSlot(a, b)) return [a.node.name, b.node.name];
   return undefined;
 }
-
-const overlap = (some: readonly SlotRange[], others: readonly SlotRange[]): boolean =>
-  some.some(([first, last]) => others.some(([from, to]) => first <= to && from <= last));
 
 const earlier = (m: Clustered, masters: readonly Clustered[]) =>
   masters.slice(0, masters.indexOf(m)).find((o) => o.self.configEpoch === m.self.configEpoch);

@@ -1,6 +1,5 @@
 import type { Repair } from '../../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
-import { planAnnouncePublishedPorts } from './announce-published-ports';
 import { planCorrectAnnouncement } from './announcements';
 import { planForgetNodes, planSeparateTwins, planTakeOver } from './cluster';
 import {
@@ -24,6 +23,7 @@ import {
 } from './left-behind';
 import { planMeetAgain } from './meet';
 import { mapPlans, type NoRepair, type Planned } from './repair-plan';
+import { planAnnouncePublishedPorts, planStopAnnouncingMaster } from './replica-announcements';
 import {
   planAttachReplica,
   planRepoint,
@@ -36,7 +36,6 @@ import { planMonitorAnew, planResetSentinels, planSentinelSettings } from './sen
 import type { KeyCounts } from './settle-slots';
 import { planCloseSlots, planSlotOwners, slotsRefusal } from './slots';
 import { planRebuild, planWake } from './start-nodes';
-import { planStopAnnouncingMaster } from './stop-announcing-master';
 import { planReturnKeys } from './stranded-keys';
 
 /** Why a repair is not possible right now; undefined if it is. Called every second, so it does no work per slot. */

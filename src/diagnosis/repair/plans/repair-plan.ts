@@ -157,6 +157,9 @@ export interface Condition {
 export const waitAtEnd = <S extends RepairStep>(steps: readonly S[], until: Condition): S[] =>
   steps.map((step) => (step === steps.at(-1) ? { ...step, until } : step));
 
+/** Time that allows for a full sync. ms */
+export const SYNCED_MS = 60_000;
+
 /** Met once a server that was started has loaded its data. */
 export const responds = ({ id, name }: NodeSnapshot): Condition => ({
   what: text('{0} responds', name),
@@ -176,6 +179,11 @@ interface OnNode {
   readonly until?: Condition;
   /** Pause after that, ms. */
   readonly restMs?: number;
+}
+
+interface ShownStep extends OnNode {
+  /** The commands that it sends, or that would do the same, for display. */
+  readonly shown: readonly string[];
 }
 
 /** Commands for one server, sent in one pipeline. */
@@ -222,10 +230,8 @@ export interface ReturnKeysStep extends OnNode {
 }
 
 /** Makes a replica master: `takeOver` if its master is gone (topologies/failover/promote.ts), otherwise `failOver`. */
-export interface PromoteStep extends OnNode {
+export interface PromoteStep extends ShownStep {
   readonly kind: 'takeOver' | 'failOver';
-  /** The commands it will send, for display. */
-  readonly shown: readonly string[];
   /** The id of the old master, if it is killed first. */
   readonly kills: string | undefined;
   /** Set if a later step starts the old master. */
@@ -295,11 +301,9 @@ interface StartStep extends OnNode {
 }
 
 /** Leaves a node whose recreation was interrupted with one container. */
-export interface SettleStep extends OnNode {
+export interface SettleStep extends ShownStep {
   readonly kind: 'settle';
   readonly keep: 'old' | 'new';
-  /** The commands that would do the same, for display. */
-  readonly shown: readonly string[];
 }
 
 /**
@@ -307,19 +311,15 @@ export interface SettleStep extends OnNode {
  * off a failover. `finishCreation` connects and checks the nodes of an interrupted creation. `finishChange` applies
  * an interrupted change again.
  */
-interface TopologyStep extends OnNode {
+interface TopologyStep extends ShownStep {
   readonly kind: 'rebuild' | 'release' | 'finishCreation' | 'finishChange';
-  /** The commands that would do the same, for display. */
-  readonly shown: readonly string[];
 }
 
 /** Ends an interrupted addition. Its node is one of the new ones. */
-interface EndAdditionStep extends OnNode {
+interface EndAdditionStep extends ShownStep {
   readonly kind: 'endAddition';
   readonly addition: string;
   readonly how: 'finish' | 'undo';
-  /** The commands that would do the same, for display. */
-  readonly shown: readonly string[];
 }
 
 /** Restarts a sentinel without the id in its configuration file. */
@@ -356,6 +356,7 @@ export function shownCommand(command: RedisCommand): string {
 
 /** The commands of a step, for display. */
 export function shownStep(step: RepairStep): readonly string[] {
+  if ('shown' in step) return step.shown;
   switch (step.kind) {
     case 'command':
       return [
@@ -368,15 +369,6 @@ export function shownStep(step: RepairStep): readonly string[] {
         `MIGRATE ${step.owner.ip} ${step.owner.port} "" 0 … KEYS …`,
         `CLUSTER SETSLOT ${formatSlots(step.slots)} STABLE`,
       ];
-    case 'takeOver':
-    case 'failOver':
-    case 'rebuild':
-    case 'release':
-    case 'finishCreation':
-    case 'finishChange':
-    case 'endAddition':
-    case 'settle':
-      return step.shown;
     case 'endMoves':
       return ['MIGRATE …', 'CLUSTER SETSLOT …'];
     case 'recreate':
@@ -403,7 +395,7 @@ export function shownStep(step: RepairStep): readonly string[] {
   }
 }
 
-function recreated(change: Extract<RepairStep, { kind: 'recreate' }>['change']): string {
+function recreated(change: ContainerChange): string {
   switch (change.kind) {
     case 'sentinelFile':
       return '--volume …:/data … redis-sentinel /data/sentinel.conf';

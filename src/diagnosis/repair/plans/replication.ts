@@ -8,7 +8,7 @@ import { countSlots } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
-import { masterOf, observedRole, votingMasters } from '../../../core/model/topology';
+import { keysOf, masterOf, observedRole, votingMasters } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { vitalMachines } from '../../../topologies/create/placement';
 import {
@@ -20,7 +20,7 @@ import {
 } from '../../../topologies/failover/failover-plan';
 import { failingOver, planFailover, shardFor, successorIn } from '../../../topologies/failover/plan-failover';
 import { checkLink } from '../../links/check-link';
-import { wakeSteps } from './by-hand';
+import { notResponding } from './by-hand';
 import { type Clustered, clusteredIn, clusterMasters } from './cluster';
 import { planJoinNetwork } from './containers';
 import { nameInsteadOf } from './lasting-addresses';
@@ -35,10 +35,8 @@ import {
   plan,
   promoteStep,
   type RepairStep,
+  SYNCED_MS,
 } from './repair-plan';
-
-/** Time that allows for a full sync. ms */
-const SYNCED_MS = 60_000;
 
 /** Gives a master without replicas an idle node, or a replica of a master that has at least two. */
 export function planAttachReplica(
@@ -52,13 +50,8 @@ export function planAttachReplica(
         'Restart this master’s former replica, or run “CLUSTER REPLICATE” on another node to add a new replica.',
       ),
     );
-  if (!master)
-    return noRepair(
-      text('The master is not responding.'),
-      undefined,
-      wakeSteps(snapshot.nodes.filter(({ id }) => id === repair.master)),
-    );
-  const spare = idle(snapshot, master) ?? surplus(snapshot, 2);
+  if (!master) return notResponding(text('The master is not responding.'), [repair.master], snapshot);
+  const spare = idle(snapshot, master) ?? surplus(snapshot);
   if (!spare && isReadOnly(snapshot))
     return noRepair(
       text('No spare node is available, and no master has two replicas'),
@@ -182,18 +175,17 @@ function idle(snapshot: TopologySnapshot, but: Clustered): Clustered | undefined
     (m) =>
       m.self.id !== but.self.id &&
       countSlots(m.self.slots) === 0 &&
-      m.node.answer.kind === 'data' &&
-      m.node.answer.server.keys === 0 &&
+      keysOf(m.node) === 0 &&
       replicasOf(snapshot, m).length === 0,
   );
 }
 
-/** A replica of the master that has the most, if it has at least `least`. */
-function surplus(snapshot: TopologySnapshot, least: number): Clustered | undefined {
+/** A replica of the master that has the most, if it has at least two. */
+function surplus(snapshot: TopologySnapshot): Clustered | undefined {
   const [most] = servingMasters(snapshot)
     .map((m) => replicasOf(snapshot, m))
     .sort((a, b) => b.length - a.length);
-  return most && most.length >= least ? most.at(-1) : undefined;
+  return most && most.length >= 2 ? most.at(-1) : undefined;
 }
 
 export function replicate(replica: Clustered, master: Clustered): RepairStep {
@@ -222,9 +214,6 @@ export function replicate(replica: Clustered, master: Clustered): RepairStep {
   };
 }
 
-/** Time that allows for a full sync. ms */
-const LINKED_MS = 60_000;
-
 /** Points replicas to another master. */
 export function planRepoint(
   repair: Extract<Repair, { kind: 'repoint' }>,
@@ -241,21 +230,13 @@ export function planRepoint(
     return noRepair(text('{0} is failing over: wait until the failover has finished', busy));
   const master = snapshot.nodes.find((n) => n.id === repair.master);
   if (!master || observedRole(master) !== 'master')
-    return noRepair(
-      text('The master is not responding.'),
-      undefined,
-      wakeSteps(snapshot.nodes.filter(({ id }) => id === repair.master)),
-    );
+    return notResponding(text('The master is not responding.'), [repair.master], snapshot);
   const at = masterPlace(snapshot, master);
   if (at.ip === '')
     return noRepair(text('The address at which the other nodes can reach {0} is not known', at.name));
   const replicas = snapshot.nodes.filter((n) => repair.replicas.includes(n.id) && n.answer.kind === 'data');
   if (replicas.length === 0)
-    return noRepair(
-      text('None of these nodes is responding'),
-      undefined,
-      wakeSteps(snapshot.nodes.filter(({ id }) => repair.replicas.includes(id))),
-    );
+    return notResponding(text('None of these nodes is responding'), repair.replicas, snapshot);
   return plan(
     repair,
     replicas.flatMap((n) => {
@@ -334,7 +315,7 @@ export const followStep = (node: NodeSnapshot, master: NodeRef): CommandStep => 
   forgives: NO_FILE,
   until: {
     what: text('{0} is connected to {1}', node.name, master.name),
-    withinMs: LINKED_MS,
+    withinMs: SYNCED_MS,
     lacks: (now) => {
       const there = now.nodes.find(({ id }) => id === node.id);
       const facts = there?.answer.kind === 'data' ? there.answer.replication : undefined;
@@ -382,12 +363,7 @@ const REPLICA_BUFFER = 'replica 536870912 268435456 120';
 export function planServerSettings(repair: Setting, snapshot: TopologySnapshot): Planned {
   const ids = 'nodes' in repair ? repair.nodes : [repair.node];
   const nodes = snapshot.nodes.filter((n) => ids.includes(n.id) && n.answer.kind === 'data');
-  if (nodes.length === 0)
-    return noRepair(
-      text('None of these nodes is responding'),
-      undefined,
-      wakeSteps(snapshot.nodes.filter(({ id }) => ids.includes(id))),
-    );
+  if (nodes.length === 0) return notResponding(text('None of these nodes is responding'), ids, snapshot);
   return plan(
     repair,
     nodes.map(

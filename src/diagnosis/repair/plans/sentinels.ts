@@ -6,12 +6,19 @@ import type { Repair } from '../../../core/model/rules/remedy';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { dataNodes, mastersOf, nodeAt, onlyMaster, seenByMaster } from '../../../core/model/topology';
+import {
+  dataNodes,
+  mastersOf,
+  nodeAt,
+  onlyMaster,
+  seenByMaster,
+  viewsOf,
+} from '../../../core/model/topology';
 import { nodeRef, type RedisCommand } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';
 import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { cannotComeUp } from '../../links/check-link';
-import { wakeSteps } from './by-hand';
+import { notResponding, wakeSteps } from './by-hand';
 import {
   type CommandStep,
   type Condition,
@@ -23,6 +30,7 @@ import {
   plan,
   type RepairPlan,
   type RepairStep,
+  waitAtEnd,
 } from './repair-plan';
 
 /**
@@ -50,11 +58,10 @@ export function planMonitorAnew(
   );
   // Sentinels discover each other only once they monitor the same master, so wait after the last one, not after each.
   const waits = sentinels.map((s) => knowsAll(s, masterName, at, snapshot));
-  const last = learn.pop();
   const resets = forget.length > 0 && snapshot.origin === 'discovered';
   const planned = plan(
     repair,
-    [...forget, ...learn, ...(last ? [{ ...last, until: all(waits) }] : [])],
+    [...forget, ...waitAtEnd(learn, all(waits))],
     resets ? [settingsAreReset(masterName)] : [],
   );
   // Sentinels demote a master that returns only if they remember it.
@@ -101,10 +108,8 @@ function placeToMonitor(snapshot: TopologySnapshot, master: NodeSnapshot): NodeR
   return { ...place, ip: working?.masterIp ?? hostnameOf(master), port: working?.masterPort ?? master.port };
 }
 
-const viewsByHostname = ({ answer }: NodeSnapshot): SentinelView[] =>
-  answer.kind === 'sentinel'
-    ? answer.views.filter(({ masterIp }) => masterIp !== '' && !isAddress(masterIp))
-    : [];
+const viewsByHostname = (node: NodeSnapshot): SentinelView[] =>
+  viewsOf(node).filter(({ masterIp }) => masterIp !== '' && !isAddress(masterIp));
 
 const USE_HOSTNAMES: readonly RedisCommand[] = [
   ['SENTINEL', 'CONFIG', 'SET', 'resolve-hostnames', 'yes'],
@@ -295,10 +300,7 @@ function knowsAll(
     what: text('{0} knows the master, all replicas and all sentinels', sentinel.name),
     withinMs: KNOWS_MS,
     lacks: (now) => {
-      const view = sentinelViewOf(
-        now.nodes.find((n) => n.id === sentinel.id),
-        masterName,
-      );
+      const view = viewIn(now, sentinel, masterName);
       if (!view) return `${sentinel.name} does not know ${masterName}`;
       if (view.masterIp !== master.ip || view.masterPort !== master.port)
         return `${sentinel.name} watches ${view.masterIp}:${view.masterPort}`;
@@ -317,9 +319,12 @@ const sentinelNodes = ({ nodes }: TopologySnapshot, ids?: readonly string[]): No
   nodes.filter((n) => n.answer.kind === 'sentinel' && (ids === undefined || ids.includes(n.id)));
 
 /** A sentinel's view of the master with that name; undefined if it does not answer or does not monitor it. */
-function sentinelViewOf(node: NodeSnapshot | undefined, masterName: string): SentinelView | undefined {
-  if (node?.answer.kind !== 'sentinel') return undefined;
-  return node.answer.views.find((v) => v.masterName === masterName);
+const sentinelViewOf = (node: NodeSnapshot | undefined, masterName: string): SentinelView | undefined =>
+  node && viewsOf(node).find((v) => v.masterName === masterName);
+
+function viewIn(now: TopologySnapshot, { id }: NodeSnapshot, masterName: string): SentinelView | undefined {
+  const node = now.nodes.find((n) => n.id === id);
+  return sentinelViewOf(node, masterName);
 }
 
 /** The node that a sentinel considers master, by run id, or by address if it has no run id yet. */
@@ -397,10 +402,7 @@ export function planSentinelSettings(repair: Setting, snapshot: TopologySnapshot
       ],
       // Once a replica may have been promoted, a reset would leave two masters.
       unless: (now) => {
-        const state = sentinelViewOf(
-          now.nodes.find((n) => n.id === s.id),
-          repair.masterName,
-        )?.failoverState;
+        const state = viewIn(now, s, repair.masterName)?.failoverState;
         return keepsConnections(s) && state !== undefined && !isBeforePromotion(state)
           ? text('{0} is already failing over', s.name)
           : undefined;
@@ -409,10 +411,7 @@ export function planSentinelSettings(repair: Setting, snapshot: TopologySnapshot
         what: text('{0} has the new settings', s.name),
         withinMs: SET_MS,
         lacks: (now) => {
-          const view = sentinelViewOf(
-            now.nodes.find((n) => n.id === s.id),
-            repair.masterName,
-          );
+          const view = viewIn(now, s, repair.masterName);
           return view && isSet(repair, view) ? undefined : `${s.name}: not yet`;
         },
       },
@@ -436,8 +435,8 @@ function guardQuorum(
   );
   const { spec, nodes } = snapshot;
   const majority = majorityOf(nodes.filter(({ intended }) => intended === 'sentinel').length);
-  const isRight = spec?.shape === 'sentinel' && (quorum === spec.quorum || quorum >= majority);
-  if (quorum >= current || isRight) return planned;
+  const isSafeQuorum = spec?.shape === 'sentinel' && (quorum === spec.quorum || quorum >= majority);
+  if (quorum >= current || isSafeQuorum) return planned;
   return {
     kind: 'choose',
     question: text(
@@ -486,7 +485,5 @@ function isSet(repair: Setting, view: SentinelView): boolean {
   }
 }
 
-function noSentinelResponds({ nodes }: TopologySnapshot, ids: readonly string[]): Planned {
-  const sentinels = nodes.filter(({ id }) => ids.includes(id));
-  return noRepair(text('No sentinel is responding'), undefined, wakeSteps(sentinels));
-}
+const noSentinelResponds = (snapshot: TopologySnapshot, ids: readonly string[]): Planned =>
+  notResponding(text('No sentinel is responding'), ids, snapshot);

@@ -1,5 +1,11 @@
 import type { Repair } from '../../../core/model/rules/remedy';
-import { eachSlot, formatSlots, rangesOf, type SlotRange } from '../../../core/model/slot-ranges';
+import {
+  eachSlot,
+  formatSlots,
+  includesSlot,
+  rangesOf,
+  type SlotRange,
+} from '../../../core/model/slot-ranges';
 import { openSlots, slotOwners } from '../../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -42,8 +48,7 @@ export function settleSlots(
   });
   const claimed = claims.flatMap(({ owner, slots }) => claim(snapshot, owner, slots));
   const givesUp = (id: string, slot: number) =>
-    id !== owners.get(slot) &&
-    masters.some(({ self }) => self.id === id && within(new Set([slot]), self.slots).length > 0);
+    id !== owners.get(slot) && masters.some(({ self }) => self.id === id && includesSlot(self.slots, slot));
   return [
     // Valkey takes over a slot that it imports as soon as the source gives it up, and the owner would delete its keys.
     ...close(snapshot, owners, (n, slot) =>
@@ -62,7 +67,7 @@ export function settleSlots(
 }
 
 const within = (slots: ReadonlySet<number>, ranges: readonly SlotRange[]): SlotRange[] =>
-  rangesOf([...slots].filter((s) => ranges.some(([first, last]) => s >= first && s <= last)));
+  rangesOf([...slots].filter((s) => includesSlot(ranges, s)));
 
 function giveUps(masters: readonly Clustered[], owner: Clustered, slots: ReadonlySet<number>): RepairStep[] {
   return masters.flatMap((m): RepairStep[] => {
@@ -81,7 +86,7 @@ function giveUps(masters: readonly Clustered[], owner: Clustered, slots: Readonl
 
 /** The owner claims the slots it lacks. The new epoch makes nodes that list another owner accept it. */
 function claim(snapshot: TopologySnapshot, owner: Clustered, slots: ReadonlySet<number>): RepairStep[] {
-  const own = new Set([...within(slots, owner.self.slots)].flatMap(([a, b]) => numbers(a, b)));
+  const own = new Set(eachSlot(within(slots, owner.self.slots)));
   const missing = new Set([...slots].filter((s) => !own.has(s)));
   const elsewhere = owner.view.peers
     .filter((p) => p.id !== owner.self.id)
@@ -110,9 +115,6 @@ function claim(snapshot: TopologySnapshot, owner: Clustered, slots: ReadonlySet<
   ];
 }
 
-const numbers = (first: number, last: number) =>
-  Array.from({ length: last - first + 1 }, (_, i) => first + i);
-
 function allNodesSee(owner: Clustered, slots: ReadonlySet<number>): Condition {
   return {
     what: text('All nodes know that slots {0} belong to {1}', formatSlots(rangesOf(slots)), owner.node.name),
@@ -130,7 +132,7 @@ function allNodesSee(owner: Clustered, slots: ReadonlySet<number>): Condition {
 /** The first slot for which a node lists a different owner; undefined if there is none. */
 function lacksOwner({ view }: Clustered, ownerId: string, slots: ReadonlySet<number>): number | undefined {
   const ranges = view.peers.find((p) => p.id === ownerId)?.slots ?? [];
-  for (const s of slots) if (!ranges.some(([first, last]) => s >= first && s <= last)) return s;
+  for (const s of slots) if (!includesSlot(ranges, s)) return s;
   return undefined;
 }
 
@@ -200,7 +202,7 @@ function onSlots(verb: 'ADDSLOTS' | 'DELSLOTS', at: Clustered, slots: readonly S
   return [['CLUSTER', verb, ...[...eachSlot(slots)].map(String)]];
 }
 
-const addSlots = (at: Clustered, slots: readonly SlotRange[]) => onSlots('ADDSLOTS', at, slots);
+export const addSlots = (at: Clustered, slots: readonly SlotRange[]) => onSlots('ADDSLOTS', at, slots);
 
 const dropSlots = (at: Clustered, slots: readonly SlotRange[]) => onSlots('DELSLOTS', at, slots);
 

@@ -1,5 +1,5 @@
 import type { Repair } from '../../../core/model/rules/remedy';
-import { countSlots, formatSlots, rangesOf, SLOT_COUNT } from '../../../core/model/slot-ranges';
+import { countSlots, formatSlots, includesSlot, rangesOf, SLOT_COUNT } from '../../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { wakeSteps } from './by-hand';
@@ -14,7 +14,7 @@ export function slotsRefusal(repair: SlotRepair, snapshot: TopologySnapshot): No
   const slots = slotsToCount(repair, snapshot);
   if (slots.length === 0)
     return noRepair(repair.kind === 'coverSlots' ? text('All slots are served.') : text('No slot is open.'));
-  const obstacle = ownershipObstacle(snapshot, new Set(slots));
+  const obstacle = ownershipObstacle(snapshot, slots);
   if (!obstacle) return undefined;
   return repair.kind === 'coverSlots'
     ? noRepair(
@@ -110,7 +110,7 @@ function keyHolder(slot: number, among: readonly Clustered[], keys: KeyCounts): 
 
 /** The masters that claim to own a slot. */
 const claimants = (slot: number, masters: readonly Clustered[]): Clustered[] =>
-  masters.filter((m) => m.self.slots.some(([first, last]) => slot >= first && slot <= last));
+  masters.filter((m) => includesSlot(m.self.slots, slot));
 
 /**
  * Chooses an owner for each slot: its claimant, among several the one with most of its keys; without a claimant, the
@@ -144,7 +144,7 @@ function ownersFor(
  * Why these slots must not be assigned right now: a silent node may own them and hold their keys, or masters that do
  * not know each other may belong to two different clusters.
  */
-function ownershipObstacle(snapshot: TopologySnapshot, slots: ReadonlySet<number>): Text | undefined {
+function ownershipObstacle(snapshot: TopologySnapshot, slots: readonly number[]): Text | undefined {
   const masters = clusterMasters(snapshot);
   if (masters.length === 0) return text('No master is responding');
   const pair = findUnconnectedPair(masters);
@@ -158,7 +158,7 @@ function ownershipObstacle(snapshot: TopologySnapshot, slots: ReadonlySet<number
   for (const { node, view } of clusteredIn(snapshot)) {
     for (const peer of view.peers) {
       if (answering.has(peer.id) || peer.slots.length === 0) continue;
-      if (peer.slots.some(([first, last]) => anyWithin(slots, first, last)))
+      if (slots.some((slot) => includesSlot(peer.slots, slot)))
         return text(
           '{0} reports that some of these slots belong to {1}, which is not responding and may hold their keys',
           node.name,
@@ -167,11 +167,6 @@ function ownershipObstacle(snapshot: TopologySnapshot, slots: ReadonlySet<number
     }
   }
   return undefined;
-}
-
-function anyWithin(slots: ReadonlySet<number>, first: number, last: number): boolean {
-  for (const s of slots) if (s >= first && s <= last) return true;
-  return false;
 }
 
 interface Share {

@@ -7,7 +7,7 @@ import type { NodeEvidence } from '../../../../src/core/model/observed/evidence'
 import { NEVER } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { containerOf } from '../../../../src/core/model/topology';
-import { portsSearchMisses } from '../../../../src/diagnosis/evidence/search-evidence';
+import { portsSearchMisses } from '../../../../src/diagnosis/evidence/container-evidence';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { searchCutOff } from '../../../../src/diagnosis/findings/servers/search';
 import { cliCommand } from '../../../../src/topologies/nodes/cli-command';

@@ -2,7 +2,7 @@ import { marked } from 'marked';
 import { expect, test } from 'vitest';
 import { markdownText, note, type SectionPart } from '../../../../src/core/document';
 import { render, text } from '../../../../src/core/model/text';
-import { quotedReplies } from '../../../../src/diagnosis/reports/quoted-replies';
+import { quotedReplies } from '../../../../src/diagnosis/reports/topology-reports';
 
 const markdownOf = (parts: readonly SectionPart[], words = 'x'): string =>
   markdownText(

@@ -4,6 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, viewsOf } from '../../../core/model/topology';
 import { nodeRef, REWRITE, type RedisCommand } from '../../../topologies/failover/failover-plan';
+import { setting } from '../../links/ends';
 import {
   type CommandStep,
   type Condition,
@@ -12,13 +13,15 @@ import {
   type Planned,
   plan,
   type RepairStep,
+  waitAtEnd,
 } from './repair-plan';
+import { monitoring, removal, settingsAreReset } from './sentinels';
 
 /** Sentinels ask the master for its replicas every ten seconds, and the replica may need a full sync. ms */
 const FOUND_MS = 60_000;
 
 /** Why a node must not be made master again. Sentinels may have made it its own replica. */
-export function whyNotHead(master: NodeSnapshot, now: TopologySnapshot): Text | undefined {
+function whyNotHead(master: NodeSnapshot, now: TopologySnapshot): Text | undefined {
   // A sentinel that keeps the wrong entry would make the master its own replica again.
   const silent = now.nodes.find(({ answer }) => !('server' in answer));
   if (silent)
@@ -28,7 +31,7 @@ export function whyNotHead(master: NodeSnapshot, now: TopologySnapshot): Text | 
   return isHead ? undefined : text('First decide which node should be the master.');
 }
 
-export const leadAgain = (master: NodeSnapshot): CommandStep => ({
+const leadAgain = (master: NodeSnapshot): CommandStep => ({
   kind: 'command',
   what: text('{0} is master', master.name),
   node: nodeRef(master),
@@ -37,7 +40,7 @@ export const leadAgain = (master: NodeSnapshot): CommandStep => ({
   unless: (now) => whyNotHead(master, now),
 });
 
-export const knownToSentinels = (replicas: readonly NodeSnapshot[]): Condition => ({
+const knownToSentinels = (replicas: readonly NodeSnapshot[]): Condition => ({
   what: text('The sentinels know {0} and each other', namesOf(replicas)),
   withinMs: FOUND_MS,
   lacks: ({ nodes }) => {
@@ -89,4 +92,52 @@ export function planStopAnnouncingMaster(
     ...resets,
     { ...leadAgain(master), until: knownToSentinels([replica]) },
   ]);
+}
+
+/**
+ * Makes the data nodes announce their published ports at the host that the replicas use for their master. The sentinels
+ * may have moved the master to the gateway's address by now, so they start again from nothing.
+ */
+export function planAnnouncePublishedPorts(
+  repair: Extract<Repair, { kind: 'announcePublishedPorts' }>,
+  snapshot: TopologySnapshot,
+): Planned {
+  const { host } = repair;
+  const master = snapshot.nodes.find(({ id }) => id === repair.master);
+  const port = master?.container?.publishedPort;
+  if (master?.answer.kind !== 'data' || port === undefined)
+    return noRepair(text('The master is not responding.'));
+  const refusal = whyNotHead(master, snapshot);
+  if (refusal) return noRepair(refusal);
+  const replicas = snapshot.nodes.filter(({ id }) => repair.replicas.includes(id));
+  const views = snapshot.nodes.flatMap((node) => viewsOf(node).map((view) => ({ node, view })));
+  const announce = (node: NodeSnapshot): RepairStep => ({
+    kind: 'command',
+    what: text('{0} announces itself as {1}', node.name, `${host}:${node.container?.publishedPort}`),
+    node: nodeRef(node),
+    commands: [
+      ['CONFIG', 'SET', 'replica-announce-ip', host],
+      ['CONFIG', 'SET', 'replica-announce-port', String(node.container?.publishedPort)],
+      REWRITE,
+      // A replica tells its address only when it connects.
+      ['CLIENT', 'KILL', 'TYPE', 'master'],
+    ],
+    forgives: NO_FILE,
+  });
+  const at = { ...nodeRef(master), ip: host, port };
+  const learn = views.map(({ node, view }) => monitoring(node, view.masterName, at, view, snapshot));
+  return plan(
+    repair,
+    [
+      // Their failovers never end, so these steps do not wait for that.
+      ...views
+        .flatMap(({ node, view }) => removal(node, view.masterName))
+        .map((step) => ({ ...step, unless: (now: TopologySnapshot) => whyNotHead(master, now) })),
+      leadAgain(master),
+      // The master needs it after the next failover.
+      ...[...replicas, ...(setting(master, 'replica-announce-ip') ? [] : [master])].map(announce),
+      ...waitAtEnd(learn, knownToSentinels(replicas)),
+    ],
+    [...new Set(views.map(({ view }) => view.masterName))].map(settingsAreReset),
+  );
 }

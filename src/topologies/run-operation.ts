@@ -1,18 +1,21 @@
 import type { Severity } from '../core/activity/entry';
 import type { OperationStart, Timelines } from '../core/activity/timelines';
 import type { Application } from '../core/application';
+import { removeNeverStarted } from '../core/docker/containers/helper-container';
+import { LABEL } from '../core/docker/labels';
+import { listBackupVolumes, removeVolume } from '../core/docker/volumes/volumes';
 import { TopologyBusy } from '../core/locks/topology-locks';
-import { beginWork } from '../core/locks/work-lease';
+import { beginWork, isWorkOn, revokeWork } from '../core/locks/work-lease';
 import { isStopped } from '../core/model/capabilities';
 import { Cancelled, errorMessage, Failure, withCause } from '../core/model/failure';
 import { LockLost, type OperationContext } from '../core/model/operation-context';
 import type { Effects, TopologySnapshot } from '../core/model/snapshot';
 import { isReadOnly } from '../core/model/sources';
 import { type Text, text } from '../core/model/text';
+import type { NodeControl } from '../core/monitor/roles';
 import { rest } from '../core/wait';
 import { endLeftLockouts } from './backup/lockout/admit-clients';
 import { refreshTimeSeries } from './nodes/refresh-time-series';
-import { clearEndedWork } from './removal/ended-work';
 import { closeSentinels } from './servers/close-sentinels';
 import { keepTopology } from './temporary/keep-topology';
 import { whileReading } from './temporary/read-unused-topology';
@@ -187,4 +190,30 @@ export function failedEntry(doing: Text, error: unknown): Ending {
   if (!(error instanceof Failure))
     return { severity: 'error', what: text('{0}: {1}', doing, errorMessage(error)) };
   return { severity: 'error', what: withCause(error) };
+}
+
+/**
+ * Takes over from processes that have stopped working on a topology: revokes their leases, so that they do nothing more
+ * should they wake up, and deletes the copies of the files that they were importing. The caller holds the topology's lock.
+ * @throws Failure
+ */
+async function clearEndedWork(monitor: NodeControl, topologyId: string): Promise<void> {
+  const engine = await monitor.connect();
+  // Volumes are listed before leases. An import takes its lease before it creates its volume,
+  // so in the other order, one that has just begun could seem to have no lease, and lose its volume.
+  const volumes = await listBackupVolumes(engine);
+  const hasEnded = await monitor.endedWork(topologyId);
+  await revokeWork(engine, topologyId, hasEnded);
+  for (const { name, labels } of volumes) {
+    const creator = labels[LABEL.creator] ?? '';
+    if (!isWorkOn(topologyId, creator) || !hasEnded(creator)) continue;
+    try {
+      await removeNeverStarted(engine, name);
+      await removeVolume(engine, name);
+    } catch (error) {
+      // Say the importing process is suspended, not dead.
+      // The volume is then still mounted, and stays in the list of backups.
+      monitor.log.warn(`the copy of an interrupted import was not deleted: ${errorMessage(error)}`);
+    }
+  }
 }

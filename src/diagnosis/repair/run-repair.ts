@@ -25,9 +25,9 @@ import { finishMigration, undoMigration } from '../../topologies/slots/close-mig
 import { countKeys, MigrationNodes } from '../../topologies/slots/migration-node';
 import { finishCreation } from '../../topologies/start-stop/bring-up';
 import { reconnectNode, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
+import { resumeSentinels } from '../../topologies/start-stop/misled-sentinels';
 import { outdatedMasters } from '../../topologies/start-stop/newest-copy/prepare-starts';
 import { releaseHolds } from '../../topologies/start-stop/release-holds';
-import { resumeSentinels } from '../../topologies/start-stop/resume-sentinels';
 import { confirmStarted } from '../../topologies/verify/node-states';
 import { seen, waitForCondition } from './await-effect';
 import { fitToSetup } from './fit-to-servers';

@@ -3,30 +3,13 @@ import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failur
 import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
 import { nothingChanged } from '../../core/model/partly-done';
+import type { Text } from '../../core/model/text';
 import { text } from '../../core/model/text';
 import { poll, rest } from '../../core/wait';
 import type { FailoverNode } from '../nodes/node-handle';
 import { pauseWrites, type WritePause } from '../nodes/pause-writes';
+import { positionIn } from '../start-stop/master-data';
 import type { PauseMethod } from './failover-plan';
-
-type Replica = Pick<FailoverNode, 'name' | 'connection'>;
-
-interface ReplicaPosition {
-  readonly linked: boolean;
-  readonly replicationId: string;
-  /** How much of the replication stream it has applied, in bytes. */
-  readonly offset: number;
-}
-
-/** @throws NoRoute, NoReply, ServerError */
-async function standingOf(replica: Replica, timeoutMs: number): Promise<ReplicaPosition> {
-  const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], timeoutMs)));
-  return {
-    linked: info.get('role') === 'slave' && info.get('master_link_status') === 'up',
-    replicationId: info.get('master_replid') ?? '',
-    offset: Number(info.get('slave_repl_offset') ?? 0),
-  };
-}
 
 /**
  * Waits until a replica has applied its master's replication stream up to an offset.
@@ -34,7 +17,7 @@ async function standingOf(replica: Replica, timeoutMs: number): Promise<ReplicaP
  * @returns undefined when it has caught up, else what it lacks, worded for a failure's cause
  */
 async function waitUntilCaughtUp(
-  replica: Replica,
+  replica: FailoverNode,
   goal: { readonly offset: number; readonly replicationId: string },
   forMs: number,
 ): Promise<string | undefined> {
@@ -42,10 +25,14 @@ async function waitUntilCaughtUp(
   let last = `${replica.name} was not asked`;
   while (performance.now() < end) {
     try {
-      const at = await standingOf(replica, Math.max(5, end - performance.now()));
-      if (at.linked && at.replicationId === goal.replicationId && at.offset >= goal.offset) return undefined;
-      last = at.linked
-        ? `${replica.name} lacks ${goal.offset - at.offset} bytes`
+      const timeoutMs = Math.max(5, end - performance.now());
+      const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], timeoutMs)));
+      const isLinked = info.get('role') === 'slave' && info.get('master_link_status') === 'up';
+      const offset = Number(info.get('slave_repl_offset') ?? 0);
+      if (isLinked && positionIn(info).replicationId === goal.replicationId && offset >= goal.offset)
+        return undefined;
+      last = isLinked
+        ? `${replica.name} lacks ${goal.offset - offset} bytes`
         : `${replica.name}: its link to the master is down`;
     } catch (error) {
       last = `${replica.name}: ${errorMessage(error)}`;
@@ -71,20 +58,16 @@ export async function waitUntilNear(
 ): Promise<void> {
   const catchUp = async (): Promise<string | undefined> => {
     throwIfCancelled(signal);
-    const info = parseInfo(String(await master.connection.run(['INFO', 'replication'])));
-    const goal = {
-      offset: Number(info.get('master_repl_offset')),
-      replicationId: info.get('master_replid') ?? '',
-    };
+    const goal = positionIn(parseInfo(String(await master.connection.run(['INFO', 'replication']))));
     return waitUntilCaughtUp(replica, goal, withinMs);
   };
   const lacks = await poll(catchUp, (found) => found === undefined, { timeoutMs: NEAR_MS, everyMs: 50 });
   if (lacks === undefined) return;
-  throw new Failure(text('{0} cannot take over: it cannot keep up with {1}', replica.name, master.name), {
-    why: lacks,
-    next: nothingChanged(text('{0} is still the master.', master.name)),
-    remedies: ['retry', 'showLog'],
-  });
+  throw stillMaster(
+    master,
+    text('{0} cannot take over: it cannot keep up with {1}', replica.name, master.name),
+    lacks,
+  );
 }
 
 /** How often to try again when the replica did not catch up in time. */
@@ -117,7 +100,14 @@ export async function pauseUntilSynced(
       equal = lacks === undefined;
       if (equal) return pause;
       log.info(`paused writes for ${withinMs} ms without success: ${lacks}`);
-      if (attempt >= TRIES) throw tooLate(master, replica, withinMs, lacks);
+      if (attempt >= TRIES) {
+        const what = text(
+          '{0} did not catch up within {1} ms, so it was not promoted',
+          replica.name,
+          withinMs,
+        );
+        throw stillMaster(master, what, lacks);
+      }
     } finally {
       if (!equal) await pause.release();
     }
@@ -125,18 +115,15 @@ export async function pauseUntilSynced(
   }
 }
 
-function tooLate(
+export const stillMaster = (
   master: FailoverNode,
-  replica: FailoverNode,
-  withinMs: number,
+  what: Text,
   why: string | undefined,
-): Failure {
-  return new Failure(
-    text('{0} did not catch up within {1} ms, so it was not promoted', replica.name, withinMs),
-    {
-      why,
-      next: nothingChanged(text('{0} is still the master.', master.name)),
-      remedies: ['retry', 'showLog'],
-    },
-  );
-}
+  cause?: unknown,
+): Failure =>
+  new Failure(what, {
+    why,
+    next: nothingChanged(text('{0} is still the master.', master.name)),
+    remedies: ['retry', 'showLog'],
+    cause,
+  });

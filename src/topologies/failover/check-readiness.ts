@@ -15,8 +15,9 @@ import { parseInfo } from '../../core/model/parse/info';
 import { nothingChanged } from '../../core/model/partly-done';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { EngineAccess, NodeControl } from '../../core/monitor/roles';
+import type { EngineAccess, NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
+import { compareReplica } from '../compare-data/compare-replica';
 import { connectNodes, explained, type FailoverNode } from '../nodes/node-handle';
 import { memoryAfterEviction } from '../nodes/read-memory';
 import { readSettings } from '../nodes/server-settings';
@@ -34,7 +35,6 @@ import {
   replicationUser,
   writeLosses,
 } from './readiness';
-import { skippedWrites } from './skipped-writes';
 import { leftBehind, unaskedInPromotion } from './unaccounted';
 
 interface Roles<Node = FailoverNode> {
@@ -225,4 +225,30 @@ export async function readConsequences(
     evictedKeys: evictedBetween(memory, after),
     remarks: [...reports.filter((report) => report !== undefined), ...remarks, ...laterRemarks],
   };
+}
+
+/**
+ * The loss if a replica takes over that has rejected commands of its master, as one of another version does. A full
+ * synchronization since may have made up for them, so their data decides.
+ * @throws Failure, Cancelled, and connection errors
+ */
+async function skippedWrites(
+  monitor: ServerAccess,
+  master: FailoverNode,
+  to: FailoverNode,
+  { info }: Participant,
+  operation: OperationContext,
+): Promise<Text[]> {
+  if (!(Number(info.get('unexpected_error_replies')) > 0)) return [];
+  const comparison = await compareReplica(monitor, master.place, to.place, operation);
+  return comparison.kind === 'different'
+    ? [
+        text(
+          '{0} has rejected writes replicated from {1}, so a failover would lose those writes (for example {2}).',
+          to.name,
+          master.name,
+          comparison.example,
+        ),
+      ]
+    : [];
 }

@@ -107,7 +107,7 @@ async function clusterFailover(
 
 /**
  * Promotes the replica of a master that is gone. If it was elected a moment ago, it wins with its old epoch (see
- * election-wait.ts), and the lost master would get its slots back. So it takes a new one then.
+ * until-electable.ts), and the lost master would get its slots back. So it takes a new one then.
  * @throws Failure, and connection errors
  */
 export async function replaceLostMaster(

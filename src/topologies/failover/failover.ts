@@ -71,20 +71,16 @@ function onTimeline(
   const shard = topology.nodes.find((n) => n.id === to.id)?.shard ?? 0;
   const tell = (role: 'step' | 'abort' | 'result', severity: Severity, what: Text) =>
     app.timeline.note(topology.id, { severity, what, nodes, part: { role, shard } });
-  const begin = (what: Text) =>
-    app.timeline.note(topology.id, {
-      severity: 'info',
-      what,
-      nodes,
-      part: { role: 'begin', shard, old, isPlanned: kind === 'planned' },
-    });
   const effects = switching(topology, nodes);
   return runOperation(app, topology, { doing, effects }, operation, async (own) => {
     let begun = false;
     const step = (what: Text) => {
       own.step(what);
       if (begun) tell('step', 'info', what);
-      else begin(what);
+      else {
+        const part = { role: 'begin', shard, old, isPlanned: kind === 'planned' } as const;
+        app.timeline.note(topology.id, { severity: 'info', what, nodes, part });
+      }
       begun = true;
     };
     try {

@@ -11,6 +11,7 @@ import {
 import { formatBytes } from '../../core/model/format';
 import { fullSyncOf } from '../../core/model/health/full-sync';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
+import { namesOf } from '../../core/model/node-names';
 import { isMajority, majorityOf } from '../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -34,7 +35,6 @@ import {
   type FailoverPlan,
   nodeByRef,
   nodeRef,
-  type PauseMethod,
   PROMOTE,
   type PromoteMethod,
   type Promotion,
@@ -124,15 +124,8 @@ export function planFailover(snapshot: TopologySnapshot, nodeId?: string): Failo
 /** {@link planFailover} for a given shard. */
 export function planForShard(snapshot: TopologySnapshot, shard: Shard, nodeId?: string): FailoverPlan {
   if (!shard.master) {
-    const locked = shard.replicas.filter(isLocked).map(({ name }) => name);
-    if (locked.length > 0)
-      return cannot(
-        text(
-          '{0} cannot be queried without a password: use {1}',
-          locked.join(', '),
-          userAction('enterPassword'),
-        ),
-      );
+    const locked = shard.replicas.filter(isLocked);
+    if (locked.length > 0) return cannot(needPassword(locked));
     const chosen = shard.replicas.find((r) => r.id === nodeId && observedRole(r) === 'replica');
     const ways = promotions(snapshot, shard, chosen);
     const empty = ways.length === 0 && (chosen ? [chosen] : shard.replicas).find(awaitsData);
@@ -173,6 +166,9 @@ export function planForShard(snapshot: TopologySnapshot, shard: Shard, nodeId?: 
 export const hasOpenSlots = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && (answer.cluster?.open.length ?? 0) > 0;
 
+const needPassword = (locked: readonly NodeSnapshot[]): Text =>
+  text('{0} cannot be queried without a password: use {1}', namesOf(locked), userAction('enterPassword'));
+
 const cannot = (why: Text): FailoverPlan => ({ kind: 'cannot', why, promotions: [] });
 
 function planSwitch(
@@ -181,7 +177,7 @@ function planSwitch(
   master: NodeSnapshot,
   chosen: NodeSnapshot,
 ): FailoverPlan {
-  const pauseMethod = pauseMethodFor(snapshot, master);
+  const pauseMethod = snapshot.shape === 'cluster' ? 'server' : pauseMethodOf(master);
   if (!pauseMethod) return cannot(text('{0} is too old: it does not support REPLICAOF', master.name));
   const sentinels = sentinelNodes(snapshot);
   const others = shard.replicas.filter((r) => r.id !== chosen.id);
@@ -210,10 +206,6 @@ function methodFor(snapshot: TopologySnapshot): SwitchPlan['method'] {
   return sentinelViews(snapshot).some((v) => v.view.otherSentinels.length > 0) ? 'announce' : 'monitor';
 }
 
-function pauseMethodFor(snapshot: TopologySnapshot, master: NodeSnapshot): PauseMethod | undefined {
-  return snapshot.shape === 'cluster' ? 'server' : pauseMethodOf(master);
-}
-
 /** The name of a sentinel that is running a failover; undefined if there is none. */
 export function failingOver(snapshot: TopologySnapshot): string | undefined {
   return sentinelViews(snapshot).find(
@@ -234,15 +226,8 @@ function isFutile(view: SentinelView, snapshot: TopologySnapshot): boolean {
 /** What prevents the sentinels from agreeing on a new master. */
 function sentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
   const views = sentinelViews(snapshot);
-  const locked = snapshot.nodes
-    .filter((n) => n.intended === 'sentinel' && isLocked(n))
-    .map(({ name }) => name);
-  if (locked.length > 0 && locked.length >= views.length)
-    return text(
-      '{0} cannot be queried without a password: use {1}',
-      locked.join(', '),
-      userAction('enterPassword'),
-    );
+  const locked = sentinelNodes(snapshot).filter(isLocked);
+  if (locked.length > 0 && locked.length >= views.length) return needPassword(locked);
   if (views.length === 0) return text('No sentinel is responding');
   const busy = failingOver(snapshot);
   if (busy !== undefined) return text('{0} is already failing over', busy);

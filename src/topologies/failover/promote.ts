@@ -13,7 +13,7 @@ import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { connectNodes, explained, type FailoverNode, roleOf } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { recordConsent } from '../start-stop/consent';
+import { recordConsent } from '../start-stop/newest-copy/record-stop';
 import { releaseHolds } from '../start-stop/release-holds';
 import { checkReadiness, type Readiness, readConsequences, replicaOfRefusal } from './check-readiness';
 import { proveClusterAgrees, replaceLostMaster } from './cluster-failover';

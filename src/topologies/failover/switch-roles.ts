@@ -13,7 +13,7 @@ import { poll, retry } from '../../core/wait';
 import { type FailoverNode, roleOf } from '../nodes/node-handle';
 import type { WritePause } from '../nodes/pause-writes';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
-import { pauseUntilSynced } from './catch-up';
+import { pauseUntilSynced, stillMaster } from './catch-up';
 import {
   DROP_CLIENTS,
   type FailoverOutcome,
@@ -191,12 +191,7 @@ async function demote(master: FailoverNode, to: FailoverNode): Promise<void> {
   } catch (error) {
     if (error instanceof LockLost) throw error;
     await takeBack(master, to);
-    throw new Failure(text('{0} could not be failed over', master.name), {
-      why: errorMessage(error),
-      next: nothingChanged(text('{0} is still the master.', master.name)),
-      remedies: ['retry', 'showLog'],
-      cause: error,
-    });
+    throw stillMaster(master, text('{0} could not be failed over', master.name), errorMessage(error), error);
   }
 }
 
@@ -252,7 +247,6 @@ async function sendUntilAccepted(
   const order = async () => {
     const replies = await node.order(commands, 1000);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
-    return replies;
   };
   const mayPass = (error: unknown): boolean =>
     error instanceof NoReply || error instanceof NoRoute || isLoading(error);
@@ -354,17 +348,15 @@ export class StepLog {
   /** What the outcome has to mention. */
   readonly remarks: Text[] = [];
   readonly #began = performance.now();
-  readonly #operation: OperationContext;
-  readonly #log: Log;
 
-  constructor(operation: OperationContext, log: Log) {
-    this.#operation = operation;
-    this.#log = log;
-  }
+  constructor(
+    private readonly operation: OperationContext,
+    private readonly log: Log,
+  ) {}
 
   note(what: Text): void {
     const atMs = Math.round((performance.now() - this.#began) * 10) / 10;
-    this.#log.debug(`${atMs} ms: ${render(what)}`);
-    this.#operation.step(what);
+    this.log.debug(`${atMs} ms: ${render(what)}`);
+    this.operation.step(what);
   }
 }

@@ -7,8 +7,7 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { isLoading } from '../../core/redis/reply';
 import { rest } from '../../core/wait';
 import { isServerTrouble } from './node-handle';
-import { reportingWait } from './report-wait';
-import { NotYet, settleAll, waitUntil } from './wait';
+import { NotYet, reportingWait, settleAll, waitUntil } from './wait';
 
 /** Nodes usually exchange pings within a few seconds. ms */
 const GOSSIP_MS = 15_000;

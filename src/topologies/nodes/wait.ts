@@ -2,7 +2,6 @@ import { Failure, throwIfCancelled } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { poll } from '../../core/wait';
-import { reportingWait } from './report-wait';
 
 /** Returned by a test while its condition is not met yet; says which node is still missing what. */
 export class NotYet {
@@ -91,4 +90,32 @@ export async function settleAll<T>(under: Iterable<Promise<T>>): Promise<T[]> {
     if (r.status === 'rejected') throw r.reason;
     return r.value;
   });
+}
+
+/** Most waits are shorter, and would only flicker. In ms. */
+const REPORT_MS = 2000;
+
+/**
+ * Reports a wait as a step once it has lasted a while, and again when its cause changes. A timer does that, because a
+ * single request to a silent server can take many seconds.
+ * @param wait may say what is still missing
+ */
+export async function reportingWait<T>(
+  step: OperationContext['step'],
+  what: Text,
+  wait: (because: (cause: string) => void) => Promise<T>,
+): Promise<T> {
+  let cause = '';
+  let reported: string | undefined;
+  const timer = setInterval(() => {
+    if (cause !== reported) step(cause ? text('{0}: {1}', what, cause) : what);
+    reported = cause;
+  }, REPORT_MS);
+  try {
+    return await wait((latest) => {
+      cause = latest;
+    });
+  } finally {
+    clearInterval(timer);
+  }
 }

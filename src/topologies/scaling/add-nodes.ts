@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { type ContainerSettings, listTopologyContainers } from '../../core/docker/containers/containers';
+import { listTopologyContainers } from '../../core/docker/containers/containers';
 import { startServer } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';
@@ -8,7 +8,6 @@ import { beginWork } from '../../core/locks/work-lease';
 import { startupLines } from '../../core/model/config/server-settings';
 import { Failure, throwIfCancelled } from '../../core/model/failure';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
-import type { Secrets } from '../../core/model/secrets';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
@@ -72,15 +71,27 @@ export async function addNodes(
       ...(topology.spec?.tls && { issuer: await issuerOf(monitor, topology, operation.signal) }),
     };
     const inherited = model ? startupLines(await readSettings(await monitor.connectionTo(model.id))) : [];
-    const added = await make(
-      engine,
-      { ...plan, inherited, image, creator: work.creator },
-      addition,
-      secrets,
-      monitor.containerSettings(),
-      operation,
-      opened,
+    const containers = monitor.containerSettings();
+    const { spec, topologyId, network, places } = plan;
+    const server = await serverVersionOf(engine, image, operation.signal);
+    const start = await serverStartOf(engine, image, operation.signal);
+    const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
+    const configured = { ...spec, extraConfig: [...spec.extraConfig, ...inherited] };
+    const nodes = places.map((p) =>
+      planNode(p, { id: topologyId, spec: configured, secrets, server }, timeout),
     );
+    const launch = {
+      topologyId,
+      spec,
+      image,
+      network,
+      nodes,
+      start,
+      containers,
+      addition,
+      creator: work.creator,
+    };
+    const added = await launchNodes(engine, launch, secrets, operation, opened);
     const responding = topology.nodes.filter((node) => observedRole(node) !== undefined);
     await checkNetwork(
       engine,
@@ -123,36 +134,6 @@ async function imageOfPeer(
   return id === undefined || id === (await imageIdOf(engine, spec.image, signal)) ? spec.image : image;
 }
 
-async function make(
-  engine: Engine,
-  plan: AdditionPlan & {
-    readonly inherited: readonly string[];
-    readonly image: string;
-    readonly creator: string;
-  },
-  addition: string,
-  secrets: Secrets,
-  containers: ContainerSettings,
-  operation: OperationContext,
-  opened: NodeConnection[],
-) {
-  const { spec, topologyId, network, places, image, creator } = plan;
-  const server = await serverVersionOf(engine, image, operation.signal);
-  const start = await serverStartOf(engine, image, operation.signal);
-  const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
-  const configured = { ...spec, extraConfig: [...spec.extraConfig, ...plan.inherited] };
-  const nodes = places.map((p) =>
-    planNode(p, { id: topologyId, spec: configured, secrets, server }, timeout),
-  );
-  return launchNodes(
-    engine,
-    { topologyId, spec, image, network, nodes, start, containers, addition, creator },
-    secrets,
-    operation,
-    opened,
-  );
-}
-
 /** The spec of the topology after the addition, from the new containers' labels. @throws Failure */
 async function addedSpec(engine: Engine, node: JoiningNode): Promise<Spec> {
   const rows = await listTopologyContainers(engine);
@@ -178,7 +159,7 @@ export async function finishAddition(
   if (!found) throw new Failure(text('This node no longer exists.'));
   const { addition } = found.node;
   const topology = (await monitor.askAll(found.topology.id)) ?? found.topology;
-  const nodes = partnersOf(topology, found.node);
+  const nodes = (topology.joining ?? []).filter((n) => n.addition === addition);
   const spec = await addedSpec(engine, found.node);
   assertWhole(topology, nodes, found.node.planned);
   const opened: NodeConnection[] = [];
@@ -207,9 +188,6 @@ export async function finishAddition(
   await monitor.askAll(topology.id);
   return remarks;
 }
-
-const partnersOf = (topology: TopologySnapshot, node: JoiningNode): JoiningNode[] =>
-  (topology.joining ?? []).filter((n) => n.addition === node.addition);
 
 function assertWhole(topology: TopologySnapshot, nodes: readonly JoiningNode[], planned: number): void {
   if (nodes.length >= planned) return;

@@ -8,8 +8,7 @@ import { indexesOf } from '../compare-data/beside-keys';
 import { infoOf } from '../compare-data/keyspace';
 import { monitorCommands } from '../create/configure-sentinels';
 import type { NodeHandle } from '../nodes/node-handle';
-import { savedMonitorOptions } from '../nodes/sentinel-settings';
-import { applySettings, readSettings } from '../nodes/server-settings';
+import { applySettings, readSettings, savedMonitorOptions } from '../nodes/server-settings';
 import { settleAll } from '../nodes/wait';
 
 /**

@@ -11,7 +11,7 @@ import { text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { introduce, monitorCommands } from '../create/configure-sentinels';
 import { type NodeHandle, type RemovedNode, readClusterView } from '../nodes/node-handle';
-import { savedMonitorOptions } from '../nodes/sentinel-settings';
+import { savedMonitorOptions } from '../nodes/server-settings';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { replicasOf } from './join-nodes';
 import { isListedAt } from './plan-removal';

@@ -1,6 +1,7 @@
 import type { Engine } from '../../core/docker/engine';
+import { exec } from '../../core/docker/exec/exec';
 import { assertChecks } from '../../core/model/checks';
-import { Failure } from '../../core/model/failure';
+import { errorMessage, Failure } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
@@ -9,17 +10,18 @@ import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterNameOf, type SentinelSpec, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { observedRole, ownSlots } from '../../core/model/topology';
+import { containerOf, observedRole, ownSlots } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
+import { ServerError } from '../../core/redis/reply';
 import { removeUnkeptSnapshots } from '../backup/snapshots/sync-snapshot';
 import { replicateFrom, waitForServer } from '../create/configure-replication';
 import { introduce, monitor } from '../create/configure-sentinels';
 import { markComplete, PROOF_MS } from '../create/create-topology';
+import { cliCommand } from '../nodes/cli-command';
 import { isData, type NodeHandle, remainingNodes, singleMaster } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { checkTopology } from '../verify/verify-topology';
 import { copyMonitorOptions, copySettings, missingIndexes, otherVersion } from './copy-settings';
-import { hurrySentinel } from './hurry-sentinel';
 import { COPY_DATA_MS, joinCluster, replicasNeeded } from './join-cluster';
 
 /**
@@ -67,7 +69,12 @@ export async function join(
     const sentinels = present.filter((m) => m.role === 'sentinel');
     const data = added.filter((m) => m.role !== 'sentinel');
     const watchers = added.filter((m) => m.role === 'sentinel');
-    await joinReplication(master, data, operation);
+    await Promise.all(
+      data.map(async (replica) => {
+        operation.step(text('{0} synchronizes with {1}', replica.name, master.name));
+        await replicateFrom(replica, master, operation.signal, COPY_DATA_MS);
+      }),
+    );
     if (data.length > 0 && sentinels.length > 0) {
       const ours = topology.origin === 'created' ? topology.nodes : [];
       const hurry = async ({ containerId }: NodeHandle): Promise<void> => {
@@ -154,23 +161,6 @@ const SENTINELS_SEE_MS = 25_000;
 /** After how many looks a sentinel is hurried again. */
 const HURRIED_EVERY = 20;
 
-/**
- * Makes running, empty servers replicas of a master, and waits until they have its data. May be repeated.
- * @throws Failure naming the node that did not respond as expected; Cancelled
- */
-async function joinReplication(
-  master: NodeHandle,
-  added: readonly NodeHandle[],
-  operation: OperationContext,
-): Promise<void> {
-  await Promise.all(
-    added.map(async (replica) => {
-      operation.step(text('{0} synchronizes with {1}', replica.name, master.name));
-      await replicateFrom(replica, master, operation.signal, COPY_DATA_MS);
-    }),
-  );
-}
-
 /** Waits until the sentinels know all replicas of their master. @throws Failure, Cancelled */
 async function untilDetected(
   master: NodeHandle,
@@ -244,4 +234,32 @@ export async function setQuorum(
         throw new Failure(text('{0} reports quorum {1} instead of {2}', s.name, found, quorum));
     }),
   );
+}
+
+/** A sentinel trusts a reply for only two or three periods, so this must not be shorter than its timer's tick. ms */
+const SHORT_MS = 100;
+
+/** Runs in the sentinel's container, so it sets the period back even if this process dies or stands still. */
+const HURRY_SCRIPT = `exec >/dev/null 2>&1
+"$@" SENTINEL DEBUG INFO-PERIOD ${SHORT_MS}; sleep 0.2; "$@" SENTINEL DEBUG INFO-PERIOD "$0"`;
+
+/**
+ * Makes a sentinel that was created here ask its master for replicas now, instead of within 10 s. Only the period decides
+ * when it asks (sentinel.c, sentinelSendPeriodicCommands): a new connection does not, and SENTINEL RESET makes it forget
+ * the other sentinels. Before Redis 7 the period is fixed, and this does nothing.
+ * @throws NoRoute, NoReply, ServerError
+ */
+async function hurrySentinel(monitor: NodeControl, sentinel: NodeSnapshot): Promise<void> {
+  const connection = await monitor.connectionTo(sentinel.id);
+  const [periods] = await connection.batch([['SENTINEL', 'DEBUG']]);
+  const usual = periods instanceof ServerError ? undefined : fieldsOf(periods)?.get('INFO-PERIOD');
+  // The script of a process that was just killed may not have ended yet.
+  if (usual === undefined || Number(usual) <= SHORT_MS) return;
+  const command = ['sh', '-c', HURRY_SCRIPT, usual, ...cliCommand(sentinel, false)];
+  await exec(await monitor.connect(), containerOf(sentinel).id, command).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    monitor.log.warn(`${sentinel.name} looks for replicas at its usual time: ${errorMessage(error)}`);
+  });
+  // In case the script was cut short.
+  await connection.run(['SENTINEL', 'DEBUG', 'INFO-PERIOD', usual]);
 }

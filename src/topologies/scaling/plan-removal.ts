@@ -11,8 +11,10 @@ import {
   containerOf,
   hostOf,
   mastersOf,
+  membersOf,
   observedRole,
   ownSlots,
+  peersOf,
   type Shard,
   selfPeer,
   topologyStructure,
@@ -27,12 +29,16 @@ import { lastCopyLoss } from './last-copy';
 /** A failover needs votes from a majority of the masters with slots. With fewer than three, losing one leaves none. */
 const MIN_MASTERS = 3;
 
+const cannot = (why: Text): Removal => ({ kind: 'cannot', why });
+
+const notOneMaster = (masters: readonly NodeSnapshot[]): Removal =>
+  cannot(text('{0} nodes claim to be master, but there must be exactly one master', masters.length));
+
 /** The ways to remove a cluster node. */
 function clusterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
   if (!snapshot.nodes.some((n) => n !== node && observedRole(n) !== undefined))
-    return { kind: 'cannot', why: text('No other cluster node is responding') };
-  if (openSlots(snapshot).length > 0)
-    return { kind: 'cannot', why: text('Slots are being migrated, or were left open') };
+    return cannot(text('No other cluster node is responding'));
+  if (openSlots(snapshot).length > 0) return cannot(text('Slots are being migrated, or were left open'));
   const shard = topologyStructure(snapshot).shards.find((s) => s.master === node);
   return shard ? masterRemoval(snapshot, node, shard) : replicaRemoval(snapshot, node);
 }
@@ -40,14 +46,13 @@ function clusterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal
 function replicaRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
   const slots = reportedSlots(snapshot, node);
   if (slots.length > 0) {
-    return {
-      kind: 'cannot',
-      why: text(
+    return cannot(
+      text(
         '{0} is not responding and owns slots {1}: fail over to a replica first',
         node.name,
         formatSlots(slots),
       ),
-    };
+    );
   }
   const shard = topologyStructure(snapshot).shards.find((s) => s.replicas.includes(node));
   const kin = shard?.replicas.filter((r) => r !== node && observedRole(r) === 'replica') ?? [];
@@ -70,8 +75,7 @@ function masterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot, shard: Sh
     plans.push(succession(clusterDeparture(snapshot, [node], remarks), node, nodeRef(successor.node)));
   }
   const drain = planMoves(snapshot, { kind: 'drain', from: node.id, includeEmpty: false });
-  if (drain.kind === 'cannot')
-    return plans.length > 0 ? { kind: 'ways', plans } : { kind: 'cannot', why: drain.why };
+  if (drain.kind === 'cannot') return plans.length > 0 ? { kind: 'ways', plans } : cannot(drain.why);
   const moves = drain.kind === 'move' ? drain.moves : [];
   const emptied = (leavers: readonly NodeSnapshot[]) => {
     const plan = clusterDeparture(snapshot, leavers, fewMasters(snapshot, node));
@@ -115,9 +119,7 @@ function draining(
 }
 
 function fewMasters(snapshot: TopologySnapshot, node: NodeSnapshot): Text[] {
-  const serving = snapshot.nodes.filter(
-    (n) => n !== node && observedRole(n) === 'master' && ownSlots(n).length > 0,
-  );
+  const serving = votingMasters(snapshot).filter((n) => n !== node);
   return serving.length >= MIN_MASTERS
     ? []
     : [
@@ -147,17 +149,11 @@ function clusterDeparture(
   });
 }
 
-interface Around {
-  /** Runs after the servers have stopped and before their containers are removed. */
-  readonly steps: readonly FailoverStep[];
-  readonly remarks: readonly Text[];
-}
-
-/** The last steps of every removal: stop the servers, make the others forget them, remove containers and volumes. */
+/** The last steps of every removal: stop the servers, make the others forget them (`steps`), remove containers and volumes. */
 function departure(
   snapshot: TopologySnapshot,
   leavers: readonly NodeSnapshot[],
-  { steps, remarks }: Around,
+  { steps, remarks }: Pick<RemovalPlan, 'steps' | 'remarks'>,
 ): RemovalPlan {
   const ending = leavers.map((l) => ({ what: text('{0} is stopped', l.name), node: l.name, commands: [] }));
   const erasing = leavers.map((l) => ({
@@ -204,11 +200,7 @@ function deafRemarks({ nodes }: TopologySnapshot, leavers: readonly NodeSnapshot
 /** The ways to remove a data node from a replication or Sentinel topology. */
 function groupRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
   const masters = mastersOf(snapshot);
-  if (masters.length !== 1)
-    return {
-      kind: 'cannot',
-      why: text('{0} nodes claim to be master, but there must be exactly one master', masters.length),
-    };
+  if (masters.length !== 1) return notOneMaster(masters);
   const leaving = departure(snapshot, [node], {
     steps: forgettingSentinels(snapshot, [node]),
     remarks:
@@ -217,11 +209,7 @@ function groupRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
   if (masters[0] !== node) return { kind: 'ways', plans: [leaving] };
   const [shard] = topologyStructure(snapshot).shards;
   const successor = shard && successorIn(shard, snapshot);
-  if (!successor)
-    return {
-      kind: 'cannot',
-      why: text('{0} is the master, and no replica can take over from it', node.name),
-    };
+  if (!successor) return cannot(text('{0} is the master, and no replica can take over from it', node.name));
   return { kind: 'ways', plans: [succession(leaving, node, nodeRef(successor.node))] };
 }
 
@@ -245,20 +233,16 @@ export const isListedAt = (node: Place, listed: Place): boolean =>
 
 /** The slots that others list for a node that does not answer itself. */
 function reportedSlots({ nodes }: TopologySnapshot, node: NodeSnapshot): readonly SlotRange[] {
-  for (const { answer } of nodes) {
-    const peers = answer.kind === 'data' ? (answer.cluster?.peers ?? []) : [];
-    const place = { ip: hostOf(node), port: node.port };
-    const said = peers.find((p) => isListedAt(place, p) && p.slots.length > 0);
-    if (said) return said.slots;
-  }
-  return [];
+  const place = { ip: hostOf(node), port: node.port };
+  return nodes.flatMap(peersOf).find((p) => isListedAt(place, p) && p.slots.length > 0)?.slots ?? [];
 }
 
 /** Plans how a node can be removed from a topology, or says why it cannot. Pure. */
 export function planRemoval(snapshot: TopologySnapshot, nodeId: string): Removal {
   const node = snapshot.nodes.find((n) => n.id === nodeId);
-  const why = node ? obstacle(snapshot) : text('This node no longer exists.');
-  if (!node || why) return { kind: 'cannot', why: why ?? text('This node no longer exists.') };
+  if (!node) return cannot(text('This node no longer exists.'));
+  const why = obstacle(snapshot);
+  if (why) return cannot(why);
   const removal = removalOf(snapshot, node);
   if (removal.kind === 'cannot') return removal;
   const loss = lastCopyLoss(snapshot, node);
@@ -298,7 +282,7 @@ function machineRemarks(
   const isCluster = snapshot.shape === 'cluster';
   const voters = isCluster ? votingMasters(snapshot) : sentinels;
   const promoted = snapshot.nodes.filter(({ id }) => isCluster && id === successor?.id);
-  const copies = shards.map(({ master, replicas }) => (master ? [master, ...replicas] : replicas));
+  const copies = shards.map(membersOf);
   const remaining = [...voters.filter(stays), ...promoted];
   const quorumNow = Math.max(0, ...sentinelViews(snapshot).map(({ view }) => view.quorum));
   const votesBefore = Math.max(majorityOf(voters.length), quorumNow);
@@ -380,16 +364,9 @@ type Removal =
 function sentinelRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
   const others = snapshot.nodes.filter((n) => n.intended === 'sentinel' && n.id !== node.id);
   if (others.length === 0)
-    return {
-      kind: 'cannot',
-      why: text('{0} is the last sentinel: the master would no longer be monitored', node.name),
-    };
+    return cannot(text('{0} is the last sentinel: the master would no longer be monitored', node.name));
   const masters = mastersOf(snapshot);
-  if (masters.length !== 1)
-    return {
-      kind: 'cannot',
-      why: text('{0} nodes claim to be master, but there must be exactly one master', masters.length),
-    };
+  if (masters.length !== 1) return notOneMaster(masters);
   const now = Math.max(0, ...sentinelViews(snapshot).map(({ view }) => view.quorum));
   const quorum = quorumAfter(now, others.length + 1);
   const forgetting = forgettingSentinels(snapshot, [node]);
@@ -402,10 +379,7 @@ function sentinelRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Remova
     steps: [...forgetting, ...(quorum === now ? [] : lowering)],
     remarks: quorumRemarks(others.length, quorum),
   });
-  return {
-    kind: 'ways',
-    plans: [{ ...plan, node: nodeRef(node), quorum: quorum === now ? undefined : quorum }],
-  };
+  return { kind: 'ways', plans: [{ ...plan, quorum: quorum === now ? undefined : quorum }] };
 }
 
 /** A quorum that was a majority stays one. Any other quorum stays the same, up to the number of sentinels. */

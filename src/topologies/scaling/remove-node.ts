@@ -18,7 +18,7 @@ import { afterChanges } from '../../core/model/partly-done';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, observedRole, ownSlots, topologyStructure } from '../../core/model/topology';
+import { containerOf, observedRole, ownSlots, runIdOf, topologyStructure } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import { isLoading } from '../../core/redis/reply';
@@ -30,7 +30,6 @@ import { runFailover } from '../failover/run-failover';
 import {
   explained,
   leaverOf,
-  type NodeHandle,
   nodeHandles,
   type RemovedNode,
   readClusterView,
@@ -163,8 +162,7 @@ function refuseLastCopy({ loss }: RemovalPlan, operation: Pick<OperationContext,
 
 async function fresh(monitor: NodeControl, topologyId: string): Promise<TopologySnapshot> {
   await monitor.connect();
-  const topology = await monitor.query(topologyId);
-  return topology;
+  return monitor.query(topologyId);
 }
 
 /** Plans the removal from the current state. @throws Failure when this option is no longer available */
@@ -369,7 +367,8 @@ async function repointReplicas(
     await onceLoaded(operation, () => replicate(node, master));
     await linkUp(node, operation.signal, COPY_DATA_MS);
   }
-  await onceLoaded(operation, () => agreement(answering(topology, byId), operation.signal));
+  const answering = topology.nodes.filter(observedRole).flatMap((n) => byId.get(n.id) ?? []);
+  await onceLoaded(operation, () => agreement(answering, operation.signal));
 }
 
 /** The remaining masters with slots, by id, with the number of replicas that stay with each. */
@@ -382,12 +381,6 @@ function replicaCounts(
   );
   return new Map(serving.map(({ master, replicas }) => [master?.id ?? '', replicas.filter(stays).length]));
 }
-
-const answering = (
-  topology: TopologySnapshot,
-  byId: ReadonlyMap<string, NodeHandle | undefined>,
-): NodeHandle[] =>
-  topology.nodes.filter((n) => observedRole(n) !== undefined).flatMap((n) => byId.get(n.id) ?? []);
 
 /**
  * Removes nodes that a topology no longer needs: stops their servers, makes all others forget them, then removes their
@@ -425,12 +418,10 @@ async function assertMastersSurvived(
   before: TopologySnapshot,
   removed: readonly RemovedNode[],
 ): Promise<void> {
-  const runId = ({ answer }: NodeSnapshot): string | undefined =>
-    answer.kind === 'data' ? answer.server.runId : undefined;
-  const running = new Set((await monitor.query(before.id, { retry: true })).nodes.map(runId));
+  const running = new Set((await monitor.query(before.id, { retry: true })).nodes.map(runIdOf));
   const lost = before.nodes
     .filter(({ container }) => !removed.some(({ containerId }) => containerId === container?.id))
-    .find((node) => observedRole(node) === 'master' && !running.has(runId(node)));
+    .find((node) => observedRole(node) === 'master' && !running.has(runIdOf(node)));
   if (!lost) return;
   const names = namesOf(removed);
   throw new Failure(

@@ -4,12 +4,12 @@ import { type JobState, type SlotJob, slotJobs } from '../../core/model/parse/sl
 import { rangesOf } from '../../core/model/slot-ranges';
 import type { ServerFacts } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
+import { groupBy } from '../../core/model/util/group-by';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ConnectionLost, isLoading, ServerError } from '../../core/redis/reply';
 import { settleAll } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
 import { carryAgain } from './carry-beside-keys';
-import { MAX_REPEATS } from './control-connection';
 import { HandoverGuard, listJobs } from './handover-guard';
 import { KeysMissing, readRemovals } from './key-ledger';
 import type { MigrationContext } from './migrate';
@@ -17,6 +17,7 @@ import {
   type CountedMove,
   countKeys,
   keysIn,
+  MAX_REPEATS,
   type MigrationNode,
   type MigrationNodes,
   ownsAny,
@@ -59,9 +60,7 @@ export async function moveAtomically(
       failed.some(({ from, to }) => from === move.from && to === move.to);
     left.push(...failed, ...batches.flatMap((own) => (own.some(hasFailed) ? own.splice(0) : [])));
   }
-  return [...new Set(left.map(({ from }) => from))].flatMap((id) =>
-    merged(left.filter(({ from }) => from === id)),
-  );
+  return groupBy(left, ({ from }) => from).flatMap(merged);
 }
 
 const serverOf = ({ topology }: MigrationContext, id: string | undefined): ServerFacts | undefined =>
@@ -238,6 +237,8 @@ async function start(
 
 const slotsOf = ({ slots }: CountedMove) => slots.map(({ slot }) => slot);
 
+const rangeWords = (move: CountedMove): string[] => rangesOf(slotsOf(move)).flat().map(String);
+
 const lost = (source: MigrationNode, cause: unknown) =>
   new Failure(text('{0} stopped responding while its keys were migrated', source.name), {
     why: errorMessage(cause),
@@ -297,9 +298,7 @@ export function redisJobs(sites: Pick<MigrationNodes, 'of'>, moves: readonly Cou
     return {
       parts: [move],
       async start() {
-        const ranges = rangesOf(move.slots.map((s) => s.slot))
-          .flat()
-          .map(String);
+        const ranges = rangeWords(move);
         const list = async () => migrationTasks(await control.run(['CLUSTER', 'MIGRATION', 'STATUS', 'ALL']));
         const before = new Set((await list()).map(({ name }) => name));
         task = await startOnce(sites.of(move.to), ['CLUSTER', 'MIGRATION', 'IMPORT', ...ranges], async () =>
@@ -349,13 +348,11 @@ export function valkeyJobs(nodes: MigrationNodes, moves: readonly CountedMove[])
         before = new Set((await list()).map((job) => job.name));
         // A part moves completely or not at all, so checking one slot is enough.
         targets = parts.map(({ to, slots }) => ({ node: nodes.of(to), slot: slots[0]?.slot ?? 0 }));
-        const blocks = parts.flatMap(({ to, slots }) => [
+        const blocks = parts.flatMap((part) => [
           'SLOTSRANGE',
-          ...rangesOf(slots.map((s) => s.slot))
-            .flat()
-            .map(String),
+          ...rangeWords(part),
           'NODE',
-          nodes.of(to).clusterId,
+          nodes.of(part.to).clusterId,
         ]);
         await startOnce(source, ['CLUSTER', 'MIGRATESLOTS', ...blocks], async () =>
           (await list()).find(({ name }) => !before.has(name)),
@@ -429,9 +426,9 @@ async function outcome(
 
 /** Combines the moves of a source into one part per target. */
 function merged(moves: readonly CountedMove[]): CountedMove[] {
-  return [...new Set(moves.map((m) => m.to))].map((to) => ({
-    from: moves[0]?.from ?? '',
-    to,
-    slots: moves.filter((m) => m.to === to).flatMap((m) => m.slots),
+  return groupBy(moves, ({ to }) => to).map((own) => ({
+    from: own[0].from,
+    to: own[0].to,
+    slots: own.flatMap((m) => m.slots),
   }));
 }

@@ -9,6 +9,8 @@ import type { Move } from '../../core/model/slots/move';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { mastersOf, ownSlots } from '../../core/model/topology';
+import { getOrCreate } from '../../core/model/util/cache';
+import { distinctBy } from '../../core/model/util/group-by';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { indexesOf, loadCommands, readBesideKeys } from '../compare-data/beside-keys';
@@ -52,13 +54,8 @@ export async function planForMoves(
   const known = new Map<string, Promise<BesideKeys>>(
     added.map((id) => [id, Promise.resolve({ id, name: '', libraries: [], indexes: [] })]),
   );
-  const readOnce = (id: string): Promise<BesideKeys> => {
-    const reading = known.get(id) ?? read(nodes, id);
-    known.set(id, reading);
-    return reading;
-  };
-  const distinct = new Map(ways.map((way) => [`${way.from} ${way.to}`, way]));
-  const ends = [...distinct.values()].map(async ({ from, to }) => ({
+  const readOnce = (id: string): Promise<BesideKeys> => getOrCreate(known, id, () => read(nodes, id));
+  const ends = distinctBy(ways, (way) => `${way.from} ${way.to}`).map(async ({ from, to }) => ({
     from: await readOnce(from),
     to: await readOnce(to),
   }));

@@ -23,15 +23,13 @@ return 1`;
  * replaced, it would thereby take all its slots back, and what its successor has accepted would be lost.
  */
 export class SlotTakeover {
-  readonly #source: MigrationNode;
-  readonly #target: MigrationNode;
   /** When the target was last known to be master, in ms by its own clock. */
   #confirmedAt = 0;
 
-  constructor(source: MigrationNode, target: MigrationNode) {
-    this.#source = source;
-    this.#target = target;
-  }
+  constructor(
+    private readonly source: MigrationNode,
+    private readonly target: MigrationNode,
+  ) {}
 
   /** @throws Failure, LockLost */
   async run(
@@ -39,7 +37,7 @@ export class SlotTakeover {
     proveLock: () => Promise<void>,
     onWait: (node: MigrationNode) => void,
   ): Promise<void> {
-    const target = this.#target;
+    const { source, target } = this;
     const end = performance.now() + RECOVERED_MS;
     // A slow network needs a later deadline.
     for (let allowedMs = SAFE_MS; performance.now() < end; await sleep(100)) {
@@ -53,7 +51,7 @@ export class SlotTakeover {
       if (isDone === 1) return;
       allowedMs += SAFE_MS;
     }
-    throw new Failure(text('{0} still regards {1} as failed', this.#source.name, target.name), {
+    throw new Failure(text('{0} still regards {1} as failed', source.name, target.name), {
       remedies: ['openDashboard', 'showLog'],
     });
   }
@@ -63,8 +61,7 @@ export class SlotTakeover {
    * @throws Failure if one has
    */
   async #isUndisputed(): Promise<boolean> {
-    const source = this.#source;
-    const target = this.#target;
+    const { source, target } = this;
     const reply = await ask(source, ['CLUSTER', 'NODES']);
     const peer = parseClusterNodes(String(reply)).peers.find(({ id }) => id === target.clusterId);
     if (!peer || peer.masterId !== undefined || (target.hadSlots && peer.slots.length === 0))

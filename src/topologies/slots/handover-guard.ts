@@ -64,11 +64,7 @@ export async function listJobs(connection: NodeConnection, side: 'EXPORT' | 'IMP
  * (cluster_migrateslots.c, cluster_asm.c). So writes stay paused until it is certain who owns the slots.
  */
 export class HandoverGuard {
-  readonly #nodes: MigrationNodes;
   readonly #source: MigrationNode;
-  readonly #parts: readonly CountedMove[];
-  readonly #records: HoldRecords;
-  readonly #remark: (remark: Text) => void;
   /** Names of jobs that are not ours, or that ended while writes were paused. */
   readonly #harmless = new Set<string>();
   readonly #seenAt = new Map<string, number>();
@@ -77,16 +73,12 @@ export class HandoverGuard {
 
   /** @param parts all from one source */
   constructor(
-    nodes: MigrationNodes,
-    parts: readonly CountedMove[],
-    records: HoldRecords,
-    remark: (remark: Text) => void,
+    private readonly nodes: MigrationNodes,
+    private readonly parts: readonly CountedMove[],
+    private readonly records: HoldRecords,
+    private readonly remark: (remark: Text) => void,
   ) {
-    this.#records = records;
-    this.#nodes = nodes;
     this.#source = nodes.of(parts[0]?.from ?? '');
-    this.#parts = parts;
-    this.#remark = remark;
   }
 
   /** Call it before the migration starts. @throws NoRoute, NoReply */
@@ -141,15 +133,15 @@ export class HandoverGuard {
 
   async #awaitOutcome(jobs: readonly SlotJob[], held: HeldReplica[]): Promise<void> {
     const end = performance.now() + HOLD_MS;
-    const parts = this.#parts.flatMap((part) => {
-      const target = this.#nodes.of(part.to);
+    const parts = this.parts.flatMap((part) => {
+      const target = this.nodes.of(part.to);
       const job = jobs.find((one) => one.target === target.clusterId);
       return job ? [{ target, job, slot: part.slots[0]?.slot ?? 0 }] : [];
     });
     for (const { target } of parts) await this.#holdBackReplicas(target, held);
     for (const { target, job, slot } of parts) {
       while (!(await unlessSilent(this.#isDecided(target, job, slot)))) {
-        this.#remark(
+        this.remark(
           text(
             'Writes on {0} were paused while it waited for {1} to take over',
             this.#source.name,
@@ -164,7 +156,7 @@ export class HandoverGuard {
   }
 
   async #isDecided(target: MigrationNode, job: SlotJob, slot: number): Promise<boolean> {
-    if (this.#nodes.isStopped(target.id)) return true;
+    if (this.nodes.isStopped(target.id)) return true;
     const there = (await listJobs(target.control, 'IMPORT')).find(({ name }) => name === job.name);
     if (await ownsAny(target, [slot], ANSWER_MS)) return !(await ownsAny(this.#source, [slot], ANSWER_MS));
     return there?.how.state !== 'running';
@@ -175,15 +167,15 @@ export class HandoverGuard {
    * the source then deletes the only copy of the keys.
    */
   async #holdBackReplicas(target: MigrationNode, held: HeldReplica[]): Promise<void> {
-    for (const node of this.#nodes.replicasOf(target.id)) {
+    for (const node of this.nodes.replicasOf(target.id)) {
       try {
         const setting = fieldsOf(await node.control.run(['CONFIG', 'GET', NO_FAILOVER], STALLED_MS * 2));
         if (setting?.get(NO_FAILOVER) !== 'no') continue;
         held.push({ node, target });
         await node.control.run(['CONFIG', 'SET', NO_FAILOVER, 'yes'], STALLED_MS * 2);
-        await this.#records.add(node.id);
+        await this.records.add(node.id);
       } catch (error) {
-        this.#remark(
+        this.remark(
           text('{0} could not be kept from replacing {1}: {2}', node.name, target.name, errorMessage(error)),
         );
       }
@@ -203,11 +195,11 @@ export class HandoverGuard {
         while (performance.now() < end && (await isMarked()) && (await responds())) await sleep(100);
       } finally {
         await node.control.run(['CONFIG', 'SET', NO_FAILOVER, 'no'], ANSWER_MS);
-        await this.#records.remove(node.id);
+        await this.records.remove(node.id);
       }
     } catch (error) {
       const command = `CONFIG SET ${NO_FAILOVER} no`;
-      this.#remark(
+      this.remark(
         text('{0} cannot be promoted until you send it {1}: {2}', node.name, command, errorMessage(error)),
       );
     }

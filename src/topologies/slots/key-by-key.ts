@@ -1,4 +1,3 @@
-import type { MigrationControl } from '../../core/activity/running-migrations';
 import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
 import { nothingChanged } from '../../core/model/partly-done';
@@ -22,7 +21,6 @@ import type { KeyLedger } from './key-ledger';
 import type { KeysInDoubt } from './keys-in-doubt';
 import { awaitGossip } from './late-gossip';
 import { listKeys } from './list-keys';
-import type { MigrationCounter } from './migrate';
 import { MigrateConnections } from './migrate-connections';
 import {
   type CircuitBreaker,
@@ -181,7 +179,7 @@ const LISTED = 1000;
 const MAX_LISTS = 10_000;
 
 /** What moving a batch needs besides source and target. */
-interface BatchContext {
+interface BatchContext extends Pick<KeyByKey, 'ledger' | 'login' | 'counter' | 'control' | 'doubts'> {
   readonly connections: MigrateConnections;
   readonly size: CallSize;
   readonly limit: TargetLimits | undefined;
@@ -192,11 +190,6 @@ interface BatchContext {
   /** Whether the source has keys with an expiry. */
   readonly mayExpire: boolean;
   readonly takeover: SlotTakeover;
-  readonly ledger: KeyLedger;
-  readonly login: Login | undefined;
-  readonly counter: MigrationCounter;
-  readonly control: MigrationControl;
-  readonly doubts: KeysInDoubt;
 }
 
 /** Slots to move from one master to another. */

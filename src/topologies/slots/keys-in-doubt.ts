@@ -22,11 +22,8 @@ interface SentKey {
 export class KeysInDoubt {
   readonly #keys = new Map<string, readonly SentKey[]>();
   readonly #settling = new Map<string, Promise<void>>();
-  readonly #proveLock: () => Promise<void>;
 
-  constructor(proveLock: () => Promise<void>) {
-    this.#proveLock = proveLock;
-  }
+  constructor(private readonly proveLock: () => Promise<void>) {}
 
   /** Records the keys that a source has kept, from its reply to {@link askWhatIsLeft}. */
   note(slot: number, target: MigrationNode, reply: unknown): void {
@@ -70,7 +67,7 @@ export class KeysInDoubt {
     await control.run(['PING']);
     for (const id of sendersIn(String(await control.run(['CLIENT', 'LIST'])), source))
       await control.run(['CLIENT', 'KILL', 'ID', id]);
-    await this.#proveLock();
+    await this.proveLock();
     const replies = await control.batchBytes(
       [['ASKING'], ['EVAL', TAKE_BACK, '0', ...keys.flatMap(({ key, digest }) => [key, digest])]],
       TAKEN_BACK_MS,

@@ -1,8 +1,8 @@
-import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { MigrationNode } from './migration-node';
+import { retryable } from './migration-node';
 import type { Listed } from './target-limits';
 
 /**
@@ -57,11 +57,7 @@ export async function listKeys(
       ),
     );
   } catch (error) {
-    throw new Failure(text('{0} did not return the keys of its slots', source.name), {
-      why: errorMessage(error),
-      remedies: ['retry', 'showLog'],
-      cause: error,
-    });
+    throw retryable(text('{0} did not return the keys of its slots', source.name), error);
   }
 }
 

@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { type BytesReply, ConnectionLost, type ServerError } from '../../core/redis/reply';
-import { MAX_REPEATS } from './control-connection';
 import type { MigrationNode } from './migration-node';
+import { MAX_REPEATS, retryable } from './migration-node';
 import type { CallSize, Pace } from './plans/migration-method';
 
 type Command = readonly (string | Buffer)[];
@@ -35,16 +34,14 @@ interface WaitingCall extends Call {
 export class MigrateConnections {
   readonly #free: NodeConnection[];
   readonly #waiting: WaitingCall[] = [];
-  readonly #source: MigrationNode;
-  readonly #size: CallSize;
-  readonly #pace: Pace;
   #answeredAt = 0;
   #longestMs = 0;
 
-  constructor(source: MigrationNode, size: CallSize, pace: Pace) {
-    this.#source = source;
-    this.#size = size;
-    this.#pace = pace;
+  constructor(
+    private readonly source: MigrationNode,
+    private readonly size: CallSize,
+    private readonly pace: Pace,
+  ) {
     this.#free = source.lanes.slice(0, pace.lanes);
   }
 
@@ -74,7 +71,7 @@ export class MigrateConnections {
         continue;
       }
       const busyMs = await this.#make(lane, call);
-      if (this.#pace.rest > 0) await sleep(busyMs * this.#pace.rest);
+      if (this.pace.rest > 0) await sleep(busyMs * this.pace.rest);
     }
     this.#free.push(lane);
   }
@@ -92,15 +89,9 @@ export class MigrateConnections {
       call.resolve(replies);
       return busyMs;
     } catch (error) {
-      const failure = new Failure(
-        text('{0} stopped responding while its keys were migrated', this.#source.name),
-        {
-          why: errorMessage(error),
-          remedies: ['retry', 'showLog'],
-          cause: error,
-        },
+      call.reject(
+        retryable(text('{0} stopped responding while its keys were migrated', this.source.name), error),
       );
-      call.reject(failure);
       return 0;
     }
   }
@@ -114,7 +105,7 @@ export class MigrateConnections {
         const replaces = commands.some((command) => command.includes('REPLACE'));
         if (!(error instanceof ConnectionLost) || replaces || repeats === MAX_REPEATS) throw error;
         await lane.connect(withinMs);
-        await this.#source.proveLock();
+        await this.source.proveLock();
       }
     }
   }
@@ -127,7 +118,7 @@ export class MigrateConnections {
     const now = performance.now();
     const busyMs = now - Math.max(sentAt, this.#answeredAt);
     this.#answeredAt = now;
-    this.#size.took(keys, busyMs);
+    this.size.took(keys, busyMs);
     return busyMs;
   }
 }

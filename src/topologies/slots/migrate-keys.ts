@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { Failure } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
 import { text } from '../../core/model/text';
 import { NoRoute } from '../../core/redis/dial';
@@ -7,6 +7,7 @@ import { type BytesReply, ConnectionLost, NoReply, ServerError } from '../../cor
 import { askWhatIsLeft, type KeysInDoubt } from './keys-in-doubt';
 import type { MigrateConnections } from './migrate-connections';
 import type { MigrationNode } from './migration-node';
+import { retryable } from './migration-node';
 import { migrateOutcome } from './plans/migration-method';
 
 /** How long a source may wait for a silent target, in ms. It serves no clients in the meantime. */
@@ -142,7 +143,7 @@ function refused(
   error: unknown,
 ): Failure {
   const [key, ...more] = keys;
-  return new Failure(
+  return retryable(
     key && more.length === 0
       ? text(
           '{0} could not send key {1} of slot {2} to {3}',
@@ -152,7 +153,7 @@ function refused(
           target.name,
         )
       : text('{0} could not send keys of slot {1} to {2}', source.name, slot, target.name),
-    { why: errorMessage(error), remedies: ['retry', 'showLog'], cause: error },
+    error,
   );
 }
 
@@ -261,14 +262,14 @@ export async function sameValue(source: MigrationNode, target: MigrationNode, ke
     ]);
     return Buffer.isBuffer(here) && Buffer.isBuffer(there) && here.equals(there);
   } catch (error) {
-    throw new Failure(
+    throw retryable(
       text(
         'The values of key {2} on {0} and {1} could not be compared',
         source.name,
         target.name,
         printableKey(key),
       ),
-      { why: errorMessage(error), remedies: ['retry', 'showLog'], cause: error },
+      error,
     );
   }
 }

@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MigrationControl, Migrations } from '../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
 import type { OperationContext } from '../../core/model/operation-context';
+import { LockLost } from '../../core/model/operation-context';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import type { Login } from '../../core/model/secrets';
 import { rangesOf } from '../../core/model/slot-ranges';
@@ -14,7 +16,7 @@ import type { Move } from '../../core/model/slots/move';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { mastersOf } from '../../core/model/topology';
+import { isUp, mastersOf, observedRole } from '../../core/model/topology';
 import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
 import { explained } from '../nodes/node-handle';
@@ -22,7 +24,6 @@ import { clusterHoldRecords, type HoldRecords } from '../start-stop/holds';
 import { WritesAtRisk } from './handover-guard';
 import { KeyLedger, KeysMissing } from './key-ledger';
 import { KeysInDoubt } from './keys-in-doubt';
-import { lostLock, withOpenSlots } from './lost-lock';
 import { printableKey } from './migrate-keys';
 import { MigrationNodes } from './migration-node';
 import { MigrationRoom } from './migration-room';
@@ -220,9 +221,6 @@ export class MigrationCounter {
   method: MoveMethod;
   slotsDone = 0;
   keysDone = 0;
-  readonly #slotsTotal: number;
-  #keysTotal: number;
-  readonly #now: () => number;
   readonly #startedAt: number;
   readonly #remarks: Text[] = [];
   readonly #open = new Map<string, { from: string; to: string; slots: Set<number> }>();
@@ -230,11 +228,13 @@ export class MigrationCounter {
   readonly #moved = new Map<number, Pick<Move, 'from' | 'to'>>();
   readonly #samples: { at: number; keys: number }[] = [];
 
-  constructor(method: MoveMethod, slotsTotal: number, keysTotal: number, now: () => number) {
+  constructor(
+    method: MoveMethod,
+    private readonly slotsTotal: number,
+    private keysTotal: number,
+    private readonly now: () => number,
+  ) {
     this.method = method;
-    this.#slotsTotal = slotsTotal;
-    this.#keysTotal = keysTotal;
-    this.#now = now;
     this.#startedAt = now();
   }
 
@@ -272,14 +272,14 @@ export class MigrationCounter {
   progress(throttle: Pick<MigrationControl, 'paused' | 'signal'>): MigrationProgress {
     const state = throttle.signal.aborted ? 'cancelling' : throttle.paused ? 'paused' : 'running';
     const keysPerSecond = this.#rate(state === 'paused');
-    this.#keysTotal = Math.max(this.#keysTotal, this.keysDone);
+    this.keysTotal = Math.max(this.keysTotal, this.keysDone);
     return {
       state,
       method: this.method,
       slotsDone: this.slotsDone,
-      slotsTotal: this.#slotsTotal,
+      slotsTotal: this.slotsTotal,
       keysDone: this.keysDone,
-      keysTotal: this.#keysTotal,
+      keysTotal: this.keysTotal,
       keysPerSecond,
       remainingMs: this.#remaining(),
       startedAt: this.#startedAt,
@@ -293,7 +293,7 @@ export class MigrationCounter {
       outcome,
       slotsMoved: this.slotsDone,
       keysMoved: this.keysDone,
-      tookMs: this.#now() - this.#startedAt,
+      tookMs: this.now() - this.#startedAt,
       method: this.method,
       longestCallMs,
       remarks: [...this.#remarks],
@@ -307,7 +307,7 @@ export class MigrationCounter {
   }
 
   #rate(paused: boolean): number {
-    const at = this.#now();
+    const at = this.now();
     this.#samples.push({ at, keys: this.keysDone });
     while ((this.#samples[0]?.at ?? at) < at - WINDOW_MS) this.#samples.shift();
     const [first] = this.#samples;
@@ -322,6 +322,53 @@ export class MigrationCounter {
     const passed = first && last ? last.at - first.at : 0;
     const keys = last && first ? last.keys - first.keys : 0;
     if (passed < 500 || keys <= 0) return undefined;
-    return Math.round(((this.#keysTotal - this.keysDone) * passed) / keys);
+    return Math.round(((this.keysTotal - this.keysDone) * passed) / keys);
   }
+}
+
+/** A process that has stood still often notices something else first: a timeout, or keys that a closed slot refuses. */
+async function lostLock(
+  error: unknown,
+  proveLock: () => Promise<void>,
+  log: Log,
+): Promise<LockLost | undefined> {
+  if (error instanceof LockLost) return error;
+  try {
+    await proveLock();
+    return undefined;
+  } catch (found) {
+    if (!(found instanceof Failure)) throw found;
+    log.warn(`${errorMessage(error)}; after that: ${errorMessage(found)}`);
+    return found instanceof LockLost ? found : undefined;
+  }
+}
+
+/** Adds warnings, and how many slots the servers now report as open: the operation that took over may have closed or opened any. */
+export async function withOpenSlots(
+  lost: LockLost,
+  monitor: TopologyReader,
+  topologyId: string,
+  warnings: readonly Text[],
+): Promise<LockLost> {
+  const now = await openNow(monitor, topologyId).catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    return text('Whether slots are open could not be checked ({0}).', errorMessage(error));
+  });
+  return new LockLost(lost.what, {
+    next: joinTexts([...warnings, now, ...(lost.next ? [lost.next] : [])], ' '),
+    remedies: lost.remedies,
+    about: lost.about,
+    cause: lost,
+  });
+}
+
+async function openNow(monitor: TopologyReader, topologyId: string): Promise<Text> {
+  const topology = await monitor.query(topologyId, { retry: true });
+  const masters = mastersOf(topology);
+  const open = openSlots({ ...topology, nodes: masters }).length;
+  if (open > 0) return text('{0} slots are still open: finish or undo the migration.', open);
+  const silent = topology.nodes.find((node) => isUp(node) && !observedRole(node));
+  return silent
+    ? text('{0} is not responding, so it may have open slots.', silent.name)
+    : text('No slots are open now.');
 }

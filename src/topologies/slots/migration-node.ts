@@ -4,17 +4,18 @@ import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { eachSlot } from '../../core/model/slot-ranges';
 import type { Move } from '../../core/model/slots/move';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { Text } from '../../core/model/text';
 import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole, ownSlots, selfPeer } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';
 import { countSlotKeys, type DatabaseCounts, sumOf } from '../../core/redis/queries/query-evidence';
-import { ServerError } from '../../core/redis/reply';
+import { headOf, isQuestion } from '../../core/redis/queries/questions';
+import { type BytesReply, ConnectionLost, type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Server } from '../compare-data/keyspace';
 import { settleAll } from '../nodes/wait';
-import { ControlConnection } from './control-connection';
 import { type CountedSlot, SWIFT } from './plans/migration-method';
 
 /**
@@ -56,75 +57,54 @@ export interface MigrationNode {
 
 export const serverOf = ({ name, control }: MigrationNode): Server => ({ name, connection: control });
 
-/** The part of a {@link MigrationNode} that is known before connecting. */
-type MigrationAddress = Pick<
-  MigrationNode,
-  'id' | 'name' | 'clusterId' | 'address' | 'port' | 'hadSlots' | 'proveLock'
->;
-
-/** Connections to a node, opened on first use. */
-function migrationNodeAt(address: MigrationAddress, target: Target, replicatedSlots: boolean): MigrationNode {
-  const newControl = () => new ControlConnection(target, address.proveLock);
-  const control = newControl();
-  return {
-    ...address,
-    replicatesSlots: replicatedSlots,
-    routes: target,
-    lanes: Array.from({ length: LANES }, () => new NodeConnection(target)),
-    control,
-    controls: replicatedSlots ? Array.from({ length: REPLICATED_CONTROLS }, newControl) : [control],
-    inside: target.tunnel && new NodeConnection({ ...target, published: undefined, address: undefined }),
-  };
-}
-
-/** The masters taking part in a migration. Each is set up once, and all are closed at the end. */
+/** The masters taking part in a migration. Each is set up once, connects on first use, and all are closed at the end. */
 export class MigrationNodes {
   readonly #byId = new Map<string, MigrationNode>();
-  readonly #monitor: ServerAccess;
-  readonly #proveLock: () => Promise<void>;
-  #topology: TopologySnapshot;
 
   constructor(
-    monitor: ServerAccess,
-    topology: TopologySnapshot,
-    proveLock: () => Promise<void> = async () => {},
-  ) {
-    this.#proveLock = proveLock;
-    this.#monitor = monitor;
-    this.#topology = topology;
-  }
+    private readonly monitor: ServerAccess,
+    private topology: TopologySnapshot,
+    private readonly proveLock: () => Promise<void> = async () => {},
+  ) {}
 
   /** Sets up further nodes from a newer snapshot, in which more of them may respond. */
   update(topology: TopologySnapshot): void {
-    this.#topology = topology;
+    this.topology = topology;
   }
 
   /** @throws Failure when the node is gone or does not respond as a cluster node */
   of(nodeId: string): MigrationNode {
     const known = this.#byId.get(nodeId);
     if (known) return known;
-    const node = this.#topology.nodes.find((n) => n.id === nodeId);
-    const target = this.#monitor.targetTo(nodeId);
+    const node = this.topology.nodes.find((n) => n.id === nodeId);
+    const target = this.monitor.targetTo(nodeId);
     const self = node && selfPeer(node);
     if (!node || !target) throw new Failure(text('Node {0} no longer exists.', node?.name ?? nodeId));
     if (!self) throw new Failure(text('{0} is not responding', node.name));
-    const place = {
+    const newControl = () => new ControlConnection(target, this.proveLock);
+    const control = newControl();
+    const migrationNode: MigrationNode = {
       id: nodeId,
       name: node.name,
       clusterId: self.id,
       address: hostOf(node) ?? self.ip,
       port: node.port,
       hadSlots: ownSlots(node).length > 0,
-      proveLock: this.#proveLock,
+      proveLock: this.proveLock,
+      replicatesSlots: replicatesSlots(node),
+      routes: target,
+      lanes: Array.from({ length: LANES }, () => new NodeConnection(target)),
+      control,
+      controls: replicatesSlots(node) ? Array.from({ length: REPLICATED_CONTROLS }, newControl) : [control],
+      inside: target.tunnel && new NodeConnection({ ...target, published: undefined, address: undefined }),
     };
-    const migrationNode = migrationNodeAt(place, target, replicatesSlots(node));
     this.#byId.set(nodeId, migrationNode);
     return migrationNode;
   }
 
   /** The replicas of a master that respond. */
   replicasOf(masterId: string): MigrationNode[] {
-    const topology = this.#topology;
+    const topology = this.topology;
     return topology.nodes
       .filter((node) => observedRole(node) === 'replica' && masterOf(node, topology)?.id === masterId)
       .map(({ id }) => this.of(id));
@@ -132,7 +112,7 @@ export class MigrationNodes {
 
   /** Whether a node's process has ended, according to the engine. One that is silent may only be frozen or cut off. */
   isStopped(nodeId: string): boolean {
-    const node = this.#monitor.store.get(this.#topology.id)?.nodes.find(({ id }) => id === nodeId);
+    const node = this.monitor.store.get(this.topology.id)?.nodes.find(({ id }) => id === nodeId);
     return !node || node.container?.state === 'exited' || node.container?.state === 'dead';
   }
 
@@ -269,11 +249,7 @@ export async function countByDatabase(
   try {
     return await countSlotKeys(site.control, slots, timeLimits.slowReply);
   } catch (error) {
-    throw new Failure(text('{0} did not return key counts', site.name), {
-      why: errorMessage(error),
-      remedies: ['retry', 'showLog'],
-      cause: error,
-    });
+    throw retryable(text('{0} did not return key counts', site.name), error);
   }
 }
 
@@ -308,3 +284,62 @@ export const monitoredOwners =
     name: nodes.find((node) => node.id === id)?.name ?? id,
     control: await monitor.connectionTo(id),
   });
+
+/** For any error of a step that can be repeated. */
+export const retryable = (what: Text, cause: unknown): Failure =>
+  new Failure(what, { why: errorMessage(cause), remedies: ['retry', 'showLog'], cause });
+
+type Commands = readonly (readonly (string | Buffer)[])[];
+
+/** Commands that leave the same state if they are executed twice in a row. So does every script of a migration. */
+const REPEATABLE =
+  /^(EVAL|CLUSTER (SETSLOT|MIGRATION CANCEL)|CLIENT (KILL ID|PAUSE|UNPAUSE)|CONFIG SET)( |$)/;
+
+/** A node that has ended refuses the next connection, so this only limits how often a live one may hang up. */
+export const MAX_REPEATS = 5;
+
+/**
+ * The connection over which a migration asks a node and sets its slots. It waits out a stall, and if it is dropped,
+ * sends again what is safe to repeat.
+ */
+class ControlConnection extends NodeConnection {
+  constructor(
+    target: Target,
+    private readonly proveLock: () => Promise<void>,
+  ) {
+    super(target);
+  }
+
+  override run(args: readonly string[], timeoutMs = timeLimits.stalledReply): Promise<Reply> {
+    return super.run(args, timeoutMs);
+  }
+
+  override batch(
+    commands: readonly (readonly string[])[],
+    timeoutMs = timeLimits.stalledReply,
+  ): Promise<(Reply | ServerError)[]> {
+    return this.#repeating(commands, timeoutMs, () => super.batch(commands, timeoutMs));
+  }
+
+  override batchBytes(
+    commands: Commands,
+    timeoutMs = timeLimits.stalledReply,
+  ): Promise<(BytesReply | ServerError)[]> {
+    return this.#repeating(commands, timeoutMs, () => super.batchBytes(commands, timeoutMs));
+  }
+
+  async #repeating<T>(commands: Commands, timeoutMs: number, send: () => Promise<T>): Promise<T> {
+    for (let repeats = 0; ; repeats++) {
+      try {
+        return await send();
+      } catch (error) {
+        if (!(error instanceof ConnectionLost) || repeats === MAX_REPEATS) throw error;
+        const changes = commands.filter((command) => !isQuestion(command));
+        if (!changes.every((command) => REPEATABLE.test(headOf(command)))) throw error;
+        // Connect first, so that nothing is waited for between the proof and the commands.
+        await this.connect(timeoutMs);
+        if (changes.length > 0) await this.proveLock();
+      }
+    }
+  }
+}

@@ -26,10 +26,6 @@ const REPORT_MS = 1000;
 
 /** Checks that targets have room before keys move, and finds out afterwards whether any node evicted keys. */
 export class MigrationRoom {
-  readonly #monitor: NodeControl;
-  readonly #topology: TopologySnapshot;
-  readonly #nodes: MigrationNodes;
-  readonly #operation: OperationContext;
   /** The first reading of each node, by id. */
   readonly #before = new Map<string, Memory>();
   readonly #targets = new Set<string>();
@@ -37,16 +33,11 @@ export class MigrationRoom {
   readonly #caches = new Set<string>();
 
   constructor(
-    monitor: NodeControl,
-    topology: TopologySnapshot,
-    nodes: MigrationNodes,
-    operation: OperationContext,
-  ) {
-    this.#monitor = monitor;
-    this.#topology = topology;
-    this.#nodes = nodes;
-    this.#operation = operation;
-  }
+    private readonly monitor: NodeControl,
+    private readonly topology: TopologySnapshot,
+    private readonly nodes: MigrationNodes,
+    private readonly operation: OperationContext,
+  ) {}
 
   /**
    * @param otherLosses named in a refusal too, because accepting it would cover them
@@ -54,7 +45,7 @@ export class MigrationRoom {
    */
   async demand(
     moves: readonly CountedMove[],
-    acceptLoss = this.#operation.acceptLoss,
+    acceptLoss = this.operation.acceptLoss,
     otherLosses: readonly Text[] = [],
   ): Promise<void> {
     const withKeys = moves.filter((move) => keysIn([move]) > 0);
@@ -97,14 +88,14 @@ export class MigrationRoom {
     for (const [id, before] of this.#before) {
       const isTarget = this.#targets.has(id);
       if (!isTarget && before.limit === 0) continue;
-      const { name, control } = this.#nodes.of(id);
+      const { name, control } = this.nodes.of(id);
       const after = await memoryAfterEviction(control);
       const evicted = evictionReport(name, before, after);
       if (evicted) reports.push(evicted);
       const full = isTarget ? fullReport(name, after) : undefined;
       if (full) reports.push(full);
       const isLoss = full ?? (isTarget && !this.#caches.has(id) && evicted);
-      if (isLoss && !this.#operation.acceptLoss) unexpected = true;
+      if (isLoss && !this.operation.acceptLoss) unexpected = true;
     }
     return { reports, unexpected };
   }
@@ -114,7 +105,7 @@ export class MigrationRoom {
     const limited = [...this.#before].filter(([id, { limit }]) => this.#targets.has(id) && limit > 0);
     const reports = await settleAll(
       limited.map(([id, before]) => {
-        const { name, control } = this.#nodes.of(id);
+        const { name, control } = this.nodes.of(id);
         return memoryAfterEviction(control).then(
           (after) => evictionReport(name, before, after),
           (error: unknown) => text('Evictions on {0} could not be checked ({1}).', name, errorMessage(error)),
@@ -125,15 +116,15 @@ export class MigrationRoom {
   }
 
   async #read(id: string): Promise<Memory> {
-    const memory = await readMemory(this.#nodes.of(id).control);
+    const memory = await readMemory(this.nodes.of(id).control);
     if (!this.#before.has(id)) this.#before.set(id, memory);
     return memory;
   }
 
   /** Replicas ignore maxmemory, but not the limits of their containers. */
   async #limitsOf(id: string, memory: Memory): Promise<(bytes: number) => Text | undefined> {
-    const engine = await this.#monitor.connect();
-    const shard = this.#topology.nodes.filter((n) => n.id === id || masterOf(n, this.#topology)?.id === id);
+    const engine = await this.monitor.connect();
+    const shard = this.topology.nodes.filter((n) => n.id === id || masterOf(n, this.topology)?.id === id);
     const containers = await settleAll(
       shard.filter(hasContainer).map(async ({ name, container }) => ({
         name,
@@ -145,7 +136,7 @@ export class MigrationRoom {
     // A cache grows no further than its maxmemory.
     if (this.#caches.has(id))
       return (bytes) => inContainers(Math.min(bytes, Math.max(0, memory.limit - memory.used)));
-    return (bytes) => inContainers(bytes) ?? roomProblem(this.#nodes.of(id).name, memory, bytes);
+    return (bytes) => inContainers(bytes) ?? roomProblem(this.nodes.of(id).name, memory, bytes);
   }
 
   /** @param sizes the slots of the sources that have been measured, which this adds to */
@@ -153,15 +144,15 @@ export class MigrationRoom {
     let bytes = 0;
     let reportAt = performance.now() + REPORT_MS;
     for (const { from, slots } of moves) {
-      const source = this.#nodes.of(from);
+      const source = this.nodes.of(from);
       const report = (keys: number): void => {
         if (performance.now() < reportAt) return;
         reportAt = performance.now() + REPORT_MS;
-        this.#operation.step(
+        this.operation.step(
           text('Checking for enough memory: measured {0} keys on {1}', formatCount(keys), source.name),
         );
       };
-      const measured = sizes.get(from) ?? (await measureSlots(source, this.#operation.signal, report));
+      const measured = sizes.get(from) ?? (await measureSlots(source, this.operation.signal, report));
       sizes.set(from, measured);
       for (const { slot } of slots) bytes += measured[slot] ?? 0;
     }

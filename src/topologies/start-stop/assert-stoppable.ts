@@ -11,7 +11,7 @@ import { isServerTrouble } from '../nodes/node-handle';
 import { persistenceOf } from '../nodes/persistence';
 import { lossOfStrandedKeys } from '../nodes/stranded-keys';
 import { settleAll } from '../nodes/wait';
-import { QuietServer } from './quiet-server';
+import { saveUnpaused } from './quiet-server';
 
 /** A node as it replied a moment ago. */
 export interface Server {
@@ -52,9 +52,8 @@ export async function assertStoppable(
 async function assertCanExit(monitor: NodeControl, { node, topology }: Server): Promise<void> {
   if (node.answer.kind !== 'data' || node.answer.server.failedSave !== 'rdb_last_bgsave_status') return;
   if ((await persistenceOf(monitor, { node, topology })) !== 'rdb') return;
-  const server = new QuietServer(monitor, node, false);
   try {
-    await server.save();
+    await saveUnpaused(monitor, node);
   } catch (error) {
     if (!(error instanceof ServerError)) throw error;
     throw new Failure(text('{0} was not stopped, because it cannot save its data', node.name), {
@@ -68,7 +67,5 @@ async function assertCanExit(monitor: NodeControl, { node, topology }: Server): 
           : text('Fix the cause, which its log shows. Or kill the node, if its master has all the data.'),
       remedies: ['showLog'],
     });
-  } finally {
-    server.close();
   }
 }

@@ -7,8 +7,7 @@ import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
 import { rest } from '../../core/wait';
 import { isServerTrouble } from '../nodes/node-handle';
 import { type Info, readInfo } from '../nodes/node-state';
-import { reportingWait } from '../nodes/report-wait';
-import { settleAll } from '../nodes/wait';
+import { reportingWait, settleAll } from '../nodes/wait';
 import { LOADED_MS } from '../servers/temporary-server';
 import { shardsOf, withNeighbors } from './newest-copy/find-shards';
 

@@ -4,6 +4,7 @@ import { LockLost, type OperationContext } from '../../core/model/operation-cont
 import type { NodeControl } from '../../core/monitor/roles';
 import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
+import { topologiesOf } from './newest-copy/find-shards';
 import type { StartOptions } from './newest-copy/prepare-starts';
 import { BACK_MS, Return } from './topology-return';
 
@@ -35,11 +36,8 @@ export async function readReturns(
   options: StartOptions,
 ): Promise<Return[]> {
   const engine = await monitor.connect();
-  const topologies = monitor.store.topologies.filter(({ nodes }) =>
-    nodes.some(({ id }) => nodeIds.includes(id)),
-  );
   return settleAll(
-    topologies.map(async (one) => {
+    topologiesOf(monitor, nodeIds).map(async (one) => {
       const containers = one.nodes.flatMap(({ container }) => container?.id ?? []);
       const records = await readTakeDownRecords(engine, one.id, containers);
       return new Return(monitor, one, nodeIds, records, operation, options);

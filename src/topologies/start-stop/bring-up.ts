@@ -28,8 +28,8 @@ import { removeUnusedNetwork } from '../rebuild/unused-remains';
 import { confirmStarted } from '../verify/node-states';
 import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-topology';
 import { rebuild, startNodes } from './lifecycle';
+import { resumeSentinels } from './misled-sentinels';
 import { releaseHolds } from './release-holds';
-import { resumeSentinels } from './resume-sentinels';
 
 /** Restarted servers load their data, and replicas reconnect. In ms. */
 const READY_MS = 60_000;

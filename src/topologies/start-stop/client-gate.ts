@@ -13,7 +13,7 @@ import { pauseCommands, RELEASE } from '../failover/failover-plan';
 import { isServerTrouble } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { endIsolation, isolate } from './isolation';
-import { freezeOf } from './newest-copy/absent-nodes';
+import { freezeOf } from './newest-copy/read-member';
 import { startupOf } from './roles-at-start';
 
 /** A cluster node hears of its successor with the first message from any other node. In ms. */

@@ -23,8 +23,7 @@ import { explained } from '../nodes/node-handle';
 import { type Info, readInfo } from '../nodes/node-state';
 import { readSettings } from '../nodes/server-settings';
 import type { Server } from './assert-stoppable';
-import { withReply } from './newest-copy/absent-nodes';
-import { examine, hasBeenMaster } from './newest-copy/read-member';
+import { examine, hasBeenMaster, withReply } from './newest-copy/read-member';
 import { placeOf } from './roles-at-start';
 
 /** What to send to a node as soon as it responds. It is repeated while the node loads its data, and may return a warning. */

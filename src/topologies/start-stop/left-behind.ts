@@ -10,8 +10,8 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { Remark } from '../nodes/remark';
 import { runOperation } from '../run-operation';
+import { resumeSentinels } from './misled-sentinels';
 import { releaseHolds } from './release-holds';
-import { resumeSentinels } from './resume-sentinels';
 
 /**
  * Ends a pause of sentinels that an interrupted operation has left. It locks the topology only if there is one.

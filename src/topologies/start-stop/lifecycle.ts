@@ -41,7 +41,7 @@ import { finishOpenSlots } from './finish-open-slots';
 import { freeze } from './freeze';
 import { endIsolation } from './isolation';
 import { beforeRestart, beforeStop, lossByStopping } from './newest-copy/before-stop';
-import { withNeighbors } from './newest-copy/find-shards';
+import { topologiesOf, withNeighbors } from './newest-copy/find-shards';
 import type { StartOptions } from './newest-copy/prepare-starts';
 import { withStopRecord } from './newest-copy/record-stop';
 import { releaseAfterFailure, releaseHolds } from './release-holds';
@@ -59,9 +59,6 @@ type Act = (engine: Engine, containerId: string, signal: AbortSignal) => Promise
 /** The nodes that still exist. */
 const nodesOf = ({ store }: TopologyReader, ids: readonly string[]): NodeSnapshot[] =>
   ids.flatMap((id) => store.findNode(id)?.node ?? []);
-
-const topologiesOf = ({ store }: TopologyReader, ids: readonly string[]): TopologySnapshot[] =>
-  store.topologies.filter(({ nodes }) => nodes.some(({ id }) => ids.includes(id)));
 
 /** A sentence about the nodes that are done, for the failure of a later step; none if there are none. */
 function already(monitor: TopologyReader, ids: readonly string[], say: (names: Text) => Text): Text[] {

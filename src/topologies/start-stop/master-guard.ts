@@ -17,17 +17,15 @@ import { newMasterRef } from '../failover/master-address';
 import { failingOver } from '../failover/plan-failover';
 import { explained } from '../nodes/node-handle';
 import type { Info } from '../nodes/node-state';
-import { reportingWait } from '../nodes/report-wait';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { NotYet, reportingWait, settleAll, waitUntil } from '../nodes/wait';
 import type { LastState } from './confirm-data';
-import { recordConsent } from './consent';
 import { FAILED_OVER_MS } from './elections';
 import { failsOverByItself, holdReplica, NOTICED_MS, postponeFailover } from './holds';
 import { failsToAppend, keysIn, positionIn } from './master-data';
 import { type Plan, stepsOf } from './newest-copy/decision';
 import { shardsOf } from './newest-copy/find-shards';
+import { recordConsent } from './newest-copy/record-stop';
 import { ShardReader } from './newest-copy/shard-reader';
-import type { Policy } from './policy';
 import { QuietServer } from './quiet-server';
 import { startupOf } from './roles-at-start';
 import { detectionMs, knowsOpenSlots } from './succession';
@@ -296,4 +294,18 @@ export class MasterGuard {
     if (origin === 'created' || shape === 'cluster' || !this.#keepsData) return false;
     return (await startupOf(this.monitor, this.node)).mayFollow !== undefined;
   }
+}
+
+/** How one way of taking a server down differs from the others. Nodes are given by id. */
+export interface Policy {
+  /** It is started again at once, so the sentinels wait for it. Otherwise they are meant to replace a master. */
+  readonly comesBack: boolean;
+  /** It is the fault of a drill, so the sentinels are left to fail over. */
+  readonly isFault?: boolean | undefined;
+  /** It writes a snapshot first, whatever its settings are, because its next container gets a copy of its files. */
+  readonly saves?: boolean;
+  /** The nodes that this operation takes down too, now or later. */
+  readonly alsoDown?: readonly string[];
+  /** The nodes whose keys the user has agreed to lose. */
+  readonly mayLoseData?: readonly string[];
 }

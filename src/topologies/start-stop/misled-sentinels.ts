@@ -5,9 +5,14 @@
 
 import { inspectContainer, pauseContainer, unpauseContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { removeSentinelPause, writeSentinelPause } from '../../core/docker/records/sentinel-pauses';
+import {
+  readSentinelPauses,
+  removeSentinelPause,
+  writeSentinelPause,
+} from '../../core/docker/records/sentinel-pauses';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { monitoredName } from '../../core/model/health/node-health';
+import { refuseLoss } from '../../core/model/loss';
 import { someNames } from '../../core/model/node-names';
 import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
@@ -17,17 +22,20 @@ import {
   containerOf,
   findNodeByName,
   isUp,
+  masterOf,
   nodeAt,
   observedRole,
   serversBeside,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
-import { nodeRef } from '../failover/failover-plan';
+import { DROP_CLIENTS, nodeRef, replicaOfCommand } from '../failover/failover-plan';
+import { keepOverwritten } from '../failover/keep-overwritten';
 import { newMasterRef } from '../failover/master-address';
 import { prepareSentinels, proveSentinelsReport, readDeployment } from '../failover/sentinel-failover';
 import { StepLog } from '../failover/switch-roles';
-import { connectNodes, isServerTrouble } from '../nodes/node-handle';
+import { connectNodes, explained, isServerTrouble } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
 /** A DNS lookup that hangs ends within this time. In ms. */
@@ -49,7 +57,7 @@ const misledAbout = (master: NodeSnapshot, topology: TopologySnapshot): NodeSnap
  * Freezes the sentinels that are not known to name `master` while the old master starts and is demoted.
  *
  * The pause must not end by itself: if this process died before the demotion, the sentinels would wake up to the very
- * master that they are kept from. So it is recorded first, and resume-sentinels.ts ends it in a later operation.
+ * master that they are kept from. So it is recorded first, and {@link resumeSentinels} ends it in a later operation.
  * @throws Failure; what `start` throws
  */
 export async function withoutMisledSentinels(
@@ -100,14 +108,17 @@ export async function withoutMisledSentinels(
   await end();
 }
 
+const stopRivals = (rivals: readonly NodeSnapshot[]): Text =>
+  text(
+    'The sentinels stay paused. Stop {0} or make it a replica (REPLICAOF), and then use {1}.',
+    someNames(rivals),
+    userAction('repair'),
+  );
+
 const stillPaused = (failure: Failure, rivals: readonly NodeSnapshot[]): Failure =>
   new Failure(failure.what, {
     why: failure.why,
-    next: text(
-      'The sentinels stay paused. Stop {0} or make it a replica (REPLICAOF), and then use {1}.',
-      someNames(rivals),
-      userAction('repair'),
-    ),
+    next: stopRivals(rivals),
     remedies: failure.remedies,
     cause: failure,
   });
@@ -169,4 +180,111 @@ export async function informSentinels(
     if (error instanceof LockLost || !(error instanceof Failure || isServerTrouble(error))) throw error;
     return remark(errorMessage(error));
   }
+}
+
+/**
+ * Ends a pause that its own operation could not end.
+ * Makes an old master that has started meanwhile a replica, and then unpauses the sentinels. If it is unclear which master
+ * has the newer data, they stay paused, with a remark. The caller has the topology's lock.
+ * @param wanted ids of nodes that the user is about to wake. For those, staying paused is a refusal instead
+ * @throws LossRefused, Failure, Cancelled
+ */
+export async function resumeSentinels(
+  monitor: NodeControl,
+  topologyId: string,
+  operation: OperationContext,
+  wanted: readonly string[] = [],
+): Promise<Remark[]> {
+  const known = monitor.store.get(topologyId);
+  const remarks: Remark[] = [];
+  for (const pause of known ? await readSentinelPauses(await monitor.connect(), known) : [])
+    remarks.push(...(await resume(monitor, topologyId, pause, operation, wanted)));
+  return remarks;
+}
+
+async function resume(
+  monitor: NodeControl,
+  topologyId: string,
+  pause: SentinelPause,
+  operation: OperationContext,
+  wanted: readonly string[],
+): Promise<Remark[]> {
+  const engine = await monitor.connect();
+  const topology = await monitor.query(topologyId, { relist: true, retry: true });
+  const paused = topology.nodes.filter(
+    ({ container }) => container?.state === 'paused' && pause.sentinels.includes(container.id),
+  );
+  const [first] = paused;
+  if (!first) {
+    await removeSentinelPause(engine, pause);
+    return [];
+  }
+  const master = topology.nodes.find(({ container }) => container?.id === pause.master);
+  const followed = master && observedRole(master) === 'replica' ? masterOf(master, topology) : undefined;
+  // If the new master follows one of them, somebody has already chosen that one.
+  const rivals = (await returnedMasters(engine, topology, pause)).filter(({ id }) => id !== followed?.id);
+  const said: Text[] = [];
+  if (rivals.length > 0 && master && (await mayDemote(monitor, master, rivals, pause)))
+    said.push(...(await demote(monitor, topology, rivals, master, operation)));
+  else if (rivals.length > 0) {
+    const loss = text(
+      '{0} may take {1} for the master, and would then make the other nodes copy its older data.',
+      someNames(paused),
+      someNames(rivals),
+    );
+    const next = stopRivals(rivals);
+    if (!paused.some(({ id }) => wanted.includes(id)))
+      return [{ node: first.id, what: text('{0} {1}', loss, next), isAboutData: true }];
+    refuseLoss(operation, [loss], next);
+  }
+  for (const sentinel of paused) {
+    await operation.proveLock?.();
+    operation.step(text('Unpausing {0}', sentinel.name));
+    await unpauseContainer(engine, containerOf(sentinel).id);
+  }
+  await removeSentinelPause(engine, pause);
+  const { nodes } = await monitor.query(topologyId, { relist: true, retry: true });
+  const [only, ...others] = nodes.filter((node) => observedRole(node) === 'master');
+  const misled = only && others.length === 0 && (await informSentinels(monitor, topologyId, only, operation));
+  const resumed = text('Unpaused {0}, which an interrupted operation had left paused.', someNames(paused));
+  return [
+    { node: first.id, what: resumed },
+    ...said.map((what): Remark => ({ node: first.id, what, isAboutData: true })),
+    ...(misled ? [{ node: first.id, what: misled }] : []),
+  ];
+}
+
+/** Whether all respond as masters, and the new one is still the process that had the newer data. */
+async function mayDemote(
+  monitor: NodeControl,
+  master: NodeSnapshot,
+  rivals: readonly NodeSnapshot[],
+  { masterStartedAt }: SentinelPause,
+): Promise<boolean> {
+  if (![master, ...rivals].every((node) => observedRole(node) === 'master')) return false;
+  const { State } = await inspectContainer(await monitor.connect(), containerOf(master).id);
+  return State.StartedAt === masterStartedAt;
+}
+
+/** They may have accepted writes since they started. @returns a remark about each backup */
+async function demote(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  rivals: readonly NodeSnapshot[],
+  master: NodeSnapshot,
+  operation: OperationContext,
+): Promise<Text[]> {
+  const overwrites = rivals.map(({ id }) => ({ node: id, by: master.id, needsConsent: false }));
+  const remarks = await keepOverwritten(monitor, topology, overwrites, operation);
+  for (const { id, name } of rivals) {
+    await operation.proveLock?.();
+    try {
+      const connection = await monitor.connectionTo(id);
+      await connection.run(replicaOfCommand(newMasterRef(topology, master)));
+      await connection.batch([DROP_CLIENTS]);
+    } catch (error) {
+      throw explained(text('{0} was started, but its role could not be set', name), error);
+    }
+  }
+  return remarks;
 }

@@ -135,3 +135,9 @@ export class QuietServer {
 }
 
 const REPLY_MS = 3000;
+
+/** Makes a server write a snapshot, without pausing its writes. @throws Failure, NoRoute, NoReply, ServerError */
+export function saveUnpaused(monitor: ServerAccess, node: NodeSnapshot): Promise<void> {
+  const server = new QuietServer(monitor, node, false);
+  return server.save().finally(() => server.close());
+}

@@ -24,8 +24,7 @@ import { REWRITE } from '../failover/failover-plan';
 import { isServerTrouble } from '../nodes/node-handle';
 import { presentValue, provesToHave } from '../nodes/node-state';
 import type { Remark } from '../nodes/remark';
-import { reportingWait } from '../nodes/report-wait';
-import { settleAll } from '../nodes/wait';
+import { reportingWait, settleAll } from '../nodes/wait';
 import { trustedMasterOf } from './succession';
 
 interface ReleaseOptions {

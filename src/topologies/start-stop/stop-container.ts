@@ -10,8 +10,8 @@ import { REWRITE } from '../failover/failover-plan';
 import { roleOf } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import type { Server } from './assert-stoppable';
+import type { Policy } from './master-guard';
 import { withStopRecord } from './newest-copy/record-stop';
-import type { Policy } from './policy';
 import { takeDown } from './take-down';
 
 /** The servers in some containers, as they reply now. Each topology is asked once. @throws Failure */

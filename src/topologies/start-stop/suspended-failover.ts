@@ -20,6 +20,7 @@ import {
   nodeAt,
   observedRole,
   onlyMaster,
+  sentinelNodes,
 } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { MAX_LOOKUP_MS } from '../../core/redis/lookup-stalls';
@@ -41,8 +42,8 @@ export async function cancelSuspendedFailovers(
 ): Promise<Remark[]> {
   const topology = await monitor.query(before.id);
   // No failover outlasts a restart of its sentinel.
-  const sentinelIds = before.nodes
-    .filter((node) => node.intended === 'sentinel' && isUp(node))
+  const sentinelIds = sentinelNodes(before)
+    .filter(isUp)
     .map(({ id }) => id);
   const running = sentinelIds.some((id) => startedIds.includes(id)) ? onlyMaster(topology) : undefined;
   const masterIds = running ? [running.id] : startedIds;

@@ -9,9 +9,9 @@ import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
 import { assertStoppable, type Server } from './assert-stoppable';
 import { confirmData } from './confirm-data';
+import type { Policy } from './master-guard';
 import { MasterGuard } from './master-guard';
-import type { Policy } from './policy';
-import { QuietServer } from './quiet-server';
+import { saveUnpaused } from './quiet-server';
 import { releaseAfterFailure, releaseHolds } from './release-holds';
 
 /** What the caller does to the container. */
@@ -128,12 +128,9 @@ export async function takeDown(
 /** @throws Failure */
 async function saveReplica(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
   if (observedRole(node) !== 'replica') return;
-  const server = new QuietServer(monitor, node, true);
   try {
-    await server.save();
+    await saveUnpaused(monitor, node);
   } catch (error) {
     throw explained(text('{0} could not save its data', node.name), error);
-  } finally {
-    server.close();
   }
 }

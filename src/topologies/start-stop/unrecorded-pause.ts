@@ -5,7 +5,7 @@ import { runningCopy } from '../../core/model/copies/examined-copy';
 import { hasReached } from '../../core/model/copies/proofs';
 import { refuseLoss } from '../../core/model/loss';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, isAt, isPaused, observedRole, peersOf, serversBeside } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
@@ -16,11 +16,10 @@ import { confirmKilled } from '../verify/node-states';
 import type { Server } from './assert-stoppable';
 import { failsOverByItself } from './holds';
 import { endIsolation, isolate } from './isolation';
-import { freezeOf } from './newest-copy/absent-nodes';
 import { stopMasterFirst } from './newest-copy/describe-loss';
 import { findShards } from './newest-copy/find-shards';
-import { type Examined, examine, readFullInfo } from './newest-copy/read-member';
-import { QuietServer } from './quiet-server';
+import { type Examined, examine, freezeOf, readFullInfo } from './newest-copy/read-member';
+import { saveUnpaused } from './quiet-server';
 
 /** A paused node, and the running master of its shard. */
 export interface Sleeper extends Server {
@@ -62,11 +61,9 @@ export async function replacedWhilePaused(
 
 /** The others remember its last role. Without them, its log or its configuration tells. */
 function wasMaster({ node, topology, examined: { history, startup } }: Sleeper): boolean {
-  const peer = peersIn(topology).find(({ ip, port }) => isAt(node, ip, port));
+  const peer = topology.nodes.flatMap(peersOf).find(({ ip, port }) => isAt(node, ip, port));
   return peer ? peer.flags.includes('master') : (history?.isMaster ?? startup.mayFollow === undefined);
 }
-
-const peersIn = ({ nodes }: TopologySnapshot) => nodes.flatMap(peersOf);
 
 /** Say its master has restarted empty. A replica copies that within moments of waking up. @throws LossRefused, Failure */
 async function refuseOverwrite(
@@ -148,15 +145,12 @@ export async function endReplacedMaster(
 async function saveInIsolation(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
   await unpauseContainer(await monitor.connect(), containerOf(node).id);
   await monitor.relist();
-  const server = new QuietServer(monitor, node, true);
   try {
-    await server.save();
+    await saveUnpaused(monitor, node);
   } catch (error) {
     throw explained(
       text('{0} could not save its data, so it stays cut off from its network', node.name),
       error,
     );
-  } finally {
-    server.close();
   }
 }

@@ -8,10 +8,10 @@ import { countSlots, type SlotRange } from '../../core/model/slot-ranges';
 import { keyInSlots } from '../../core/model/slots/key-slot';
 import type { ClusterPeer, ClusterView } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
+import type { Reply } from '../../core/redis/reply';
 import { ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { addressForPeers, isAt, type NodeHandle, viewIn } from '../nodes/node-handle';
-import { Transcript } from './transcript';
 
 /** The result of a check: its evidence, and whether it passed. */
 interface CheckResult {
@@ -337,4 +337,41 @@ async function runForOk(
   const [reply] = await transcript.batch(node, [command]);
   const line = reply instanceof ServerError ? reply.message : String(reply);
   return { ok: line.startsWith('OK'), line };
+}
+
+/** Sends the commands of a check and keeps the replies, so that a report can quote what the verdict rests on. */
+export class Transcript {
+  readonly #batches: Exchange[][] = [];
+
+  /** In the order in which the commands were sent. */
+  get exchanges(): Exchange[] {
+    return this.#batches.flat();
+  }
+
+  /** @throws NoRoute, NoReply, ServerError */
+  async run(node: NodeHandle, command: readonly string[]): Promise<Reply> {
+    const [reply] = await this.batch(node, [command]);
+    if (reply instanceof ServerError) throw reply;
+    return reply ?? null;
+  }
+
+  /** @param quoted those of the commands whose replies matter to the check @throws NoRoute, NoReply */
+  async batch(
+    { name, connection }: NodeHandle,
+    commands: readonly (readonly string[])[],
+    quoted = commands,
+  ): Promise<(Reply | ServerError)[]> {
+    const exchanges: Exchange[] = [];
+    this.#batches.push(exchanges);
+    const replies = await connection.batch(commands);
+    for (const command of quoted) {
+      const reply = replies[commands.indexOf(command)] ?? null;
+      exchanges.push({
+        node: name,
+        command,
+        reply: reply instanceof ServerError ? { error: reply.message } : reply,
+      });
+    }
+    return replies;
+  }
 }

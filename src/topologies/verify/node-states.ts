@@ -12,8 +12,7 @@ import { isLoading, ServerError } from '../../core/redis/reply';
 import { isUntrusted } from '../../core/redis/tls';
 import { poll } from '../../core/wait';
 import type { Remark } from '../nodes/remark';
-import { reportingWait } from '../nodes/report-wait';
-import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
+import { forEachLimit, NotYet, reportingWait, waitUntil } from '../nodes/wait';
 import { serverVersionOf } from '../servers/inspect-image';
 import { runningImage } from '../servers/running-image';
 

@@ -68,7 +68,7 @@ export async function verifyRunning(
   const running = topology.nodes.filter(doesRun);
   if (running.length === 0) return [];
   const nodes = await nodeHandles(monitor, { ...topology, nodes: running });
-  const { check, answering } = await proveAnswering(nodes, PATIENCE_MS, signal);
+  const { check, answering } = await proveAnswering(nodes, signal);
   if (answering.length === 0) return [check];
   const whole = { shape: topology.shape, name: monitoredName(topology), size: sizeOf(topology), isExact };
   const proven = await checkTopology(whole, answering, PATIENCE_MS, signal, writes);
@@ -128,11 +128,10 @@ export function checkRunning({ nodes }: Pick<TopologySnapshot, 'nodes'>): Check 
  */
 async function proveAnswering(
   nodes: readonly NodeHandle[],
-  patienceMs: number,
   signal: AbortSignal,
 ): Promise<{ readonly check: Check; readonly answering: readonly NodeHandle[] }> {
   let answering: readonly NodeHandle[] = [];
-  const check = await checkUntil(text('All running nodes respond'), patienceMs, signal, async () => {
+  const check = await checkUntil(text('All running nodes respond'), PATIENCE_MS, signal, async () => {
     const said = await Promise.all(nodes.map(async (node) => ({ member: node, ...(await ping(node)) })));
     answering = said.flatMap(({ member: node, answers }) => (answers ? [node] : []));
     return {

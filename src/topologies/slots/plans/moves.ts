@@ -3,7 +3,8 @@ import type { Move } from '../../../core/model/slots/move';
 import { openSlots, slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { hostOf, observedRole, ownSlots, topologyStructure } from '../../../core/model/topology';
+import { hostOf, observedRole, ownSlots, peersOf, topologyStructure } from '../../../core/model/topology';
+import { groupBy } from '../../../core/model/util/group-by';
 
 /** A number of slots to move between two masters, before the individual slots are chosen. */
 interface PlannedTransfer {
@@ -113,15 +114,13 @@ export function movesProblem(snapshot: TopologySnapshot, moves: readonly Move[])
     if (!source || !target || source === target) return text('The selected node is not a responding master.');
     const owned = new Set(eachSlot(source.slots));
     for (const slot of eachSlot(slots)) {
-      if (!owned.has(slot) || seen.has(slot)) return grownOld(source);
+      if (!owned.has(slot) || seen.has(slot))
+        return text('The slots of {0} have changed. Review the plan again.', source.name);
       seen.add(slot);
     }
   }
   return undefined;
 }
-
-const grownOld = ({ name }: MasterSlots): Text =>
-  text('The slots of {0} have changed. Review the plan again.', name);
 
 /** Why no slots of a topology can be moved safely right now; undefined if they can. */
 export function movingObstacle(snapshot: TopologySnapshot): Text | undefined {
@@ -150,11 +149,9 @@ export function movingObstacle(snapshot: TopologySnapshot): Text | undefined {
 
 /** Whether responding nodes list slots at the address of a silent one. */
 function isReportedOwner(node: NodeSnapshot, { nodes }: TopologySnapshot): boolean {
-  return nodes.some(
-    ({ answer }) =>
-      answer.kind === 'data' &&
-      answer.cluster?.peers.some((p) => p.slots.length > 0 && p.port === node.port && p.ip === hostOf(node)),
-  );
+  return nodes
+    .flatMap(peersOf)
+    .some((p) => p.slots.length > 0 && p.port === node.port && p.ip === hostOf(node));
 }
 
 const size = ([first, last]: SlotRange) => last - first + 1;
@@ -247,11 +244,9 @@ export function distributeSlots(parties: readonly SlotShare[], slots: number): M
 export function movesOfSlots(
   slots: readonly (Pick<Move, 'from' | 'to'> & { readonly slot: number })[],
 ): Move[] {
-  const ways = new Map<string, { from: string; to: string; slots: number[] }>();
-  for (const { from, to, slot } of slots) {
-    const way = ways.get(`${from} ${to}`) ?? { from, to, slots: [] };
-    way.slots.push(slot);
-    ways.set(`${from} ${to}`, way);
-  }
-  return [...ways.values()].map((way) => ({ ...way, slots: rangesOf(way.slots) }));
+  return groupBy(slots, ({ from, to }) => `${from} ${to}`).map((own) => ({
+    from: own[0].from,
+    to: own[0].to,
+    slots: rangesOf(own.map(({ slot }) => slot)),
+  }));
 }

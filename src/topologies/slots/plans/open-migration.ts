@@ -42,9 +42,8 @@ interface UnfinishedSlot {
 export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
   const masters = mastersOf(snapshot);
   const found = new Map<number, { migrating: OpenEnd[]; importing: OpenEnd[]; echoes: string[] }>();
-  const endsOf = (slot: number) => {
-    return getOrCreate(found, slot, () => ({ migrating: [], importing: [], echoes: [] }));
-  };
+  const endsOf = (slot: number) =>
+    getOrCreate(found, slot, () => ({ migrating: [], importing: [], echoes: [] }));
   for (const master of masters) {
     for (const { slot, kind, peerId } of viewOf(master)?.open ?? [])
       endsOf(slot)[kind].push({ node: master.id, peer: masterById(snapshot, peerId)?.id, peerId });
@@ -149,7 +148,7 @@ export function planClosing(snapshot: TopologySnapshot, open: UnfinishedSlot): C
   ];
   const wanted = migrating.find((e) => e.node === owner);
   const receivers = importing.filter((e) => e.node !== owner).map((e) => e.node);
-  const to = receivers.length > 0 ? receiver(receivers, wanted?.peer) : wanted?.peer;
+  const to = receivers.find((id) => id === wanted?.peer) ?? receivers[0] ?? wanted?.peer;
   if (to !== undefined && to !== owner) {
     const others = receivers.filter((id) => id !== to);
     return others.length === 0
@@ -173,9 +172,6 @@ const stuck = (
   why: Text,
   next = text('Start the stopped nodes or promote their replicas, then try again.'),
 ): Closing => ({ kind: 'stuck', slot, why, next });
-
-const receiver = (receivers: readonly string[], wanted: string | undefined) =>
-  receivers.find((id) => id === wanted) ?? receivers[0];
 
 /** Whether a cluster id belongs to a node that still has a container. A removed node holds no keys. */
 function isThere(snapshot: TopologySnapshot, clusterId: string): boolean {

@@ -77,7 +77,7 @@ export function planCarrying(
     if (missing.length > 0 && !willArrive) losses.push(indexLoss(missing, from));
     deliveries.push({ from, to, libraries, indexes: willArrive ? missing : [] });
   }
-  return { deliveries, losses: distinctTexts(losses) };
+  return { deliveries, losses: distinctBy(losses, (one) => JSON.stringify(one)) };
 }
 
 /** Plans how the remaining masters get what only those that are removed have. */
@@ -116,8 +116,6 @@ const indexLoss = (indexes: readonly string[], { name }: BesideKeys): Text =>
     indexes.join(', '),
     name,
   );
-
-const distinctTexts = (texts: readonly Text[]): Text[] => distinctBy(texts, (one) => JSON.stringify(one));
 
 export const AVOID_CARRYING_LOSS: Text = text(
   'First give the masters the same libraries (FUNCTION LOAD REPLACE) and search indexes (FT.CREATE).',

@@ -33,10 +33,8 @@ import {
  */
 export function planMoves(snapshot: TopologySnapshot, request: MigrationRequest): MovePlan {
   const obstacle = movingObstacle(snapshot);
-  return obstacle ? noMovePlan(obstacle) : planFor(slotsByMaster(snapshot), request);
-}
-
-function planFor(masters: readonly MasterSlots[], request: MigrationRequest): MovePlan {
+  if (obstacle) return noMovePlan(obstacle);
+  const masters = slotsByMaster(snapshot);
   switch (request.kind) {
     case 'reshard':
       return planReshard(masters, request);

@@ -15,11 +15,11 @@ import { hasOpenSlots } from '../../failover/plan-failover';
 import { runFailover } from '../../failover/run-failover';
 import type { Remark } from '../../nodes/remark';
 import { settleAll } from '../../nodes/wait';
-import { recordConsent } from '../consent';
 import { holdReplica, NOTICED_MS } from '../holds';
 import { type Plan, stepsOf } from './decision';
 import { describeLoss } from './describe-loss';
-import { type ShardNodes, shardsOf, withNeighbors } from './find-shards';
+import { type ShardNodes, shardsOf, topologiesOf, withNeighbors } from './find-shards';
+import { recordConsent } from './record-stop';
 import { backUpDoubtful } from './safeguards';
 import { ShardReader } from './shard-reader';
 
@@ -67,9 +67,7 @@ async function lossInShards(
   const ids = withNeighbors(monitor, nodes);
   const byShard: NodeSnapshot[][] = [];
   const affected: NodeSnapshot[] = [];
-  for (const { id } of monitor.store.topologies.filter((one) =>
-    one.nodes.some((node) => ids.includes(node.id)),
-  )) {
+  for (const { id } of topologiesOf(monitor, ids)) {
     const topology = await monitor.askAll(id);
     if (!topology) continue;
     const preview = async (shard: ShardNodes) => {
@@ -95,12 +93,11 @@ function warningsAbout(byShard: readonly (readonly NodeSnapshot[])[]): Text[] {
   const fullest = byShard.flatMap((nodes) => nodes.toSorted((a, b) => keysOf(b) - keysOf(a)).slice(0, 1));
   const holders = fullest.filter(observedRole);
   const silent = fullest.filter((node) => !observedRole(node));
-  const named = (nodes: readonly NodeSnapshot[]): string => namesOf(nodes);
   const keys = formatCount(holders.reduce((sum, node) => sum + keysOf(node), 0));
   const lost = holders.some((node) => keysOf(node) > 0)
-    ? text('Data that is only in memory will be lost: {0} (keys: {1})', named(holders), keys)
-    : text('Data that is only in memory will be lost: {0} (functions or search indexes)', named(holders));
-  const doubtful = text('Data that is only in memory may be lost: {0} (not responding)', named(silent));
+    ? text('Data that is only in memory will be lost: {0} (keys: {1})', namesOf(holders), keys)
+    : text('Data that is only in memory will be lost: {0} (functions or search indexes)', namesOf(holders));
+  const doubtful = text('Data that is only in memory may be lost: {0} (not responding)', namesOf(silent));
   return [...(holders.length > 0 ? [lost] : []), ...(silent.length > 0 ? [doubtful] : [])];
 }
 
@@ -132,7 +129,7 @@ export async function beforeStop(
     const remarks: Remark[] = [];
     for (const { reader, steps } of plans) {
       remarks.push(...(await backUpDoubtful(monitor, reader, steps, operation)));
-      if (!hasMaster(reader.shard)) await guardElection(monitor, reader, { steps, losses: [] }, operation);
+      if (!hasMaster(reader.shard)) await guardElection(monitor, reader, steps, operation);
     }
     return remarks;
   } finally {
@@ -146,7 +143,7 @@ const hasMaster = ({ nodes }: ShardNodes): boolean => nodes.some((node) => obser
 async function guardElection(
   monitor: NodeControl,
   reader: ShardReader,
-  { steps }: Plan,
+  steps: Plan['steps'],
   operation: OperationContext,
 ): Promise<void> {
   const holds = stepsOf(steps, 'hold');
@@ -192,13 +189,10 @@ export async function beforeRestart(
         : await backUpDoubtful(monitor, reader, plan.steps, operation);
       if (stepsOf(plan.steps, 'handOver').length > 0)
         return [await handOver(monitor, topology, node, operation)];
-      if (!hasMaster(shard))
-        await guardElection(
-          monitor,
-          reader,
-          await reader.plan({ kind: 'stop', nodes: [nodeId], acceptsLoss: true, comesBack: true }),
-          operation,
-        );
+      if (!hasMaster(shard)) {
+        const stop = await reader.plan({ kind: 'stop', nodes: [nodeId], acceptsLoss: true, comesBack: true });
+        await guardElection(monitor, reader, stop.steps, operation);
+      }
       return remarks;
     } finally {
       await reader.close();

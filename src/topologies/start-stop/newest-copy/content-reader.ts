@@ -15,8 +15,7 @@ import {
 } from '../../compare-data/compare-contents';
 import { infoOf, type Server } from '../../compare-data/keyspace';
 import { isServerTrouble } from '../../nodes/node-handle';
-import { reportingWait } from '../../nodes/report-wait';
-import { settleAll } from '../../nodes/wait';
+import { reportingWait, settleAll } from '../../nodes/wait';
 import type { TemporaryServer } from '../../servers/temporary-server';
 import { keysIn } from '../master-data';
 import { loadFiles } from './load-files';

@@ -120,3 +120,6 @@ export async function clusterViewOf(
   const file = (await readFile(engine, id, clusterFile))?.toString() ?? '';
   return parseClusterNodes(file.replace(/^vars .*/m, ''));
 }
+
+export const topologiesOf = ({ store }: TopologyReader, ids: readonly string[]): TopologySnapshot[] =>
+  store.topologies.filter(({ nodes }) => nodes.some(({ id }) => ids.includes(id)));

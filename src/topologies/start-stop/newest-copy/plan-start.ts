@@ -1,7 +1,6 @@
-import { chainOf, rootOf } from './chains';
 import type { CopyOrder } from './copy-order';
 import type { Loss, Plan, Start, Step } from './decision';
-import { electsReplicas, isServing, type Member, mayHaveData, type Shard } from './shard';
+import { chainOf, electsReplicas, isServing, type Member, mayHaveData, rootOf, type Shard } from './shard';
 
 export const planStart = (shard: Shard, action: Start, order: CopyOrder): Plan =>
   new StartPlanner(shard, action, order).plan();

@@ -1,7 +1,6 @@
-import { chainOf, rootOf } from './chains';
 import { type CopyOrder, changedLater } from './copy-order';
 import type { Loss, Plan, Restart, Step, Stop } from './decision';
-import { electsReplicas, isServing, type Member, mayHaveData, type Shard } from './shard';
+import { chainOf, electsReplicas, isServing, type Member, mayHaveData, rootOf, type Shard } from './shard';
 
 /** The nodes of a shard, by what a stop does to them. */
 interface Stopping {

@@ -1,5 +1,6 @@
 import { inspectContainer } from '../../../core/docker/containers/containers';
 import { readStopRecords, writeStopRecord } from '../../../core/docker/records/stop-records';
+import { writeTakeDownRecord } from '../../../core/docker/records/take-down-records';
 import { listFiles } from '../../../core/model/copies/examined-copy';
 import { recordAbout, recordOfStop } from '../../../core/model/copies/stop-record';
 import { errorMessage, Failure } from '../../../core/model/failure';
@@ -13,6 +14,7 @@ import { pauseCommands } from '../../failover/failover-plan';
 import { isServerTrouble } from '../../nodes/node-handle';
 import type { Info } from '../../nodes/node-state';
 import { findDataFiles } from './data-files';
+import { examine } from './read-member';
 
 /**
  * Stops or kills a node by calling `end`, and records where its data lies in its replication stream. A record that cannot be
@@ -74,5 +76,23 @@ async function recordStop(
     startedAt,
     files: listFiles(found),
     ...recorded,
+  });
+}
+
+/** Records that the user has given up what only this node has, so that its next start does not ask again. @throws Failure */
+export async function recordConsent(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const { State } = await inspectContainer(engine, containerOf(node).id);
+  await writeTakeDownRecord(engine, topology, {
+    kind: 'consent',
+    topology: topology.id,
+    node: node.id,
+    container: containerOf(node).id,
+    startedAt: State.StartedAt,
+    files: State.Running ? undefined : (await examine(monitor, topology, node)).listed,
   });
 }

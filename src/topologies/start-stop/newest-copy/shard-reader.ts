@@ -18,20 +18,20 @@ import { rest } from '../../../core/wait';
 import { isServerTrouble } from '../../nodes/node-handle';
 import type { Info } from '../../nodes/node-state';
 import { persistenceOf } from '../../nodes/persistence';
-import { reportingWait } from '../../nodes/report-wait';
-import { settleAll } from '../../nodes/wait';
+import { reportingWait, settleAll } from '../../nodes/wait';
 import type { TemporaryServer } from '../../servers/temporary-server';
 import { hasReached, positionIn } from '../master-data';
 import { knowsOpenSlots } from '../succession';
-import { absentMember, freezeOf } from './absent-nodes';
 import { ContentReader } from './content-reader';
 import { CopyOrder } from './copy-order';
 import { decide } from './decide';
 import type { Action, Decision, Plan, Step } from './decision';
 import type { ShardNodes } from './find-shards';
 import {
+  absentMember,
   type Examined,
   examine,
+  freezeOf,
   hasBeenMaster,
   idAt,
   idOfAddress,

@@ -3,7 +3,7 @@ import {
   type Election,
   electionsIn,
   electionWaitMs,
-} from '../../../../src/topologies/failover/election-wait';
+} from '../../../../src/topologies/failover/until-electable';
 
 const NOW = Date.parse('2027-01-05T12:00:10Z');
 

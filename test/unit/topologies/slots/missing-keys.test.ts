@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { removalsOf, removedAtMost, shortfall } from '../../../../src/topologies/slots/plans/missing-keys';
+import { removalsOf, removedAtMost, shortfall } from '../../../../src/topologies/slots/key-ledger';
 
 const reading = (fields: Record<string, string>) =>
   removalsOf(new Map(Object.entries({ run_id: 'a', expired_keys: '10', ...fields })));

@@ -15,7 +15,6 @@ import { gatewayOf, type Network, type Networks, type NetworkWish } from './netw
 import { conflict, Refusal, unsupported } from './refusal';
 import { inspectVolume, type Volumes } from './volumes';
 
-/** The parts of the engine that the routes use. */
 export interface Parts {
   readonly images: Images;
   readonly volumes: Volumes;

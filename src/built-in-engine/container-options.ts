@@ -3,7 +3,6 @@ import type { ContainerCreateOptions, HostConfig } from 'dockerode';
 import type { ImageConfig } from './image-config';
 import { Refusal, unsupported } from './refusal';
 
-/** A volume mounted in a container. */
 export interface Mount {
   readonly name: string;
   readonly target: string;

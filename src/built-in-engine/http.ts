@@ -1,5 +1,6 @@
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
-import { type Duplex, Readable, type Writable } from 'node:stream';
+import { type Duplex, Readable, Transform, type Writable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { Refusal, unsupported } from './refusal';
 
 /** A connection taken over as a program's input and output. */
@@ -126,12 +127,24 @@ export const API_VERSION = '1.41';
 
 /** Parses the request's JSON body; an empty body is an empty object. @throws Refusal */
 export async function readJson<T>(body: Readable): Promise<T> {
-  const pieces: Buffer[] = [];
-  for await (const piece of body) pieces.push(piece as Buffer);
-  const text = Buffer.concat(pieces).toString('utf8');
+  const text = String(await buffer(body));
   try {
     return JSON.parse(text || '{}') as T;
   } catch (error) {
     throw new Refusal(400, `the request is no JSON: ${error instanceof Error ? error.message : error}`);
   }
 }
+
+/**
+ * A chunk of output in Docker's stream format: a byte for the stream, three zeros, the length in four bytes, the chunk.
+ */
+export function frame(source: 'stdout' | 'stderr', piece: Buffer): Buffer {
+  const head = Buffer.alloc(8);
+  head[0] = source === 'stdout' ? 1 : 2;
+  head.writeUInt32BE(piece.length, 4);
+  return Buffer.concat([head, piece]);
+}
+
+/** A stream that puts each chunk passing through it into a frame. */
+export const framing = (source: 'stdout' | 'stderr'): Transform =>
+  new Transform({ transform: (piece: Buffer, _, done) => done(null, frame(source, piece)) });

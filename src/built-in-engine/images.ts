@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { arch } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { KEEPING_OWNERS, unpack } from './archives';
@@ -10,7 +9,7 @@ import { addLayer } from './layers';
 import { run } from './programs';
 import { readRecords, writeRecord } from './records';
 import { notFound } from './refusal';
-import { RemoteImage, type Tell } from './registry';
+import { ARCHITECTURE, RemoteImage, type Tell } from './registry';
 import { addDevices } from './root-folder';
 import { giveServersAddresses } from './server-address';
 
@@ -153,7 +152,7 @@ export const inspectImage = ({ id, tags, config, createdAt }: Image) => ({
   RepoTags: tags,
   RepoDigests: [],
   Created: new Date(createdAt).toISOString(),
-  Architecture: { x64: 'amd64' }[arch() as 'x64'] ?? arch(),
+  Architecture: ARCHITECTURE,
   Os: 'linux',
   Config: config,
 });

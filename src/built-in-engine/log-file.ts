@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { frame } from './frames';
+import { frame } from './http';
 
 /** How often a log is checked for new output, ms. */
 const LOOK_MS = 50;

@@ -93,7 +93,6 @@ const everybody = (): Status[] =>
     .filter((entry) => /^\d+$/.test(entry))
     .flatMap((entry) => statusOf(Number(entry)) ?? []);
 
-/** Sends a signal to all processes of a session. */
 export function signalSession(session: number, signal: NodeJS.Signals): void {
   for (const { pid } of membersOf(session)) send(pid, signal);
 }

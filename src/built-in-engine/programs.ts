@@ -5,8 +5,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { unsupported } from './refusal';
 
-const execute = promisify(execFile);
-
 /**
  * Whether we can give files to other users, change a program's root directory and create device files. That takes root,
  * but root in a container may lack the last right, as it does in Podman. Then proot is needed, as for any other user.
@@ -25,9 +23,9 @@ function canCreateDevices(): boolean {
  */
 export const SERVER = 999;
 
-/** Runs a program of this machine and returns its output. @throws Error with the program's error output if it fails */
-export async function run(program: string, ...args: string[]): Promise<string> {
-  return (await execute(program, args, { maxBuffer: 16 * 1024 * 1024 })).stdout;
+/** Runs a program of this machine. @throws Error with the program's error output if it fails */
+export async function run(program: string, ...args: string[]): Promise<void> {
+  await promisify(execFile)(program, args, { maxBuffer: 16 * 1024 * 1024 });
 }
 
 /** The path of a program on this machine. @throws Refusal if it is not installed */

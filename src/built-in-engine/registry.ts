@@ -1,7 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
-import { arch } from 'node:os';
 import { Transform } from 'node:stream';
 import { buffer, json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
@@ -28,6 +27,8 @@ interface Manifest {
   readonly layers: readonly Descriptor[];
   readonly manifests?: readonly Descriptor[];
 }
+
+export const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 
 const MANIFESTS = [
   'application/vnd.oci.image.index.v1+json',
@@ -71,12 +72,11 @@ export class RemoteImage {
     const all = this.#digest
       ? await this.#read<Manifest>('manifests', this.#digest)
       : ((await json(await this.#get(`manifests/${this.#tag}`))) as Manifest);
-    const architecture = { x64: 'amd64' }[arch() as 'x64'] ?? arch();
     const ours = all.manifests?.find(
-      ({ platform }) => platform?.os === 'linux' && platform.architecture === architecture,
+      ({ platform }) => platform?.os === 'linux' && platform.architecture === ARCHITECTURE,
     );
     if (all.manifests && !ours)
-      throw notFound(`no matching manifest for linux/${architecture} in the manifest list entries`);
+      throw notFound(`no matching manifest for linux/${ARCHITECTURE} in the manifest list entries`);
     const manifest = ours ? await this.#read<Manifest>('manifests', ours.digest) : all;
     const { digest } = manifest.config;
     const { config } = await this.#read<{ config?: Partial<ImageConfig> }>('blobs', digest);

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cancelled } from './model/failure';
+import { Backoff } from './model/util/backoff';
 
 export interface Pace {
   /** ms */
@@ -51,8 +52,27 @@ export async function retry<T>(
   }
 }
 
+/** Listens again, after a pause, whenever a connection has ended. Never rejects: errors go to `onTrouble`, and it ends with the signal. */
+export async function keepListening(
+  listen: (onConnected: () => void) => Promise<void>,
+  onTrouble: (error: unknown) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const backoff = new Backoff();
+  while (!signal.aborted) {
+    try {
+      await listen(() => backoff.connected(performance.now()));
+    } catch (error) {
+      if (signal.aborted) return;
+      onTrouble(error);
+    }
+    // Rejects only if the signal is aborted, which the loop condition checks.
+    await sleep(backoff.pause(performance.now()), undefined, { signal }).catch(() => {});
+  }
+}
+
 /** A timer that is set to more fires at once. ms */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Does nothing for a while. @throws Cancelled as soon as the signal is aborted */
 export async function rest(ms: number, signal?: AbortSignal): Promise<void> {

@@ -101,14 +101,11 @@ export function isAlreadyDone(error: unknown): boolean {
 export function engineFailure(engine: { readonly name: string }, what: Text, error: unknown): Failure {
   if (error instanceof Failure) return error;
   const why = engineWords(error);
-  const advice = troubleAdvice(engine.name, error) ?? refusalAdvice(why);
+  const advice = troubleAdvice(engine.name, error) ?? RULES.find(({ said }) => said.test(why)) ?? OTHERWISE;
   return new Failure(what, { why, next: advice.next, remedies: advice.remedies, cause: error });
 }
 
-function troubleAdvice(
-  name: string,
-  error: unknown,
-): { next: Text; remedies: readonly FailureAction[] } | undefined {
+function troubleAdvice(name: string, error: unknown): Advice | undefined {
   const remedies: readonly FailureAction[] = ['retry', 'chooseContext', 'showLog'];
   switch (engineTrouble(error)) {
     case 'notRunning':
@@ -207,12 +204,8 @@ interface Advice {
   readonly remedies: readonly FailureAction[];
 }
 
-interface Rule extends Advice {
-  readonly said: RegExp;
-}
-
 /** What engines say when they refuse a request, most specific first, and what to do about it. */
-const RULES: readonly Rule[] = [
+const RULES: readonly (Advice & { readonly said: RegExp })[] = [
   {
     said: /no space left on device/i,
     next: text(
@@ -343,13 +336,8 @@ const OTHERWISE: Advice = {
   remedies: ['retry', 'showLog'],
 };
 
-/** What to suggest after an engine refused a request with this message. */
-function refusalAdvice(said: string): Advice {
-  return RULES.find((rule) => rule.said.test(said)) ?? OTHERWISE;
-}
-
 /** Whether the error only says that a file or folder does not exist. */
 export function isMissingFile(error: unknown): boolean {
-  const code = isError(error) && 'code' in error ? error.code : undefined;
+  const code = codeOf(error);
   return code === 'ENOENT' || code === 'ENOTDIR';
 }

@@ -2,8 +2,8 @@ import { addAbortSignal, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_VOLUME } from '../locks/lease';
 import { text } from '../model/text';
-import { Backoff } from '../model/util/backoff';
 import { isRecord } from '../model/util/json';
+import { keepListening } from '../wait';
 import { type Engine, request, TimedOut, within } from './engine';
 import { LABEL } from './labels';
 import { readNdjson } from './ndjson';
@@ -97,20 +97,13 @@ class EventWatch {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Never rejects: errors go to `onTrouble`, and the loop ends with the signal. */
   async run(): Promise<void> {
-    const backoff = new Backoff();
     void this.watchForSilence();
-    while (!this.signal.aborted) {
-      try {
-        await this.listen(() => backoff.connected(performance.now()));
-      } catch (error) {
-        if (this.signal.aborted) return;
-        this.handlers.onTrouble(error);
-      }
-      // Rejects only if the watch is disposed, which the loop condition checks.
-      await sleep(backoff.pause(performance.now()), undefined, { signal: this.signal }).catch(() => {});
-    }
+    await keepListening(
+      (onConnected) => this.listen(onConnected),
+      (error) => this.handlers.onTrouble(error),
+      this.signal,
+    );
   }
 
   /** Returns when the engine ends the stream, as Docker Desktop may when idle. The next attempt shows whether it is gone. */
@@ -233,20 +226,14 @@ interface ReadEvent {
 
 /** Reads a message from the event stream, or returns undefined for unknown ones. Never throws. */
 export function readEngineEvent(line: unknown): ReadEvent | undefined {
-  if (typeof line !== 'object' || line === null) return undefined;
-  const message = line as Record<string, unknown>;
-  const actor = (typeof message.Actor === 'object' && message.Actor !== null ? message.Actor : {}) as {
-    ID?: unknown;
-    Attributes?: unknown;
-  };
-  const attributes = (
-    typeof actor.Attributes === 'object' && actor.Attributes !== null ? actor.Attributes : {}
-  ) as Record<string, unknown>;
-  const { Type: kind, Action: said, timeNano } = message;
+  if (!isRecord(line)) return undefined;
+  const actor = isRecord(line.Actor) ? line.Actor : {};
+  const attributes = isRecord(actor.Attributes) ? actor.Attributes : {};
+  const { Type: kind, Action: said, timeNano } = line;
   if ((kind !== 'container' && kind !== 'network') || typeof said !== 'string') return undefined;
   const action = kind === 'container' ? (IN_DOCKERS_WORDS[said] ?? said) : said;
   const containerId = kind === 'container' ? actor.ID : attributes.container;
-  const nano = typeof timeNano === 'number' ? timeNano : Number(message.time) * 1e9;
+  const nano = typeof timeNano === 'number' ? timeNano : Number(line.time) * 1e9;
   if (typeof containerId !== 'string' || !containerId || !Number.isFinite(nano)) return undefined;
   const exitCode = Number(attributes.exitCode);
   return {

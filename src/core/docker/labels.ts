@@ -9,10 +9,8 @@ const PREFIX = 'redis-topology-lab.';
 export const LABEL = {
   /** The topology's id. */
   topology: `${PREFIX}topology`,
-  /** The topology's name. */
   name: `${PREFIX}name`,
   shape: `${PREFIX}shape`,
-  /** The node's name. */
   node: `${PREFIX}node`,
   role: `${PREFIX}role`,
   index: `${PREFIX}index`,
@@ -162,7 +160,6 @@ export function writeNodeLabels(labels: NodeLabels): Record<string, string> {
 
 const isOurs = (label: string): boolean => label.startsWith(PREFIX);
 
-/** Whether any of these labels is one of this extension's. */
 export const hasOurLabels = (labels: Readonly<Record<string, string>>): boolean =>
   Object.keys(labels).some(isOurs);
 

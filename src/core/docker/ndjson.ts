@@ -1,12 +1,6 @@
 import type { Readable } from 'node:stream';
 
-/** A line that should have been JSON but is not. */
-class NotJson extends Error {
-  override readonly name = 'NotJson';
-  constructor(readonly line: string) {
-    super(`the engine sent invalid JSON: ${line.slice(0, 200)}`);
-  }
-}
+const notJson = (line: string): Error => new Error(`the engine sent invalid JSON: ${line.slice(0, 200)}`);
 
 /** No engine sends longer JSON messages. Without a limit, a line that never ends would fill the memory. */
 const MAX_LINE_LENGTH = 16 * 1024 * 1024;
@@ -14,7 +8,7 @@ const MAX_LINE_LENGTH = 16 * 1024 * 1024;
 /**
  * Yields the JSON values of a stream, one per line. Empty lines are skipped, and the last line needs no newline.
  * Leaving the loop destroys the stream.
- * @throws NotJson, or whatever ends the stream early (a destroyed stream is not a finished one).
+ * @throws Error for invalid JSON, or whatever ends the stream early (a destroyed stream is not a finished one).
  */
 export async function* readNdjson(stream: Readable): AsyncGenerator<unknown, void, undefined> {
   const decoder = new TextDecoder();
@@ -28,7 +22,7 @@ export async function* readNdjson(stream: Readable): AsyncGenerator<unknown, voi
       if (line) yield parse(line);
     }
     rest = rest.slice(from);
-    if (rest.length > MAX_LINE_LENGTH) throw new NotJson(rest);
+    if (rest.length > MAX_LINE_LENGTH) throw notJson(rest);
   }
   const last = (rest + decoder.decode()).trim();
   if (last) yield parse(last);
@@ -39,6 +33,6 @@ function parse(line: string): unknown {
     return JSON.parse(line);
   } catch {
     // The line itself is more helpful than the position reported by JSON.parse.
-    throw new NotJson(line);
+    throw notJson(line);
   }
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Engine } from '../docker/engine';
 import { LABEL } from '../docker/labels';
-import { createVolume, listLeaseVolumes, removeVolume } from '../docker/volumes/volumes';
+import { createVolume, listLeaseVolumes, removeVolume, type VolumeRow } from '../docker/volumes/volumes';
 import { Failure, throwIfCancelled } from '../model/failure';
 import { text } from '../model/text';
 import { timeLimits } from '../time-limits';
@@ -95,15 +95,13 @@ export async function takeLease(
   }
 }
 
-type Volumes = Awaited<ReturnType<typeof listLeaseVolumes>>;
-
-const holderOf = (volumes: Volumes): string => volumes.at(-1)?.labels[LABEL.leaseHolder] ?? '';
+const holderOf = (volumes: readonly VolumeRow[]): string => volumes.at(-1)?.labels[LABEL.leaseHolder] ?? '';
 
 /** Resolves if the holder is dead. @throws LeaseTaken at the first sign of life, Cancelled */
 async function untilDead(
   engine: Engine,
   name: string,
-  present: Volumes,
+  present: readonly VolumeRow[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const before = namesOf(present);
@@ -117,7 +115,7 @@ async function untilDead(
   }
 }
 
-const namesOf = (volumes: Volumes): string =>
+const namesOf = (volumes: readonly VolumeRow[]): string =>
   volumes
     .map((volume) => volume.name)
     .sort()
@@ -250,7 +248,7 @@ class Lease {
     return name;
   }
 
-  #look(): Promise<Volumes> {
+  #look(): Promise<VolumeRow[]> {
     return listLeaseVolumes(this.#engine, this.#name);
   }
 

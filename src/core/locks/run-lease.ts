@@ -49,11 +49,7 @@ function stateOf({ facts: { state, machineIsAway }, createdAt }: ContainerRow): 
 }
 
 /** The pinned lease of a run. */
-export interface RunLease {
-  /** {@inheritDoc Lease.prove} */
-  prove(): Promise<void>;
-  /** @throws Failure */
-  release(): Promise<void>;
+export interface RunLease extends Pick<Lease, 'prove' | 'release'> {
   /** Gives the lease up, but leaves its pin as a killed run would, so that the next run cleans up. @throws Failure */
   abandon(): Promise<void>;
 }

@@ -11,13 +11,11 @@ import { listAllLeaseVolumes, removeVolume } from '../docker/volumes/volumes';
 import { errorMessage } from '../model/failure';
 import type { Log } from '../model/log';
 import type { Announcement } from './announcement';
-import { takeLease } from './lease';
+import { type Lease, takeLease } from './lease';
 
-export interface WorkLease {
+export interface WorkLease extends Pick<Lease, 'prove'> {
   /** The name of the lease. */
   readonly creator: string;
-  /** {@inheritDoc Lease.prove} */
-  prove(): Promise<void>;
   /** Never rejects: a lease that is not released lapses. */
   release(): Promise<void>;
 }

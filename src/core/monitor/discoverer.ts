@@ -7,7 +7,6 @@ import type { Connections } from '../redis/connection-pool';
 import type { TlsIdentity } from '../redis/tls';
 import type { TlsFilePaths } from '../startup/configuration';
 
-/** The user's settings for discovery. */
 export interface DiscoverySettings {
   readonly enabled: boolean;
   /** Names of containers to ignore; `*` matches any characters. */
@@ -36,7 +35,6 @@ export interface SecretStore {
   delete(key: string): PromiseLike<void>;
 }
 
-/** Stores nothing. */
 export const NO_SECRETS: SecretStore = {
   get: async () => undefined,
   store: async () => {},

@@ -48,7 +48,6 @@ export class EngineConnection {
     this.#options = options;
   }
 
-  /** The connected engine, if any. */
   get engine(): Engine | undefined {
     return this.#engine;
   }

@@ -24,8 +24,7 @@ import { OtherOperations } from './other-operations';
 import { Polling } from './polling';
 import type { Provisioner } from './roles';
 import { connectionKey, serverTarget } from './server-target';
-import type { AdvanceExercise } from './store';
-import { Store } from './store';
+import { type AdvanceExercise, Store } from './store';
 
 /** How often to list everything again in case an event was lost, ms. */
 const SAFETY_MS = 60_000;
@@ -35,7 +34,6 @@ export class EngineMonitor implements Provisioner {
   readonly store: Store;
   readonly log: Log;
   readonly now: () => number;
-  /** The user's settings for every container created. */
   readonly containerSettings: () => ContainerSettings;
   /** Whether this machine has an engine that Compose could use. It connects to none, and starts none. @throws Failure */
   readonly hasEngine: () => Promise<boolean>;
@@ -50,7 +48,6 @@ export class EngineMonitor implements Provisioner {
   readonly #others: OtherOperations;
   /** Topologies that this extension did not create. */
   readonly discovery: Discoverer;
-  /** The logins and certificates for the engine's servers. */
   readonly credentials: Credentials;
   readonly #events = new Emitter<EngineEvent>();
   readonly onEvent = this.#events.subscribe;
@@ -114,7 +111,10 @@ export class EngineMonitor implements Provisioner {
       isLookedAt: () => this.#polling.hasViewers,
       use: (engine) => this.#use(engine),
       list: () => this.#listing.everything(),
-      onEvent: (event) => this.#onEvent(event),
+      onEvent: (event) => {
+this.#events.emit(event);
+this.#listing.hear(event);
+},
       onLease: () => this.#others.look(),
       onEvents: () => {
         this.#others.look();
@@ -133,10 +133,7 @@ export class EngineMonitor implements Provisioner {
     return this.#beside();
   }
 
-  /**
-   * Connects to the engine and lists its contents. Later calls return the same connection.
-   * @throws Failure if no engine can be reached
-   */
+  /** {@inheritDoc EngineConnection.connect} */
   connect(): Promise<Engine> {
     return this.#link.connect();
   }
@@ -191,12 +188,7 @@ export class EngineMonitor implements Provisioner {
     return this.store.get(topologyId);
   }
 
-  /**
-   * Like {@link askAll}, for a topology that has to exist.
-   * @param options `relist` lists the containers first. `retry` asks once more if a node is unreachable, because its
-   *   connection may just have ended
-   * @throws Failure
-   */
+  /** `retry` asks once more if a node is unreachable, because its connection may just have ended. @throws Failure */
   async query(topologyId: string, { relist = false, retry = false } = {}): Promise<TopologySnapshot> {
     if (relist) await this.relist();
     const first = await this.askAll(topologyId);
@@ -210,10 +202,7 @@ export class EngineMonitor implements Provisioner {
     return this.#polling.hadAppendOnlyFile(containerId);
   }
 
-  /**
-   * Sets what `who` is viewing: a topology's id, `all`, or undefined for nothing. Only topologies being viewed are
-   * polled.
-   */
+  /** {@inheritDoc Polling.attention} */
   attention(who: string, what: string | undefined): void {
     const first = !this.#polling.hasViewers;
     this.#polling.attention(who, what);
@@ -223,7 +212,6 @@ export class EngineMonitor implements Provisioner {
     this.#attentionChanged.emit();
   }
 
-  /** Whether a topology is being viewed. */
   isLookedAt(topologyId: string): boolean {
     return this.#polling.isLookedAt(topologyId);
   }
@@ -335,11 +323,6 @@ export class EngineMonitor implements Provisioner {
     this.#link.engine?.doubt(machine);
     this.#listing.soon();
   }
-
-  #onEvent(event: EngineEvent): void {
-    this.#events.emit(event);
-    this.#listing.hear(event);
-  }
 }
 
 /** What a monitor needs of the features. src/features.ts hands it in. */
@@ -361,9 +344,7 @@ export interface EngineMonitorOptions {
   readonly discovery?: () => DiscoverySettings;
   /** The user's settings for new containers, read for each one. */
   readonly containers?: () => ContainerSettings;
-  /** Stores passwords entered by the user. */
   readonly secrets?: SecretStore;
-  /** The monitors of the other engines in this window. */
   readonly beside?: () => readonly EngineMonitor[];
 }
 

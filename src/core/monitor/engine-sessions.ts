@@ -5,7 +5,7 @@ import type { Diagnoser } from './diagnoser';
 import type { EngineMonitor } from './engine-monitor';
 import { ReplicationHistory } from './history/history-recorder';
 import type { StoreChange } from './store';
-import type { TopologySource } from './topology-source';
+import type { TopologySource } from './roles';
 
 /** What a session needs of the features. src/features.ts hands it in. */
 export interface SessionFeatures {
@@ -93,7 +93,7 @@ export interface TopologyLocation {
   readonly topology: TopologySnapshot;
 }
 
-interface Ending {
+export interface Ending {
   dispose(): void;
 }
 

@@ -50,7 +50,6 @@ async function list(monitor: EngineMonitor): Promise<void> {
   if (!monitor.store.listed) await monitor.refresh();
 }
 
-/** The engines of a window. */
 interface Engines {
   readonly all: readonly { readonly monitor: EngineMonitor }[];
   readonly main: { readonly monitor: EngineMonitor };

@@ -1,13 +1,9 @@
-import type { EngineSession, EngineSessions } from './engine-sessions';
-
-interface Disposable {
-  dispose(): void;
-}
+import type { Ending, EngineSession, EngineSessions } from './engine-sessions';
 
 /** Keeps one object per engine, created and disposed along with the engine's session. */
-export class PerSession<T extends Disposable> implements Disposable {
+export class PerSession<T extends Ending> implements Ending {
   readonly #things = new Map<EngineSession, T>();
-  readonly #ending: Disposable;
+  readonly #ending: Ending;
 
   constructor(sessions: EngineSessions, make: (session: EngineSession) => T) {
     this.#ending = sessions.each((session) => {

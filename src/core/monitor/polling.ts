@@ -154,7 +154,6 @@ export function following(answer: Answer, before: Answer): Answer {
   return cluster && deepEqual(answer.cluster, cluster) ? { ...measured, cluster } : measured;
 }
 
-/** The kind of server, which determines the commands to send. */
 function kindOf(topology: TopologySnapshot, node: NodeSnapshot): ServerKind {
   if (topology.origin === 'discovered') return { kind: 'unknown' };
   // A learner may have typed any master name.

@@ -78,3 +78,17 @@ export interface Provisioner extends NodeControl {
   beginAdding(addition: string): void;
   endAdding(addition: string, joined: readonly string[]): void;
 }
+
+/** What views and diagnostics need from an engine, or from the servers that are watched by address. */
+export interface TopologySource
+  extends Pick<ServerAccess, 'log' | 'relist' | 'askAll' | 'targetTo' | 'connectionTo'> {
+  readonly store: Store;
+  readonly now: () => number;
+  /** Sets what `who` is viewing: a topology's id, `all`, or undefined for nothing. Only that is polled. */
+  attention(who: string, what: string | undefined): void;
+  onAttention(listener: () => void): () => void;
+  isLookedAt(topologyId: string): boolean;
+  /** Lists the topologies, and queries every node. */
+  refresh(): Promise<void>;
+  dispose(): void;
+}

@@ -92,7 +92,6 @@ export class Store {
     return this.#topologies.get(id);
   }
 
-  /** The node and its topology, by node id. */
   findNode(nodeId: string): { topology: TopologySnapshot; node: NodeSnapshot } | undefined {
     for (const topology of this.#topologies.values()) {
       const node = topology.nodes.find((n) => n.id === nodeId);
@@ -128,7 +127,6 @@ export class Store {
     this.#changes.emit({ kind: 'list' });
   }
 
-  /** Replaces the list of backups. */
   setSaved(backups: readonly Backup[], hasUnfinished = false): void {
     if (deepEqual(backups, this.#saved) && hasUnfinished === this.#hasUnfinishedBackups) return;
     this.#saved = backups;
@@ -136,7 +134,6 @@ export class Store {
     this.#changes.emit({ kind: 'list' });
   }
 
-  /** Replaces the list of interrupted drills. */
   setInterruptedDrills(drills: readonly InterruptedDrill[]): void {
     if (deepEqual(drills, this.#interruptedDrills)) return;
     this.#interruptedDrills = drills;

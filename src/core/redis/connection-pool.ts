@@ -15,13 +15,8 @@ export class Connections {
     return made;
   }
 
-  /** Closes all connections except those still wanted. */
-  keepOnly(isWanted: (key: string) => boolean): void {
-    for (const [key, connection] of this.#byServer) {
-      if (isWanted(key)) continue;
-      connection.close();
-      this.#byServer.delete(key);
-    }
+  keepOnly(isInUse: (key: string) => boolean): void {
+    for (const key of this.#byServer.keys()) if (!isInUse(key)) this.drop(key);
   }
 
   /** Closes a server's connection, because the server stopped or must be reached differently. */

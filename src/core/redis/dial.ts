@@ -26,13 +26,7 @@ export class NoRoute extends Error {
     /** The most telling reason: the server is there, but one side does not trust the other. */
     cause?: unknown,
   ) {
-    super(
-      tried
-        .map((t) => t.why)
-        .filter((w, i, all) => all.indexOf(w) === i)
-        .join('; ') || 'no route to it',
-      { cause },
-    );
+    super([...new Set(tried.map(({ why }) => why))].join('; ') || 'no route to it', { cause });
   }
 
   /** The result of the last route that got far enough to tell. Later routes start closer to the server. */

@@ -1,11 +1,10 @@
-import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import type { Place } from '../model/addresses/server-url';
 import { errorMessage } from '../model/failure';
-import { timeLimits, withTimeout } from '../time-limits';
+import { timeLimits } from '../time-limits';
 import { NodeConnection } from './connection';
 import { dialTcp, type Target } from './dial';
-import { RouteProofs } from './route-proofs';
+import { firstReply, RouteProofs } from './route-proofs';
 import { secure } from './tls';
 
 /**
@@ -19,13 +18,7 @@ export async function repliesAt(target: Target, { host, port }: Place): Promise<
   try {
     socket = await dialTcp(host, port);
     const stream = identity ? await secure(socket, identity, timeLimits.handshake) : socket;
-    const closed = new AbortController();
-    for (const event of ['close', 'error']) stream.on(event, () => closed.abort());
-    stream.write('PING\r\n');
-    const [reply] = await withTimeout(timeLimits.quickReply, (timeout) =>
-      once(stream, 'data', { signal: AbortSignal.any([closed.signal, timeout]) }),
-    );
-    return /^[+-]/.test(String(reply));
+    return /^[+-]/.test((await firstReply(stream, 'PING\r\n')) ?? '');
   } catch {
     // Refused, dropped or silent: to a client, these are the same.
     return false;

@@ -39,7 +39,6 @@ export class RouteProofs {
     return performance.now() - (this.#failedAt.get(route) ?? Number.NEGATIVE_INFINITY) >= AGAIN_MS;
   }
 
-  /** Records that the route leads to its server. */
   prove(route: string): void {
     this.#proven.set(route, { open: 0, closedAt: performance.now() });
     this.#failedAt.delete(route);
@@ -90,17 +89,17 @@ export class RouteProofs {
  */
 export async function leadsTo(stream: Duplex, listClients: () => Promise<string>): Promise<boolean> {
   const rest = randomInt(300, 1300);
-  const closed = new AbortController();
-  stream.once('close', () => closed.abort());
-  stream.on('error', () => closed.abort());
-  stream.write(`PING\r\n${' '.repeat(rest)}`);
-  try {
-    await withTimeout(timeLimits.quickReply, (timeout) =>
-      once(stream, 'data', { signal: AbortSignal.any([closed.signal, timeout]) }),
-    );
-  } catch {
-    // It does not accept unknown clients: either a server in protected mode, or not a server at all.
-    return false;
-  }
+  // It does not accept unknown clients: either a server in protected mode, or not a server at all.
+  if ((await firstReply(stream, `PING\r\n${' '.repeat(rest)}`)) === undefined) return false;
   return new RegExp(`^.* qbuf=${rest} .* cmd=ping( |$)`, 'm').test(await listClients());
+}
+
+/** The first bytes that arrive after a request; undefined if the stream ends or stays silent. */
+export function firstReply(stream: Duplex, request: string): Promise<string | undefined> {
+  const closed = new AbortController();
+  for (const event of ['close', 'error']) stream.on(event, () => closed.abort());
+  stream.write(request);
+  return withTimeout(timeLimits.quickReply, (timeout) =>
+    once(stream, 'data', { signal: AbortSignal.any([closed.signal, timeout]) }),
+  ).then(String, () => undefined);
 }

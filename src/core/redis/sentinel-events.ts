@@ -1,9 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../model/failure';
-import { Backoff } from '../model/util/backoff';
 import { timeLimits } from '../time-limits';
+import { keepListening } from '../wait';
 import type { Target } from './dial';
-import { type Client, openClient } from './open-client';
+import { openClient } from './open-client';
 import { NoReply, within } from './reply';
 
 interface SentinelHandlers {
@@ -25,34 +24,22 @@ const PING_EVERY_MS = 5000;
  */
 export function watchSentinel(target: Target, handlers: SentinelHandlers): { dispose(): void } {
   const ended = new AbortController();
-  void watch(target, handlers, ended.signal);
+  void keepListening(
+    (onConnected) => listen(target, handlers, ended.signal, onConnected),
+    (error) => handlers.onTrouble(error),
+    ended.signal,
+  );
   return { dispose: () => ended.abort() };
-}
-
-/** Never rejects: errors go to `onTrouble`, and the loop ends with the signal. */
-async function watch(target: Target, handlers: SentinelHandlers, signal: AbortSignal): Promise<void> {
-  const backoff = new Backoff();
-  while (!signal.aborted) {
-    try {
-      await listen(await openClient(target, timeLimits.reply), handlers, signal, () =>
-        backoff.connected(performance.now()),
-      );
-    } catch (error) {
-      if (signal.aborted) return;
-      handlers.onTrouble(error);
-    }
-    // Rejects only if the watch is disposed, which the loop condition checks.
-    await sleep(backoff.pause(performance.now()), undefined, { signal }).catch(() => {});
-  }
 }
 
 /** Listens over one connection until it closes. Always rejects, with the connection closed. */
 async function listen(
-  { redis, broke }: Client,
+  target: Target,
   handlers: SentinelHandlers,
   signal: AbortSignal,
   onListening: () => void,
 ): Promise<never> {
+  const { redis, broke } = await openClient(target, timeLimits.reply);
   let cause: unknown;
   const close = () => redis.disconnect();
   const closed = new Promise<void>((resolve) => redis.once('close', resolve));

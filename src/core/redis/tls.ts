@@ -110,7 +110,6 @@ export class Untrusted extends Error {
  */
 const ALERT = /^ERR_SSL_.*(ALERT|CERTIFICATE_REQUIRED)/;
 
-/** Whether the other side ended TLS with an alert. */
 const isAlert = (error: unknown): boolean =>
   isError(error) && 'code' in error && ALERT.test(String(error.code));
 

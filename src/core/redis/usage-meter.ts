@@ -4,6 +4,7 @@ import { SENDER_KEY, type Traffic, trafficOfSender } from '../model/sample-traff
 import { includesSlot } from '../model/slot-ranges';
 import { keySlot } from '../model/slots/key-slot';
 import type { ClusterView, ServerFacts } from '../model/snapshot';
+import { itemsIn } from '../model/util/json';
 import { type Reply, ServerError } from './reply';
 
 type Ask = (commands: readonly (readonly string[])[]) => Promise<(Reply | ServerError)[]>;
@@ -117,14 +118,12 @@ export class UsageMeter {
     const [described] = await ask([['COMMAND', 'INFO', ...names]]);
     for (const [i, name] of names.entries()) {
       this.#classified.add(name);
-      const [, , flags] = itemsOf(itemsOf(described)[i]);
-      if (itemsOf(flags).includes('write')) this.#replicated.add(name);
+      const [, , flags] = itemsIn(itemsIn(described)[i]);
+      if (itemsIn(flags).includes('write')) this.#replicated.add(name);
     }
     return this.#replicated;
   }
 }
-
-const itemsOf = (reply: Reply | ServerError | undefined): Reply[] => (Array.isArray(reply) ? reply : []);
 
 /** Any other node would redirect us, and count that among the errors that its clients get. */
 function mayHoldSenderKey({ info, server, cluster }: Poll): boolean {

@@ -1,7 +1,7 @@
 import { errorMessage } from '../../core/model/failure';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { TopologySource } from '../../core/monitor/topology-source';
+import type { TopologySource } from '../../core/monitor/roles';
 
 /** A firewall or a VPN changes the answer without a change to any server. ms */
 const AGAIN_MS = 30_000;

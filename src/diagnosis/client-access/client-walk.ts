@@ -10,7 +10,7 @@ import { text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/cache';
 import { distinctBy } from '../../core/model/util/group-by';
-import type { TopologySource } from '../../core/monitor/topology-source';
+import type { TopologySource } from '../../core/monitor/roles';
 import { directRoutes } from '../../core/redis/dial';
 import { identify } from '../../core/redis/queries/identify';
 import {

@@ -13,7 +13,7 @@ import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import type { ClusterView, NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, nodeAt } from '../../core/model/topology';
-import type { TopologySource } from '../../core/monitor/topology-source';
+import type { TopologySource } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { type ConfigFile, configSection } from './config-section';

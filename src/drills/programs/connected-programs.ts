@@ -2,7 +2,7 @@ import { errorMessage } from '../../core/model/failure';
 import type { ListedClient } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { TopologySource } from '../../core/monitor/topology-source';
+import type { TopologySource } from '../../core/monitor/roles';
 import { type ConnectedProgram, groupByProgram, mayBeSameProgram, programKey } from './program-identity';
 import { programsIn } from './sampled/unnamed-nodes';
 

@@ -1,4 +1,4 @@
-import { readSentinelPauses } from '../../core/docker/records/sentinel-pauses';
+import { readSentinelPauses } from '../../core/docker/records/take-down-records';
 import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { startableNodes } from '../../core/model/capabilities';
 import { assertChecks, type Check } from '../../core/model/checks';

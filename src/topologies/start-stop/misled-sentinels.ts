@@ -9,7 +9,7 @@ import {
   readSentinelPauses,
   removeSentinelPause,
   writeSentinelPause,
-} from '../../core/docker/records/sentinel-pauses';
+} from '../../core/docker/records/take-down-records';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { monitoredName } from '../../core/model/health/node-health';
 import { refuseLoss } from '../../core/model/loss';

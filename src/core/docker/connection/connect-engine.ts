@@ -37,18 +37,15 @@ export function connectEngine(endpoint: Endpoint): Engine {
   return new Engine(endpoint, docker, portHost, loopback && !isSsh, connections);
 }
 
-/** The engine's version and platform. @throws Failure, Cancelled. */
-export function pingEngine(
-  engine: Engine,
-  signal?: AbortSignal,
-): Promise<{ version: string; apiVersion: string; os: string }> {
+type EngineVersion = Record<'version' | 'apiVersion' | 'os', string>;
+
+/** @throws Failure, Cancelled. */
+export function pingEngine(engine: Engine, signal?: AbortSignal): Promise<EngineVersion> {
   const what = text('The Docker engine "{0}" is not responding', engine.name);
   // The published type declares no options, but the implementation accepts them.
   const version: (options: { abortSignal: AbortSignal }) => Promise<Dockerode.DockerVersion> =
     engine.docker.version.bind(engine.docker);
-  const ask = async (
-    abortSignal: AbortSignal,
-  ): Promise<{ version: string; apiVersion: string; os: string }> => {
+  const ask = async (abortSignal: AbortSignal): Promise<EngineVersion> => {
     await engine.ping(abortSignal);
     const answer = await version({ abortSignal });
     if (answer.Os === 'windows' && !engine.endpoint.members) throw new WindowsContainers(engine.name);

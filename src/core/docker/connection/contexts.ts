@@ -13,11 +13,8 @@ export interface ContextEntry {
   readonly current: boolean;
 }
 
-interface StoredContext {
+interface StoredContext extends Omit<ContextEntry, 'current'> {
   readonly id: string;
-  readonly name: string;
-  readonly host: string;
-  readonly description: string;
   readonly skipVerify: boolean;
 }
 
@@ -43,7 +40,7 @@ export async function findContext(
   name: string,
   env: NodeJS.ProcessEnv,
   home: string,
-): Promise<ContextEntry & { readonly tls?: TlsFiles }> {
+): Promise<{ readonly host: string; readonly tls?: TlsFiles }> {
   const stored = (await readStore(env, home)).find((context) => context.name === name);
   if (!stored) {
     throw new Failure(text('There is no Docker context "{0}"', name), {
@@ -51,14 +48,13 @@ export async function findContext(
       remedies: ['chooseContext'],
     });
   }
-  const { host, description, skipVerify } = stored;
-  const entry = { name, host, description, current: false };
-  if (!host.startsWith('tcp://')) return entry;
+  const { host, skipVerify } = stored;
+  if (!host.startsWith('tcp://')) return { host };
   const files = await readTlsFolder(
     join(dockerConfigFolder(env, home), 'contexts', 'tls', stored.id, 'docker'),
   );
   const tls = { ...files, ...(skipVerify ? { skipVerify } : {}) };
-  return Object.keys(tls).length > 0 ? { ...entry, tls } : entry;
+  return Object.keys(tls).length > 0 ? { host, tls } : { host };
 }
 
 /** `currentContext` from config.json, if set. @throws Failure if the file exists but is not valid JSON. */
@@ -88,13 +84,7 @@ export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Pr
 
 async function readStore(env: NodeJS.ProcessEnv, home: string): Promise<StoredContext[]> {
   const folder = join(dockerConfigFolder(env, home), 'contexts', 'meta');
-  let ids: string[];
-  try {
-    ids = await readdir(folder);
-  } catch (error) {
-    if (isMissingFile(error)) return [];
-    throw error;
-  }
+  const ids = (await readdir(folder).catch(ignoreMissing)) ?? [];
   const contexts = await Promise.all(ids.map((id) => readStored(folder, id)));
   return contexts.filter((c) => c !== undefined).sort((a, b) => a.name.localeCompare(b.name));
 }
@@ -151,16 +141,11 @@ export async function readEnvironmentTls(
 /** The folder's ca.pem, cert.pem, and key.pem, if they exist. @throws if one exists but cannot be read */
 async function readTlsFolder(folder: string): Promise<TlsFiles> {
   const [ca, cert, key] = await Promise.all(
-    ['ca.pem', 'cert.pem', 'key.pem'].map((name) => readIfThere(join(folder, name))),
+    ['ca.pem', 'cert.pem', 'key.pem'].map((name) => readFile(join(folder, name)).catch(ignoreMissing)),
   );
   return { ...(ca ? { ca } : {}), ...(cert ? { cert } : {}), ...(key ? { key } : {}) };
 }
 
-async function readIfThere(path: string): Promise<Buffer | undefined> {
-  try {
-    return await readFile(path);
-  } catch (error) {
-    if (isMissingFile(error)) return undefined;
-    throw error;
-  }
+function ignoreMissing(error: unknown): undefined {
+  if (!isMissingFile(error)) throw error;
 }

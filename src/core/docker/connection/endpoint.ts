@@ -1,17 +1,11 @@
+import { readEnvironmentTls } from './contexts';
 import { readdirSync, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Failure } from '../../model/failure';
 import { text } from '../../model/text';
 import { builtInFolder, builtInSocket } from './built-in-engine';
-import {
-  type ContextEntry,
-  findContext,
-  listContexts,
-  readConfiguredContext,
-  readEnvironmentTls,
-  type TlsFiles,
-} from './contexts';
+import { findContext, listContexts, readConfiguredContext, type TlsFiles } from './contexts';
 
 /** Where a Docker engine listens, and how it was chosen. */
 export interface Endpoint {
@@ -63,19 +57,19 @@ export async function resolveEndpoint(input: EndpointInput): Promise<Endpoint> {
   const { env, home } = input;
   const setting = input.setting?.trim() ?? '';
   if (setting.startsWith(SWARM)) return swarmOf(setting.slice(SWARM.length), input);
-  if (/^[a-z]+:\/\//i.test(setting)) return fromHost(setting, 'setting', env, home);
-  if (setting === BUILT_IN) return fromHost(builtInHost(env, home), BUILT_IN, env, home);
+  if (/^[a-z]+:\/\//i.test(setting)) return fromHost(setting, 'setting', input);
+  if (setting === BUILT_IN) return fromHost(builtInHost(env, home), BUILT_IN, input);
   // As in the CLI, the context "default" is not stored. It stands for DOCKER_HOST or the default socket.
-  if (setting !== '' && setting !== 'default') return fromContext(setting, 'setting', env, home);
+  if (setting !== '' && setting !== 'default') return fromContext(setting, 'setting', input);
 
-  if (env.DOCKER_HOST) return fromHost(env.DOCKER_HOST, 'DOCKER_HOST', env, home);
+  if (env.DOCKER_HOST) return fromHost(env.DOCKER_HOST, 'DOCKER_HOST', input);
   if (setting === 'default') return fromDefault(input);
 
   if (env.DOCKER_CONTEXT === 'default') return fromDefault(input);
-  if (env.DOCKER_CONTEXT) return fromContext(env.DOCKER_CONTEXT, 'DOCKER_CONTEXT', env, home);
+  if (env.DOCKER_CONTEXT) return fromContext(env.DOCKER_CONTEXT, 'DOCKER_CONTEXT', input);
 
   const current = await readConfiguredContext(env, home);
-  if (current && current !== 'default') return fromContext(current, 'currentContext', env, home);
+  if (current && current !== 'default') return fromContext(current, 'currentContext', input);
   return fromDefault(input);
 }
 
@@ -96,8 +90,7 @@ const builtInHost = (env: NodeJS.ProcessEnv, home: string): string =>
 async function fromHost(
   given: string,
   source: EndpointSource,
-  env: NodeJS.ProcessEnv,
-  home: string,
+  { env, home }: EndpointInput,
 ): Promise<Endpoint> {
   const host = normaliseHost(given);
   const tls = host.startsWith('tcp://') ? await readEnvironmentTls(env, home) : undefined;
@@ -108,16 +101,15 @@ async function fromHost(
 async function fromContext(
   name: string,
   source: EndpointSource,
-  env: NodeJS.ProcessEnv,
-  home: string,
+  { env, home }: EndpointInput,
 ): Promise<Endpoint> {
-  const context: ContextEntry & { tls?: TlsFiles } = await findContext(name, env, home);
+  const context = await findContext(name, env, home);
   const host = normaliseHost(context.host);
   return { id: host, name, host, source, ...(context.tls ? { tls: context.tls } : {}) };
 }
 
 async function fromDefault(input: EndpointInput): Promise<Endpoint> {
-  const { name, host } = await findDefaultSocket(input.env, input.home, input.defaultSocket);
+  const { name, host } = await findDefaultSocket(input);
   const source = host === builtInHost(input.env, input.home) ? BUILT_IN : 'default';
   return { id: host, name, host, source };
 }
@@ -154,13 +146,13 @@ export function isSameEndpoint(a: Endpoint, b: Endpoint): boolean {
  * (Docker Desktop, rootless Docker, Colima, OrbStack, Rancher Desktop, Podman). If there is none, returns the standard
  * socket, and connecting to it reports that no engine is running.
  */
-async function findDefaultSocket(
-  env: NodeJS.ProcessEnv,
-  home: string,
-  standard = '/var/run/docker.sock',
-): Promise<{ name: string; host: string }> {
+async function findDefaultSocket({
+  env,
+  home,
+  defaultSocket = '/var/run/docker.sock',
+}: EndpointInput): Promise<{ name: string; host: string }> {
   if (process.platform === 'win32') return { name: 'default', host: 'npipe:////./pipe/docker_engine' };
-  const usual = { name: 'default', path: standard };
+  const usual = { name: 'default', path: defaultSocket };
   const [first = usual] = await presentSockets([usual, ...wellKnownSockets(env, home)]);
   return { name: first.name, host: `unix://${first.path}` };
 }

@@ -1,4 +1,6 @@
-/** What Podman's implementation of Docker's API cannot do, and its own API can. */
+/** Makes up for what Podman's implementation of Docker's API cannot do. */
+import type Dockerode from 'dockerode';
+import { isRecord, parseJson } from '../../model/util/json';
 import type { IncomingMessage } from 'node:http';
 import type { Engine } from '../engine';
 import { isRefusal } from '../engine-errors';
@@ -44,8 +46,66 @@ export async function removeAtOnce(
 
 type Modem = Engine['docker']['modem'];
 
-function dial(modem: Modem, options: Parameters<Modem['dial']>[0]): Promise<unknown> {
+export function dial(modem: Modem, options: Parameters<Modem['dial']>[0]): Promise<unknown> {
   return new Promise((resolve, reject) => {
     modem.dial(options, (error, reply) => (error ? reject(error) : resolve(reply)));
   });
+}
+
+/**
+ * Podman keeps a container's fixed address, but unlike Docker never reports that it has one. Another node could then be
+ * given the address of a stopped one, and a replaced container would lose it. So on Podman, a label records it.
+ * JSON: the fixed addresses by network id. A later network of the same name may have another subnet.
+ */
+const FIXED_ADDRESSES = 'redis-topology-lab.fixed-addresses';
+
+/**
+ * Podman gives a container a new MAC address at each start, and does not announce it. Its peers and the host would send
+ * packets to the old one for up to a minute. So it is derived from the fixed address, as Docker did before version 28.
+ */
+const macFor = (address: string): string =>
+  ['02', '42', ...address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'))].join(':');
+
+/** Adds the label and MAC addresses to the options of a new container, if it needs them. Call it within a request. */
+export async function recordFixedAddresses(
+  engine: Engine,
+  options: Dockerode.ContainerCreateOptions,
+  abortSignal: AbortSignal,
+): Promise<Dockerode.ContainerCreateOptions> {
+  const fixed = Object.entries(options.NetworkingConfig?.EndpointsConfig ?? {}).filter(
+    ([, endpoint]) => endpoint.IPAMConfig?.IPv4Address,
+  );
+  if (fixed.length === 0 || !(await isPodman(engine, abortSignal))) return options;
+  const addresses: Record<string, string | undefined> = {};
+  const EndpointsConfig = { ...options.NetworkingConfig?.EndpointsConfig };
+  for (const [name, endpoint] of fixed) {
+    const address = endpoint.IPAMConfig?.IPv4Address ?? '';
+    addresses[(await engine.docker.getNetwork(name).inspect()).Id] = address;
+    EndpointsConfig[name] = { ...endpoint, MacAddress: endpoint.MacAddress || macFor(address) };
+  }
+  return {
+    ...options,
+    Labels: { ...options.Labels, [FIXED_ADDRESSES]: JSON.stringify(addresses) },
+    NetworkingConfig: { EndpointsConfig },
+  };
+}
+
+/** Puts the recorded addresses where Docker reports them, in a listed or inspected container. */
+export function withFixedAddresses<T extends Dockerode.ContainerInfo | Dockerode.ContainerInspectInfo>(
+  container: T,
+  labels: Readonly<Record<string, string>> | undefined,
+): T {
+  const label = labels?.[FIXED_ADDRESSES];
+  const addresses = label === undefined ? undefined : parseJson(label);
+  if (!isRecord(addresses)) return container;
+  const networks = Object.entries(container.NetworkSettings?.Networks ?? {}).map(([name, network]) => {
+    const IPv4Address = addresses[network.NetworkID];
+    // It may have been connected again with another address.
+    const stillHasIt = typeof IPv4Address === 'string' && (network.IPAddress || IPv4Address) === IPv4Address;
+    return [name, stillHasIt ? { ...network, IPAMConfig: { IPv4Address } } : network];
+  });
+  return {
+    ...container,
+    NetworkSettings: { ...container.NetworkSettings, Networks: Object.fromEntries(networks) },
+  };
 }

@@ -99,7 +99,7 @@ export function readContainerRow(info: ListedContainer): ContainerRow {
       image: imageProblem(info.Image ?? '') === undefined ? info.Image : (info.ImageID ?? ''),
       state: isState(info.State) ? info.State : (PODMAN_STATES.get(info.State) ?? 'dead'),
       status: info.Status,
-      ip: [network?.IPAddress, fixedAddress(network)].find(isAddress),
+      ip: [network?.IPAddress, network?.IPAMConfig?.IPv4Address].find(isAddress),
       publishedPort: published?.PublicPort,
       publishedOn: [published?.IP].find(isAddress),
       networkName,
@@ -129,6 +129,9 @@ export function readContainerRow(info: ListedContainer): ContainerRow {
   };
 }
 
+export const isRowUp = ({ facts }: ContainerRow): boolean =>
+  facts.state === 'running' || facts.state === 'paused';
+
 /** The container whose network the nodes of a topology share (shared-network.ts). */
 export const holderIn = (rows: readonly ContainerRow[], topologyId: string): ContainerRow | undefined =>
   rows.find(
@@ -150,8 +153,7 @@ export function withSharedNetwork(row: ContainerRow, rows: readonly ContainerRow
   const { labels, facts } = row;
   if (!labels || !sharesNetwork(labels.spec)) return row;
   const holder = holderIn(rows, labels.topology);
-  const isUp = facts.state === 'running' || facts.state === 'paused';
-  const published = isUp ? holder?.ports.find(({ inside }) => inside === labels.port) : undefined;
+  const published = isRowUp(row) ? holder?.ports.find(({ inside }) => inside === labels.port) : undefined;
   return {
     ...row,
     facts: {
@@ -210,12 +212,6 @@ function ports(info: Dockerode.ContainerInfo): ContainerPort[] {
   return (info.Ports ?? [])
     .filter((port) => port.Type === 'tcp')
     .map((port) => ({ inside: port.PrivatePort, outside: port.PublicPort || undefined }));
-}
-
-function fixedAddress(network: Dockerode.NetworkInfo | undefined): string | undefined {
-  const config: unknown = network?.IPAMConfig;
-  if (typeof config !== 'object' || config === null || !('IPv4Address' in config)) return undefined;
-  return typeof config.IPv4Address === 'string' ? config.IPv4Address : undefined;
 }
 
 /** Without labels, the published port with the lowest container port, which is usually the server's. */

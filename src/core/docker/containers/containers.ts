@@ -5,8 +5,9 @@ import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
 import { getOrCreate } from '../../model/util/cache';
 import { timeLimits } from '../../time-limits';
+import { MAX_TIMER_MS } from '../../wait';
 import { isPodman, removeAtOnce } from '../connection/podman';
-import { recordFixedAddresses, withFixedAddresses } from '../connection/podman-addresses';
+import { recordFixedAddresses, withFixedAddresses } from '../connection/podman';
 import { type Engine, request } from '../engine';
 import { engineWords, ignoreNotFound, isAlreadyDone, isConflict, isNotFound } from '../engine-errors';
 import { hasOurLabels, LABEL, ownLabels } from '../labels';
@@ -48,12 +49,7 @@ interface ContainerOptions {
   readonly limits?: ContainerLimits;
 }
 
-interface ContainerLimits {
-  /** Main memory, in bytes. Swap is not available on top of it. */
-  readonly memoryBytes?: number;
-  /** Processes and threads together. */
-  readonly pids?: number;
-}
+type ContainerLimits = Pick<Dockerode.HostConfig, 'Memory' | 'MemorySwap' | 'PidsLimit'>;
 
 /**
  * Creates a container without starting it, and returns its id. The engine never restarts it, it has only the listed
@@ -113,7 +109,7 @@ function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
       RestartPolicy: { Name: 'no' },
       SecurityOpt: ['no-new-privileges'],
       CapDrop: ['ALL'],
-      ...limitsOf(options.limits),
+      ...options.limits,
       PortBindings: Object.fromEntries(
         published.map(({ port, hostIp, hostPort = port }) => [
           `${port}/tcp`,
@@ -139,13 +135,6 @@ function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
   };
 }
 
-function limitsOf({ memoryBytes, pids }: ContainerLimits = {}): Dockerode.HostConfig {
-  return {
-    ...(memoryBytes === undefined ? {} : { Memory: memoryBytes, MemorySwap: memoryBytes }),
-    ...(pids === undefined ? {} : { PidsLimit: pids }),
-  };
-}
-
 function mount({ name, target, labels }: NonNullable<ContainerOptions['volume']>): Dockerode.MountSettings {
   const options = labels && { NoCopy: false, Labels: { ...labels }, DriverConfig: { Name: '', Options: {} } };
   return { Type: 'volume', Source: name, Target: target, ...(options && { VolumeOptions: options }) };
@@ -167,9 +156,6 @@ export async function startContainer(engine: Engine, id: string, signal?: AbortS
 export interface StopOptions {
   readonly timeoutSeconds?: number;
 }
-
-/** A longer timer would end at once. ms */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Stops a container. No error if it is not running. @throws Failure, Cancelled. */
 export function stopContainer(
@@ -422,10 +408,10 @@ export interface ContainerSettings {
 /** Defaults: no limits, and ports reachable only from the engine's host. */
 export const USUAL_CONTAINERS: ContainerSettings = { memoryMb: 0, pidsLimit: 0, publishOn: '127.0.0.1' };
 
-/** Converts the settings to the engine's limits. */
+/** Swap is not available on top of the memory. */
 export function limitsFrom({ memoryMb, pidsLimit }: ContainerSettings): ContainerLimits {
   return {
-    ...(memoryMb > 0 && { memoryBytes: memoryMb * 1024 * 1024 }),
-    ...(pidsLimit > 0 && { pids: pidsLimit }),
+    ...(memoryMb > 0 && { Memory: memoryMb * 2 ** 20, MemorySwap: memoryMb * 2 ** 20 }),
+    ...(pidsLimit > 0 && { PidsLimit: pidsLimit }),
   };
 }

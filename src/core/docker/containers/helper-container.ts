@@ -289,16 +289,6 @@ function keepHolding(engine: Engine, first: Held): HelperContainer {
   return { ...first, release, abandon };
 }
 
-function holding(engine: Engine, id: string, connection: Duplex): Held {
-  const output = listen(connection);
-  const release = async () => {
-    // In this order, the container never looks abandoned.
-    await removeContainer(engine, id);
-    connection.destroy();
-  };
-  return { id, ...output, release, abandon: () => connection.destroy() };
-}
-
 function describe(options: AttachedOptions) {
   const { name, image, script, volume, labels, user, hostNetwork, networkDisabled, purpose = '' } = options;
   const mounts = options.readOnlyMounts?.map(({ type, source, target }) => ({
@@ -353,7 +343,7 @@ function attach(engine: Engine, id: string, signal?: AbortSignal): Promise<Duple
 }
 
 /** Keeps the end of the program's output, and notes when the connection closes. */
-function listen(connection: Duplex): Pick<Held, 'output' | 'hasEnded' | 'closed'> {
+function holding(engine: Engine, id: string, connection: Duplex): Held {
   let printed = '';
   let ended = false;
   const demultiplexer = new Demultiplexer((_, piece) => {
@@ -370,5 +360,17 @@ function listen(connection: Duplex): Pick<Held, 'output' | 'hasEnded' | 'closed'
         resolve();
       });
   });
-  return { output: () => printed, hasEnded: () => ended, closed };
+  const release = async () => {
+    // In this order, the container never looks abandoned.
+    await removeContainer(engine, id);
+    connection.destroy();
+  };
+  return {
+    id,
+    output: () => printed,
+    hasEnded: () => ended,
+    closed,
+    release,
+    abandon: () => connection.destroy(),
+  };
 }

@@ -5,7 +5,7 @@ import type { BundledModules } from '../../model/observed/evidence';
 import { LockLost } from '../../model/operation-context';
 import { text } from '../../model/text';
 import { userAction } from '../../model/user-actions';
-import { recordFixedAddresses } from '../connection/podman-addresses';
+import { recordFixedAddresses } from '../connection/podman';
 import { type Engine, request } from '../engine';
 import { hasImage, inspectImage } from '../images/images';
 import { hasOurLabels, writeTopologyLabels } from '../labels';

@@ -50,10 +50,5 @@ export async function execWithStreams(
     throwIfCancelled(signal);
     throw await engine.failure(what, error);
   }
-  return request(
-    engine,
-    what,
-    (abortSignal) => waitForExitCode(() => exec.inspect({ abortSignal }), abortSignal),
-    { signal },
-  );
+  return request(engine, what, (abortSignal) => waitForExitCode(exec, abortSignal), { signal });
 }

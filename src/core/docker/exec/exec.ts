@@ -71,7 +71,7 @@ export function exec(
     });
     for await (const chunk of stream) demultiplexer.write(Buffer.from(chunk));
     demultiplexer.end();
-    const exitCode = await waitForExitCode(() => made.inspect({ abortSignal }), abortSignal);
+    const exitCode = await waitForExitCode(made, abortSignal);
     const stdout = Buffer.concat(said.stdout).toString();
     const stderr = Buffer.concat(said.stderr).toString();
     const notRun = exitCode >= 126 && saysNotRun(stdout);
@@ -84,12 +84,9 @@ export function exec(
  * The output may end a moment before the engine has recorded the exit code. Polls until it has, or the signal is
  * aborted.
  */
-export async function waitForExitCode(
-  inspect: () => Promise<{ Running: boolean; ExitCode: number | null }>,
-  signal: AbortSignal,
-): Promise<number> {
+export async function waitForExitCode(exec: Dockerode.Exec, signal: AbortSignal): Promise<number> {
   for (;;) {
-    const { Running, ExitCode } = await inspect();
+    const { Running, ExitCode } = await exec.inspect({ abortSignal: signal });
     if (!Running && ExitCode !== null) return ExitCode;
     await sleep(20, undefined, { signal });
   }

@@ -49,7 +49,7 @@ export async function openTerminal(
     if (over) return;
     over = true;
     const abortSignal = AbortSignal.timeout(EXIT_CODE_MS);
-    await waitForExitCode(() => exec.inspect({ abortSignal }), abortSignal).then(
+    await waitForExitCode(exec, abortSignal).then(
       (code) => options.onEnd(code),
       (error: unknown) =>
         options.onEnd(undefined, abortSignal.aborted ? new Error('the engine has not seen it exit') : error),

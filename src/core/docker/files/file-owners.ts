@@ -4,14 +4,12 @@
  */
 
 import { posix } from 'node:path';
-import { shortContainerId } from '../../model/format';
-import { text } from '../../model/text';
 import { isPodman } from '../connection/podman';
 import { inspectContainer } from '../containers/containers';
 import { runOnce } from '../containers/helper-container';
 import { type Engine, request } from '../engine';
 import { LABEL } from '../labels';
-import { putFiles, readArchive } from './files';
+import { putFiles, readArchive, unreadable } from './files';
 import { type Owner, ownerInHeader, type UnpackedFile } from './tar';
 
 /** The owner of a folder in a container, or undefined if there is no such folder. @throws Failure, Cancelled */
@@ -53,7 +51,7 @@ async function ownerOnPodman(
   path: string,
   signal: AbortSignal | undefined,
 ): Promise<Owner | undefined> {
-  const what = text('{0} of container {1} could not be read', path, shortContainerId(containerId));
+  const what = unreadable(path, containerId);
   if (!(await request(engine, what, (abortSignal) => isPodman(engine, abortSignal), { signal })))
     return undefined;
   const { Image } = await inspectContainer(engine, containerId, signal);

@@ -1,9 +1,12 @@
-import { Failure } from '../../model/failure';
+import { posix } from 'node:path';
+import { errorMessage, Failure } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
+import { inspectContainer } from '../containers/containers';
+import { runOnce } from '../containers/helper-container';
 import { type Engine, request } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
-import { readMountedFile } from './mounted-file';
+import { LABEL } from '../labels';
 import {
   beginningOfFile,
   beginsWithFolder,
@@ -108,7 +111,7 @@ const readPath = (
     file: await readMountedFile(engine, containerId, path, error, signal),
   }));
 
-const unreadable = (path: string, containerId: string) =>
+export const unreadable = (path: string, containerId: string) =>
   text('{0} of container {1} could not be read', path, shortContainerId(containerId));
 
 /**
@@ -229,4 +232,38 @@ function askStat(
     return { bytes: size, isFolder: Number(mode) >= FOLDER_MODE, changedAt: Date.parse(String(mtime)) };
   };
   return request(engine, unreadable(path, containerId), ask, { signal });
+}
+
+/** Podman takes every mount of a stopped container for a folder, so it cannot archive a file that is mounted by itself. */
+const MOUNT_IS_NO_FOLDER = /intended-new-root directory .* not a directory/;
+
+/**
+ * Reads such a file in a container with the same mounts.
+ * @param error why its archive could not be read
+ * @throws that error, if it has another cause or this way fails too; Failure, Cancelled
+ */
+async function readMountedFile(
+  engine: Engine,
+  containerId: string,
+  path: string,
+  error: unknown,
+  signal?: AbortSignal,
+): Promise<UnpackedFile> {
+  if (!MOUNT_IS_NO_FOLDER.test(errorMessage(error))) throw error;
+  const { Image } = await inspectContainer(engine, containerId, signal);
+  const program = {
+    entrypoint: ['sh', '-c', 'stat -c %a:%u:%g "$1" && base64 "$1"', 'sh', path],
+    labels: { [LABEL.probe]: 'file' },
+    volumesFrom: containerId,
+  };
+  const { exitCode, output } = await runOnce(engine, Image, program, signal);
+  const [, mode = '', uid, gid, content] = /^(\d+):(\d+):(\d+)\n(.*)$/s.exec(output) ?? [];
+  if (exitCode !== 0 || content === undefined) throw error;
+  return {
+    path: posix.basename(path),
+    content: Buffer.from(content, 'base64'),
+    mode: Number.parseInt(mode, 8),
+    uid: Number(uid),
+    gid: Number(gid),
+  };
 }

@@ -1,30 +1,21 @@
-/** A file for an archive. */
-export interface TarFile {
-  /** Relative, with forward slashes; at most 100 bytes. */
-  readonly path: string;
-  readonly content: string | Buffer;
-  /** Such as 0o600. */
-  readonly mode: number;
-  readonly uid: number;
-  readonly gid: number;
-}
-
-/** A file read from an archive. */
-export interface UnpackedFile extends TarFile {
-  readonly content: Buffer;
-}
-
-export interface TarFolder {
-  readonly path: string;
-  readonly mode: number;
-  readonly uid: number;
-  readonly gid: number;
-}
-
-/** User and group ids. */
 export interface Owner {
   readonly uid: number;
   readonly gid: number;
+}
+
+export interface TarFolder extends Owner {
+  /** Relative, with forward slashes; at most 100 bytes. */
+  readonly path: string;
+  /** Such as 0o600. */
+  readonly mode: number;
+}
+
+export interface TarFile extends TarFolder {
+  readonly content: string | Buffer;
+}
+
+export interface UnpackedFile extends TarFile {
+  readonly content: Buffer;
 }
 
 const BLOCK = 512;
@@ -61,13 +52,7 @@ export function unpackFiles(archive: Buffer): UnpackedFile[] {
     if (kind === 0 || kind === 0x30) {
       const prefix = string(head, 345, 155);
       const path = prefix ? `${prefix}/${string(head, 0, 100)}` : string(head, 0, 100);
-      files.push({
-        path,
-        content,
-        mode: octal(head, 100, 8),
-        uid: octal(head, 108, 8),
-        gid: octal(head, 116, 8),
-      });
+      files.push({ path, content, mode: octal(head, 100, 8), ...ownerInHeader(head) });
     }
     at += BLOCK + size + padding(size);
   }

@@ -5,14 +5,12 @@ import { text } from '../../model/text';
 import { rest } from '../../wait';
 import { inspectContainer } from '../containers/containers';
 import { type Engine, request } from '../engine';
-import { engineWords, isNotFound, isRefusal } from '../engine-errors';
+import { engineWords, ignoreNotFound, isNotFound, isRefusal } from '../engine-errors';
 import { LABEL } from '../labels';
 
 /** An IPv4 network and its addresses currently in use. */
-interface NetworkAddresses {
+interface NetworkAddresses extends Addresses {
   readonly id: string;
-  readonly subnet: string;
-  readonly gateway: string;
   /** Running containers only: a stopped container keeps its fixed address but does not hold it. */
   readonly held: readonly string[];
 }
@@ -87,12 +85,9 @@ export async function connectNetwork(
 }
 
 /** A bridge network in which containers can have fixed addresses. */
-interface TopologyNetwork {
+interface TopologyNetwork extends Addresses {
   readonly id: string;
   readonly name: string;
-  /** IPv4, such as 172.18.0.0/16. */
-  readonly subnet: string;
-  readonly gateway: string;
 }
 
 interface NetworkOptions {
@@ -103,6 +98,7 @@ interface NetworkOptions {
 }
 
 interface Addresses {
+  /** IPv4, such as 172.18.0.0/16. */
   readonly subnet: string;
   readonly gateway: string;
 }
@@ -128,7 +124,7 @@ export async function createTopologyNetwork(
   signal?: AbortSignal,
 ): Promise<TopologyNetwork> {
   if ((engine.dockerVersion ?? 0) >= ANY_SUBNET_SINCE) {
-    const { id } = await make(engine, options, undefined);
+    const id = await make(engine, options);
     try {
       return { ...(await networkAddresses(engine, id, signal)), name: options.name };
     } catch (error) {
@@ -139,12 +135,12 @@ export async function createTopologyNetwork(
   for (let attempt = 1; ; attempt++) {
     throwIfCancelled(signal);
     const startedAt = performance.now();
-    const chosen = await letEngineChoose(engine, options, signal);
+    const { subnet, gateway } = await letEngineChoose(engine, options, signal);
     throwIfCancelled(signal);
     try {
-      const made = await make(engine, options, chosen);
-      if (!signal?.aborted) return { ...made, name: options.name };
-      await removeNetwork(engine, made.id);
+      const id = await make(engine, options, { subnet, gateway });
+      if (!signal?.aborted) return { id, subnet, gateway, name: options.name };
+      await removeNetwork(engine, id);
       throwIfCancelled(signal);
     } catch (error) {
       // The same request has just succeeded without the subnet, so the subnet is what the engine refuses.
@@ -162,7 +158,7 @@ export async function createTopologyNetwork(
  * @throws Failure
  */
 export async function createPlainNetwork(engine: Engine, options: NetworkOptions): Promise<void> {
-  await make(engine, options, undefined);
+  await make(engine, options);
 }
 
 async function letEngineChoose(
@@ -171,7 +167,7 @@ async function letEngineChoose(
   signal: AbortSignal | undefined,
 ): Promise<Addresses> {
   // An internal network has fewer firewall rules, so the engine creates and removes it in half the time.
-  const { id } = await make(engine, { ...options, internal: true }, undefined);
+  const id = await make(engine, { ...options, internal: true });
   try {
     return await networkAddresses(engine, id, signal);
   } finally {
@@ -179,12 +175,12 @@ async function letEngineChoose(
   }
 }
 
-/** The caller's signal is not passed on: an aborted request may still have created the network. */
+/** The caller's signal is not passed on: an aborted request may still have created the network. @returns its id */
 async function make(
   engine: Engine,
   options: NetworkOptions & { readonly internal?: true },
-  addresses: Addresses | undefined,
-): Promise<Addresses & { id: string }> {
+  addresses?: Addresses,
+): Promise<string> {
   const what = text('Network {0} could not be created', options.name);
   const asked = {
     Name: options.name,
@@ -200,7 +196,7 @@ async function make(
     const made = await request(engine, what, (abortSignal) =>
       engine.docker.createNetwork({ ...asked, abortSignal }),
     );
-    return { id: made.id, subnet: addresses?.subnet ?? '', gateway: addresses?.gateway ?? '' };
+    return made.id;
   } catch (error) {
     if (error instanceof Failure && /no reply within/.test(error.why ?? ''))
       await removeLate(engine, options);
@@ -306,11 +302,7 @@ export async function removeNetwork(
     const options = { abortSignal };
     await engine.docker.getNetwork(nameOrId).remove(options);
   };
-  try {
-    await request(engine, what, ask, { signal });
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await request(engine, what, ask, { signal }).catch(ignoreNotFound);
 }
 
 /** The networks that carry our topology label. @throws Failure, Cancelled. */

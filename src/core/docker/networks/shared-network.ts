@@ -9,7 +9,7 @@ import { Failure } from '../../model/failure';
 import { holderName } from '../../model/spec';
 import { text } from '../../model/text';
 import { userAction } from '../../model/user-actions';
-import { type ContainerRow, holderIn } from '../containers/container-row';
+import { type ContainerRow, holderIn, isRowUp } from '../containers/container-row';
 import {
   createContainer,
   inspectContainer,
@@ -18,7 +18,7 @@ import {
   stopContainer,
 } from '../containers/containers';
 import type { Engine } from '../engine';
-import { isNotFound } from '../engine-errors';
+import { ignoreNotFound } from '../engine-errors';
 import { LABEL, type TopologyLabels, writeTopologyLabels } from '../labels';
 
 interface HolderOptions {
@@ -67,8 +67,6 @@ export async function startNewHolder(
   firstStarts.set(id, Date.parse(State.StartedAt));
   return NetworkSettings.Networks?.[network]?.IPAddress || undefined;
 }
-
-const isUp = ({ facts }: ContainerRow): boolean => facts.state === 'running' || facts.state === 'paused';
 
 const nodesIn = (rows: readonly ContainerRow[], topologyId: string): ContainerRow[] =>
   rows.filter(({ labels }) => labels?.topology === topologyId);
@@ -150,7 +148,7 @@ async function strandedNodes(
   topologyId: string,
 ): Promise<ContainerRow[]> {
   const holder = holderIn(rows, topologyId);
-  const nodes = nodesIn(rows, topologyId).filter(isUp);
+  const nodes = nodesIn(rows, topologyId).filter(isRowUp);
   if (nodes.length === 0) return [];
   const firstStart = holder && firstStarts.get(holder.facts.id);
   if (holder && firstStart && (await runningSince(engine, holder)) === firstStart) return [];
@@ -168,11 +166,6 @@ async function strandedNodes(
 
 /** In ms on the engine's clock; undefined if the container is not running now, whatever the list says. */
 async function runningSince(engine: Engine, row: ContainerRow): Promise<number | undefined> {
-  try {
-    const { State } = await inspectContainer(engine, row.facts.id);
-    return State.Running || State.Paused ? Date.parse(State.StartedAt) : undefined;
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
+  const state = (await inspectContainer(engine, row.facts.id).catch(ignoreNotFound))?.State;
+  return state?.Running || state?.Paused ? Date.parse(state.StartedAt) : undefined;
 }

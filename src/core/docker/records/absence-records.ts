@@ -5,12 +5,10 @@
 
 import * as z from 'zod/mini';
 import type { TopologySnapshot } from '../../model/snapshot';
-import { parseJson } from '../../model/util/json';
 import { listAllContainers } from '../containers/containers';
 import type { Engine } from '../engine';
-import { LABEL } from '../labels';
-import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
-import { writeRecordVolume } from './record-volumes';
+import { removeVolume } from '../volumes/volumes';
+import { readRecordVolumes, writeRecordVolume } from './record-volumes';
 
 const freeze = z.object({
   kind: z.literal('freeze'),
@@ -52,8 +50,7 @@ export const removeAbsence = (engine: Engine, record: Absence): Promise<void> =>
 
 /** @throws Failure */
 export async function readAbsences(engine: Engine): Promise<Absence[]> {
-  const volumes = await listTakeDownVolumes(engine);
-  return volumes.flatMap(({ labels }) => absence.safeParse(parseJson(labels[LABEL.takeDown])).data ?? []);
+  return (await readRecordVolumes(engine)).flatMap((record) => absence.safeParse(record).data ?? []);
 }
 
 /** Removes the records of containers that are gone, and of pauses that are over. @throws Failure */

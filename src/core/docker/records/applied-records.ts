@@ -9,13 +9,7 @@ import type { TopologySnapshot } from '../../model/snapshot';
 import { readAppliedRecord } from '../../stored/applied-record';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
-import {
-  createVolume,
-  listAppliedVolumes,
-  removeVolume,
-  type VolumeRow,
-  withLabel,
-} from '../volumes/volumes';
+import { createVolume, listVolumesWith, removeVolume, type VolumeRow, withLabel } from '../volumes/volumes';
 
 /** How the names of these volumes begin. */
 export const APPLIED_VOLUME = 'redis-topology-lab-spec-';
@@ -39,7 +33,9 @@ export async function writeAppliedRecord(
   { id, name, file, nodes }: TopologySnapshot,
   record: AppliedRecord,
 ): Promise<void> {
-  const old = (await listAppliedVolumes(engine)).filter(({ labels }) => labels[LABEL.topology] === id);
+  const old = (await listVolumesWith(engine, LABEL.applied)).filter(
+    ({ labels }) => labels[LABEL.topology] === id,
+  );
   const machines = machinesOf(nodes);
   let revision = Math.max(0, ...old.map(revisionOf));
   for (const machine of machines.length > 0 ? machines : [undefined]) {

@@ -8,7 +8,7 @@ import { listTopologyContainers } from '../containers/containers';
 import type { Engine } from '../engine';
 import { hasImage, inspectImage } from '../images/images';
 import { LABEL } from '../labels';
-import { createVolume, hasVolume, listImageVolumes, removeVolume } from '../volumes/volumes';
+import { createVolume, hasVolume, listVolumesWith, removeVolume } from '../volumes/volumes';
 
 interface ImageQuestion<T> {
   /** Ends the volume's name. Change it whenever the same image would get another answer. */
@@ -31,7 +31,7 @@ export async function askOncePerImage<T>(
   const name = `redis-topology-lab-image-${id.replace('sha256:', '').slice(0, 12)}-${question.name}`;
   const known = answers.get(name);
   if (question.isAnswer(known)) return known;
-  const records = await listImageVolumes(engine, signal);
+  const records = await listVolumesWith(engine, LABEL.image, signal);
   const record = records.find((one) => one.name === name && one.labels[LABEL.image] === id);
   const stored = parseJson(record?.labels[LABEL.imageFacts]);
   if (question.isAnswer(stored)) {
@@ -62,7 +62,10 @@ export async function askOncePerImage<T>(
  * @throws Failure
  */
 export async function removeUnusedRecords(engine: Engine): Promise<void> {
-  const [records, containers] = await Promise.all([listImageVolumes(engine), listTopologyContainers(engine)]);
+  const [records, containers] = await Promise.all([
+    listVolumesWith(engine, LABEL.image),
+    listTopologyContainers(engine),
+  ]);
   const digest = (id = ''): string => id.replace('sha256:', '');
   const used = new Set(containers.map(({ imageId }) => digest(imageId)));
   for (const { name, labels } of records)

@@ -1,7 +1,8 @@
 import type { TopologySnapshot } from '../../model/snapshot';
+import { parseJson } from '../../model/util/json';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, removeVolume } from '../volumes/volumes';
+import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
 
 /** Keeps a record in the label of an empty volume. Labels cannot change, so an earlier volume is replaced. @throws Failure */
 export async function writeRecordVolume(
@@ -17,3 +18,7 @@ export async function writeRecordVolume(
   };
   await createVolume(engine, { name: volume, labels });
 }
+
+/** The records of all kinds and topologies, unchecked: anyone can write labels. @throws Failure */
+export const readRecordVolumes = async (engine: Engine): Promise<unknown[]> =>
+  (await listTakeDownVolumes(engine)).map(({ labels }) => parseJson(labels[LABEL.takeDown]));

@@ -13,7 +13,7 @@ import { LABEL, writeTopologyLabels } from '../labels';
 import {
   createVolume,
   hasVolume,
-  listRestoreVolumes,
+  listVolumesWith,
   removeVolume,
   type VolumeRow,
   withLabel,
@@ -119,7 +119,7 @@ export async function finishRestores(engine: Engine, topologyId: string): Promis
 
 /** Oldest first. @throws Failure */
 export async function readRestoreRecords(engine: Engine): Promise<RestoreRecord[]> {
-  return restoreRecordsIn(await listRestoreVolumes(engine));
+  return restoreRecordsIn(await listVolumesWith(engine, LABEL.restoring));
 }
 
 /** Oldest first. */

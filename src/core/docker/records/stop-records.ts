@@ -9,7 +9,7 @@ import { listAllContainers } from '../containers/containers';
 import type { Engine } from '../engine';
 import { LABEL } from '../labels';
 import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
-import { writeRecordVolume } from './record-volumes';
+import { readRecordVolumes, writeRecordVolume } from './record-volumes';
 
 const volumeOf = ({ node }: StopRecord): string =>
   `redis-topology-lab-position-${createHash('sha256').update(node).digest('hex').slice(0, 16)}`;
@@ -23,8 +23,7 @@ export const writeStopRecord = (
 
 /** Those of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
 export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
-  const volumes = await listTakeDownVolumes(engine);
-  return volumes.map(({ labels }) => parseJson(labels[LABEL.takeDown])).filter(isStopRecord);
+  return (await readRecordVolumes(engine)).filter(isStopRecord);
 }
 
 /**

@@ -3,15 +3,15 @@
  * this one began.
  */
 
+import type { SentinelPause } from '../../model/observed/sentinel-pause';
+import { isRecord, isStrings } from '../../model/util/json';
 import { createHash } from 'node:crypto';
 import type { TakeDownRecord } from '../../model/copies/take-down-record';
 import type { TopologySnapshot } from '../../model/snapshot';
-import { parseJson } from '../../model/util/json';
 import { isTakeDownRecord } from '../../stored/take-down-record';
 import type { Engine } from '../engine';
-import { LABEL } from '../labels';
-import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
-import { writeRecordVolume } from './record-volumes';
+import { removeVolume } from '../volumes/volumes';
+import { readRecordVolumes, writeRecordVolume } from './record-volumes';
 
 /** A node has at most one record of each kind. */
 const volumeOf = ({ kind, node }: TakeDownRecord): string =>
@@ -37,12 +37,42 @@ export async function readTakeDownRecords(
   topologyId: string,
   containers: readonly string[] = [],
 ): Promise<TakeDownRecord[]> {
-  const volumes = await listTakeDownVolumes(engine);
-  return volumes
-    .map(({ labels }) => parseJson(labels[LABEL.takeDown] ?? ''))
+  return (await readRecordVolumes(engine))
     .filter(isTakeDownRecord)
     .filter(
       (one) =>
         one.topology === topologyId || (one.kind === 'consent' && containers.includes(one.container ?? '')),
     );
 }
+
+/** A pause of sentinels is recorded, so that a later process can end it safely. */
+const volumeOfPause = ({ sentinels: [first = ''] }: SentinelPause): string =>
+  `redis-topology-lab-pause-${first.slice(0, 16)}`;
+
+/** Replaces the record of the last pause, which is still there after a manual `docker unpause`. @throws Failure */
+export const writeSentinelPause = (
+  engine: Engine,
+  topology: TopologySnapshot,
+  pause: SentinelPause,
+): Promise<void> => writeRecordVolume(engine, topology, volumeOfPause(pause), pause);
+
+/** @throws Failure */
+export const removeSentinelPause = (engine: Engine, pause: SentinelPause): Promise<void> =>
+  removeVolume(engine, volumeOfPause(pause));
+
+/** @throws Failure */
+export async function readSentinelPauses(
+  engine: Engine,
+  { nodes, shape }: TopologySnapshot,
+): Promise<SentinelPause[]> {
+  if (shape !== 'sentinel') return [];
+  return (await readRecordVolumes(engine))
+    .filter(isSentinelPause)
+    .filter(({ sentinels }) => nodes.some(({ container }) => container && sentinels.includes(container.id)));
+}
+
+/** Anyone can write labels. */
+const isSentinelPause = (value: unknown): value is SentinelPause =>
+  isRecord(value) &&
+  value.kind === 'pause' &&
+  [value.sentinels, value.stopped, [value.master, value.masterStartedAt]].every(isStrings);

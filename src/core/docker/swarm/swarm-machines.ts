@@ -6,6 +6,7 @@ import { NEVER } from '../../model/operation-context';
 import { text } from '../../model/text';
 import { groupBy } from '../../model/util/group-by';
 import { scaled } from '../../time-limits';
+import { dial } from '../connection/podman';
 import type { ListedContainer } from '../containers/container-row';
 import { type Engine, within } from '../engine';
 import { engineTrouble } from '../engine-errors';
@@ -108,11 +109,7 @@ export class Machine {
   #dial(call: Call): Promise<unknown> {
     // A copy, because docker-modem mutates the options, and the same call may go to several machines.
     const own = { ...call, ...(call.options && { options: { ...call.options } }) };
-    return new Promise((resolve, reject) =>
-      this.engine.docker.modem.dial(own, (error: unknown, answer: unknown) =>
-        error ? reject(error) : resolve(answer),
-      ),
-    );
+    return dial(this.engine.docker.modem, own);
   }
 }
 

@@ -64,49 +64,38 @@ export const listAllVolumes = (engine: Engine): Promise<VolumeRow[]> => list(eng
 export const withLabel = (volumes: readonly VolumeRow[], label: string): VolumeRow[] =>
   volumes.filter(({ labels }) => label in labels);
 
+/** @param label its name, with or without `=` and a value @throws Failure, Cancelled */
+export const listVolumesWith = (engine: Engine, label: string, signal?: AbortSignal): Promise<VolumeRow[]> =>
+  list(engine, { label: [label] }, signal);
+
 /** The volumes that carry our topology label. @throws Failure, Cancelled. */
 export function listTopologyVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return list(engine, { label: [LABEL.topology] }, signal);
+  return listVolumesWith(engine, LABEL.topology, signal);
 }
 
 /** The volumes that represent a lease (lease.ts); empty while nobody holds it. @throws Failure, Cancelled. */
 export function listLeaseVolumes(engine: Engine, lease: string, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return list(engine, { label: [`${LABEL.lease}=${lease}`] }, signal);
+  return listVolumesWith(engine, `${LABEL.lease}=${lease}`, signal);
 }
 
 /** The volumes of all leases. @throws Failure, Cancelled. */
 export function listAllLeaseVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return list(engine, { label: [LABEL.lease] }, signal);
+  return listVolumesWith(engine, LABEL.lease, signal);
 }
 
 /** The volumes that hold backups. @throws Failure, Cancelled. */
 export function listBackupVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return list(engine, { label: [LABEL.saved] }, signal);
+  return listVolumesWith(engine, LABEL.saved, signal);
 }
 
 /** The volumes that keep the activity of one topology, or of all. @throws Failure, Cancelled. */
 export function listActivityVolumes(engine: Engine, topology?: string): Promise<VolumeRow[]> {
-  return list(engine, { label: [topology === undefined ? LABEL.activity : `${LABEL.activity}=${topology}`] });
-}
-
-/** The volumes that keep the specs of changed topologies. @throws Failure */
-export function listAppliedVolumes(engine: Engine): Promise<VolumeRow[]> {
-  return list(engine, { label: [LABEL.applied] });
-}
-
-/** The volumes that keep what images contain. @throws Failure, Cancelled */
-export function listImageVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return list(engine, { label: [LABEL.image] }, signal);
-}
-
-/** The volumes that mark restores as unfinished. @throws Failure */
-export function listRestoreVolumes(engine: Engine): Promise<VolumeRow[]> {
-  return list(engine, { label: [LABEL.restoring] });
+  return listVolumesWith(engine, topology === undefined ? LABEL.activity : `${LABEL.activity}=${topology}`);
 }
 
 /** The volumes that record held-back replicas and stopped masters. @throws Failure */
 export function listTakeDownVolumes(engine: Engine): Promise<VolumeRow[]> {
-  return list(engine, { label: [LABEL.takeDown] });
+  return listVolumesWith(engine, LABEL.takeDown);
 }
 
 function list(engine: Engine, filters: Record<string, string[]>, signal?: AbortSignal): Promise<VolumeRow[]> {

@@ -1,4 +1,4 @@
-import type { ContainerRow } from '../../docker/containers/container-row';
+import { type ContainerRow, isRowUp } from '../../docker/containers/container-row';
 import type { EngineEvent } from '../../docker/events';
 
 /** If the engine still lists a container as running this long after reporting its exit, the list is believed. ms */
@@ -31,7 +31,7 @@ export class ContainerExits {
    */
   correct(rows: readonly ContainerRow[], askedAt: number): readonly ContainerRow[] {
     if (this.#deaths.size === 0) return rows;
-    const lively = new Set(rows.filter(isLively).map(({ facts }) => facts.id));
+    const lively = new Set(rows.filter(isRowUp).map(({ facts }) => facts.id));
     for (const [id, { at }] of this.#deaths) {
       const shown = at < askedAt && !lively.has(id);
       if (shown || askedAt - at > BELIEVED_MS) this.#deaths.delete(id);
@@ -51,8 +51,6 @@ export class ContainerExits {
     this.#deaths.clear();
   }
 }
-
-const isLively = ({ facts }: ContainerRow): boolean => facts.state === 'running' || facts.state === 'paused';
 
 /** Like the text in the engine's own list, but without the time since the exit. */
 const statusOf = ({ exitCode }: Death): string => `Exited${exitCode === undefined ? '' : ` (${exitCode})`}`;

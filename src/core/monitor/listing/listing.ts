@@ -18,12 +18,13 @@ import {
 import { errorMessage } from '../../model/failure';
 import type { Log } from '../../model/log';
 import type { AppliedRecord } from '../../model/observed/applied-record';
+import type { InterruptedDrill } from '../../model/observed/interrupted-drill';
 import type { TopologySnapshot } from '../../model/snapshot';
+import { readDrillRecord } from '../../stored/drill-record';
 import type { Discoverer } from '../discoverer';
 import type { Store } from '../store';
 import { CompletionMarks } from './completion-marks';
 import { ContainerExits } from './container-exits';
-import { interruptedDrills, liveDrills } from './drill-containers';
 import { readExercises } from './exercise-records';
 import { KnownRemains } from './known-remains';
 import { topologiesOf } from './topologies-from-labels';
@@ -304,8 +305,8 @@ export class Listing {
       })),
       !discovery.busy,
     );
-    store.setInterruptedDrills(interruptedDrills(rows));
-    store.setLiveDrills(liveDrills(rows));
+    store.setInterruptedDrills(drillsIn(rows.filter(hasExitedByItself)));
+    store.setLiveDrills(drillsIn(rows.filter(({ facts }) => facts.state === 'running')));
     onListed();
     if (this.#exits.pending) this.soon(BEHIND_MS);
     if (all.some((t) => this.#isElsewhere(t) || this.#work.isPending(t))) this.soon(MAKING_MS);
@@ -357,3 +358,16 @@ function withRestore(
   const isAffected = unfinishedRestore || hasLockout || topology.unfinishedRestore || topology.hasLockout;
   return isAffected ? { ...topology, unfinishedRestore, hasLockout } : topology;
 }
+
+/**
+ * The container with a drill's record runs for as long as its drill does. It exits by itself, with code 0, when the drill's
+ * window is gone. When it is removed normally, it is killed instead.
+ */
+const hasExitedByItself = ({ facts }: ContainerRow): boolean =>
+  facts.state === 'exited' && /^Exited \(0\)/.test(facts.status);
+
+const drillsIn = (rows: Rows): InterruptedDrill[] =>
+  rows.flatMap(({ facts, rawLabels }) => {
+    const record = readDrillRecord(rawLabels[LABEL.drill]);
+    return record ? [{ ...record, id: facts.id }] : [];
+  });

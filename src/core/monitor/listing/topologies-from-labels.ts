@@ -1,5 +1,4 @@
-import type { ContainerRow } from '../../docker/containers/container-row';
-import { isDouble } from '../../docker/containers/container-row';
+import { type ContainerRow, isDouble } from '../../docker/containers/container-row';
 import type { NodeLabels, TopologyLabels } from '../../docker/labels';
 import { unaskedAnswer } from '../../model/answers/node-answers';
 import { type AppliedRecord, recordedSpec } from '../../model/observed/applied-record';
@@ -14,7 +13,7 @@ import type {
 } from '../../model/snapshot';
 import { nodeCount, type Shape, type Spec } from '../../model/spec';
 import { missingNode } from '../../stored/node-volumes';
-import type { Gaps } from './missing-parts';
+import type { Gaps } from './known-remains';
 
 type LabeledRow = ContainerRow & { readonly labels: NodeLabels };
 
@@ -46,10 +45,6 @@ interface ListingContext {
   /** The topologies that belong to runs, by id. */
   readonly temporary?: ReadonlyMap<string, { readonly state: TemporaryState }>;
 }
-
-/** Whether another window may still be working on the topology or addition that a container was created for. */
-const mayBeInProgress = ({ labels }: LabeledRow, { isAbandoned }: ListingContext): boolean =>
-  !isAbandoned(labels);
 
 /**
  * Builds the topologies from the containers' labels. A node keeps its previous answer while the same container is
@@ -95,7 +90,7 @@ function topologyOf(id: string, family: readonly LabeledRow[], context: ListingC
     ? 'creating'
     : context.complete.has(id)
       ? 'complete'
-      : members.some((row) => mayBeInProgress(row, context))
+      : members.some(({ labels }) => !context.isAbandoned(labels))
         ? 'creating'
         : spec && members.length >= nodeCount(spec)
           ? 'incomplete'
@@ -170,7 +165,7 @@ function bareTopology({ topology, name, file }: TopologyLabels, context: Listing
 function joiningNode(topology: string, row: LabeledRow, context: ListingContext): JoiningNode {
   const { labels, facts } = row;
   const addition = labels.addition ?? '';
-  const atWork = context.adding.has(addition) || mayBeInProgress(row, context);
+  const atWork = context.adding.has(addition) || !context.isAbandoned(labels);
   return {
     ...placeOf(topology, row),
     container: facts,
@@ -203,7 +198,6 @@ const placeOf = (topology: string, { labels }: LabeledRow) => ({
   port: labels.port,
 });
 
-/** A container and its labels. */
 export interface LabeledNode {
   readonly facts: Pick<ContainerFacts, 'id' | 'name'>;
   readonly labels: NodeLabels;

@@ -12,6 +12,7 @@ import { needsClusterRefresh, timeSeriesUse } from '../../model/observed/time-se
 import { commandCounts } from '../../model/parse/client-list';
 import { parseInfo } from '../../model/parse/info';
 import { fieldsOf } from '../../model/parse/sentinel';
+import { itemsIn } from '../../model/util/json';
 import { timeLimits } from '../../time-limits';
 import type { NodeConnection } from '../connection';
 import { ServerError } from '../reply';
@@ -63,17 +64,14 @@ interface DataEvidence
 
 /** A data node's configuration and counters, without secrets. @throws NoRoute, NoReply, ServerError */
 export async function askDataEvidence(connection: NodeConnection, now: () => number): Promise<DataEvidence> {
-  const [info, reply, acl, modules, aclLog, commands] = await connection.batch(
-    [
-      ['INFO'],
-      ['CONFIG', 'GET', '*'],
-      ['ACL', 'LIST'],
-      ['MODULE', 'LIST'],
-      ACL_LOG,
-      ['INFO', 'commandstats'],
-    ],
-    timeLimits.reply,
-  );
+  const [info, reply, acl, modules, aclLog, commands] = await connection.batch([
+    ['INFO'],
+    ['CONFIG', 'GET', '*'],
+    ['ACL', 'LIST'],
+    ['MODULE', 'LIST'],
+    ACL_LOG,
+    ['INFO', 'commandstats'],
+  ]);
   if (info instanceof ServerError) throw info;
   const fields = parseInfo(String(info));
   const number = (field: string) => Number(fields.get(field) ?? 0) || 0;
@@ -130,7 +128,7 @@ function changesIn(commandStats: string): NodeEvidence['changedSinceStart'] {
 
 /** The version of the search module in a reply to MODULE LIST; undefined if it is not listed. */
 export function searchVersionIn(reply: unknown): number | undefined {
-  const module = (Array.isArray(reply) ? reply : [])
+  const module = itemsIn(reply)
     .map(fieldsOf)
     .find((one) => one?.get('name') === 'search');
   return module && Number(module.get('ver'));
@@ -179,12 +177,14 @@ interface SentinelEvidence extends AccessEvidence {
 
 /** The masters a sentinel monitors, with their names and timeouts. @throws NoRoute, NoReply, ServerError */
 export async function askSentinelEvidence(connection: NodeConnection): Promise<SentinelEvidence> {
-  const [info, masters, acl, aclLog] = await connection.batch(
-    [['INFO'], ['SENTINEL', 'MASTERS'], ['ACL', 'LIST'], ACL_LOG],
-    timeLimits.reply,
-  );
+  const [info, masters, acl, aclLog] = await connection.batch([
+    ['INFO'],
+    ['SENTINEL', 'MASTERS'],
+    ['ACL', 'LIST'],
+    ACL_LOG,
+  ]);
   if (info instanceof ServerError) throw info;
-  const monitored = (Array.isArray(masters) ? masters : []).flatMap((reply): MonitoredEvidence[] => {
+  const monitored = itemsIn(masters).flatMap((reply): MonitoredEvidence[] => {
     const fields = fieldsOf(reply);
     const number = (name: string) => Number(fields?.get(name) ?? 0);
     const name = fields?.get('name');
@@ -213,7 +213,7 @@ export async function askSentinelEvidence(connection: NodeConnection): Promise<S
 
 /** Whether a sentinel resolves host names without announcing them, or refuses to say. @throws NoRoute, NoReply */
 export async function askMayHideHostnames(connection: NodeConnection): Promise<boolean> {
-  const [reply] = await connection.batch([['SENTINEL', 'CONFIG', 'GET', '*-hostnames']], timeLimits.reply);
+  const [reply] = await connection.batch([['SENTINEL', 'CONFIG', 'GET', '*-hostnames']]);
   // Sentinels before 6.2 lack this command, and keep only the address of a name.
   if (reply instanceof ServerError) return !/unknown (sentinel )?subcommand/i.test(reply.message);
   const fields = fieldsOf(reply);

@@ -5,7 +5,6 @@ import { parseInfo, serverFacts } from '../../model/parse/info';
 import { slotJobs } from '../../model/parse/slot-jobs';
 import { eachSlot, SLOT_COUNT } from '../../model/slot-ranges';
 import { readSlotStats } from '../../model/slots/slot-stats';
-import { timeLimits } from '../../time-limits';
 import type { NodeConnection } from '../connection';
 import { type Reply, ServerError } from '../reply';
 import { countKeysIn } from './query-evidence';
@@ -30,11 +29,11 @@ const SLOT_STATS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', String(SLOT_COUN
  */
 export async function askStrandedKeys(connection: NodeConnection): Promise<StrandedKeys> {
   try {
-    const server = serverFacts(parseInfo(String(await connection.run(['INFO'], timeLimits.reply))));
+    const server = serverFacts(parseInfo(String(await connection.run(['INFO']))));
     if (server.keys === 0) return NONE;
     const version = versionOf(server);
     // Asked alone first: thousands of refusals would bury other entries in the server's statistics.
-    await connection.run(countCommand(0), timeLimits.reply);
+    await connection.run(countCommand(0));
     const isValkey = version?.product === 'valkey';
     const hasStats = version !== undefined && atLeast(version, 8, isValkey ? 0 : 2);
     if (await (hasStats ? statsAddUp(connection) : countsAddUp(connection))) return NONE;
@@ -49,7 +48,7 @@ export async function askStrandedKeys(connection: NodeConnection): Promise<Stran
 
 /** @throws ServerError for the first command that is refused */
 async function ask(connection: NodeConnection, commands: readonly string[][]): Promise<Reply[]> {
-  return (await connection.batch(commands, timeLimits.reply)).map(accepted);
+  return (await connection.batch(commands)).map(accepted);
 }
 
 function accepted(reply: Reply | Error): Reply {
@@ -90,7 +89,7 @@ async function countInTurns(connection: NodeConnection, slots: readonly number[]
 
 /** Whether all keys are in the node's own slots. A server runs so short a pipeline without interruption. */
 async function statsAddUp(connection: NodeConnection): Promise<boolean> {
-  const [keyspace, stats] = await connection.batch([KEYSPACE, SLOT_STATS], timeLimits.reply);
+  const [keyspace, stats] = await connection.batch([KEYSPACE, SLOT_STATS]);
   return Array.isArray(stats) && keysInStats(stats) === totalIn(keyspace);
 }
 
@@ -139,7 +138,7 @@ const BUSY_FIELDS = ['cluster_slot_migration_active_tasks', 'cluster_slot_migrat
  * total. Inside a transaction, no key is written, expires or is evicted between the two counts.
  */
 async function countHiddenKeys(connection: NodeConnection): Promise<StrandedKeys> {
-  const { importing } = slotsIn(await connection.run(NODES, timeLimits.reply));
+  const { importing } = slotsIn(await connection.run(NODES));
   const commands = [NODES, ['CLUSTER', 'INFO'], KEYSPACE, SLOT_STATS, ...importing.map(countCommand)];
   const replies = (await ask(connection, [['MULTI'], ...commands, ['EXEC']])).at(-1);
   const [nodes, info, keyspace, stats, ...imported] = (Array.isArray(replies) ? replies : []).map(accepted);

@@ -7,7 +7,7 @@ import { Cancelled, errorMessage } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { shownStart } from '../../../core/model/observed/next-start';
 import { EngineMonitor } from '../../../core/monitor/engine-monitor';
-import type { TopologySource } from '../../../core/monitor/topology-source';
+import type { TopologySource } from '../../../core/monitor/roles';
 import { ClientAccessWatch } from '../../../diagnosis/client-access/client-access-watch';
 import { runningDrills } from '../../../drills/drill/running-drills';
 import { ProgramList } from '../../../drills/programs/connected-programs';

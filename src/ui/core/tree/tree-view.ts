@@ -3,7 +3,7 @@ import { errorMessage, Failure } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { EngineMonitor } from '../../../core/monitor/engine-monitor';
 import type { EngineSessions } from '../../../core/monitor/engine-sessions';
-import type { TopologySource } from '../../../core/monitor/topology-source';
+import type { TopologySource } from '../../../core/monitor/roles';
 import { t } from '../localize';
 import { RowKeeper } from './row-keeper';
 import { rowIdOf } from './row-loader';

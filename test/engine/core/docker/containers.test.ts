@@ -71,7 +71,7 @@ test('a container from a copy of a node is no node', { tags: ['docker'] }, async
 });
 
 test('a container may have at most so many processes, where the engine can see to it', async () => {
-  const id = await lab.container('few', ['exit 0'], { limits: { pids: 256 } });
+  const id = await lab.container('few', ['exit 0'], { limits: { PidsLimit: 256 } });
   await startContainer(lab.engine, id);
   await expect.poll(async () => (await rowOf(id)).facts.state).toBe('exited');
   await removeContainer(lab.engine, id);

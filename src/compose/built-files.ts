@@ -6,10 +6,10 @@ import { type Text, text } from '../core/model/text';
 import { baseName } from '../core/startup/container';
 import { inContainer, mountAt } from './read/container-files';
 import { imageInFiles } from './read/dockerfile';
-import type { Machine, Service } from './read/project';
+import type { Machine, Service } from './read/model';
 import type { Member, Setup } from './setup';
 
-const slashed = (path: string): string => path.replaceAll('\\', '/');
+export const slashed = (path: string): string => path.replaceAll('\\', '/');
 
 /** What the Dockerfile copies from its context: paths on the machine, each with its place in the image. */
 function copiesOf(service: Service, machine: Machine): { from: string; to: string; isIntoFolder: boolean }[] {

@@ -1,6 +1,6 @@
 import type { Text } from '../core/model/text';
 import type { Span, Traced } from '../core/startup/traced';
-import type { Service, ServicePort } from './read/project';
+import type { Service, ServicePort } from './read/model';
 import type { Plain } from './read/yaml-tree';
 
 /** A password, with the ways in which the user's files can refer to it. It is never shown. */

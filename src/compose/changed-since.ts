@@ -3,7 +3,7 @@
 import { plainWord, spansOf } from '../core/startup/traced';
 import type { Change } from './change';
 import type { Problem } from './checks/check-context';
-import type { Service } from './read/project';
+import type { Service } from './read/model';
 import {
   assignmentIn,
   readServiceStart,

@@ -33,7 +33,7 @@ export const canBePatched = ({ changes }: Problem): boolean =>
 export interface Treatment {
   readonly checked: (draft: Draft) => StartCheck;
   /** False for the problems that are to be left alone. */
-  readonly isWanted: (problem: Problem) => boolean;
+  readonly mayCure: (problem: Problem) => boolean;
   /** Why the files must not become a draft. */
   readonly objection?: (draft: Draft) => Text | undefined;
   /** Whether the problems of one rule are first tried at once, which spares a check for each. */
@@ -46,7 +46,7 @@ export function cure(
   editor: Editor,
   original: Draft,
   before: StartCheck,
-  { checked, isWanted, objection, inBatches, stopsAtFirst }: Treatment,
+  { checked, mayCure, objection, inBatches, stopsAtFirst }: Treatment,
 ): Cured {
   let draft = original;
   let check = before;
@@ -63,7 +63,7 @@ export function cure(
     check = after;
   };
   for (let step = 0; step < MAX_STEPS; step++) {
-    const wanted = check.problems.filter((one) => canBePatched(one) && isWanted(one));
+    const wanted = check.problems.filter((one) => canBePatched(one) && mayCure(one));
     const next = wanted.find((one) => !tried.has(attemptOf(one)));
     if (!next) break;
     const planned = wanted.flatMap(({ changes }) => changes);

@@ -5,7 +5,7 @@ import { type Change, plainValue, type Value } from './change';
 import { writableFilePath } from './edit/edit-candidates';
 import { imageVariablesFor } from './edit/image-variables';
 import { inFlow, nested } from './edit/yaml-edit';
-import type { Service } from './read/project';
+import type { Service } from './read/model';
 import { type ServerStart, settingOf } from './read/service-start';
 import type { Plain } from './read/yaml-tree';
 import { isSame, type Member, memberOf, membersBy, type Setup } from './setup';

@@ -10,7 +10,7 @@ import type { Problem } from './checks/check-context';
 import { describeChange } from './describe-change';
 import { type Draft, stepsFor } from './edit/apply-changes';
 import { shownDiff } from './edit/shown-diff';
-import type { Machine } from './read/project';
+import type { Machine } from './read/model';
 import { memberOf, type Setup } from './setup';
 
 /** What is known about the user's files, besides their content. */

@@ -3,7 +3,7 @@
 import { getOrCreate, oncePer } from '../core/model/util/cache';
 import type { Span } from '../core/startup/traced';
 import { lineEnd, lineStart } from './edit/text-edit';
-import type { Service } from './read/project';
+import type { Service } from './read/model';
 import type { LintRule } from './rules';
 import type { Member, Setup } from './setup';
 

@@ -10,10 +10,10 @@ import { mountAt } from '../core/model/config/data-files';
 import { isAnonymous } from '../core/model/config/file-in-volume';
 import { isBelow } from '../core/model/observed/evidence';
 import type { DataKeeping, NextStep, Patch } from '../core/model/observed/next-start';
-import { volumeOfFile } from './built-files';
+import { slashed, volumeOfFile } from './built-files';
 import { dataFolder, keepsFile } from './checks/check-context';
 import { changedKeys, differingKeys } from './read/compare-readings';
-import type { Project, Service } from './read/project';
+import type { Project, Service } from './read/model';
 import { isServer, type Member, type ProjectContainer, type Setup } from './setup';
 
 /** What is known about a project besides its files. */
@@ -304,7 +304,6 @@ class StepPlanner {
 
   /** The services that have a patched file in their image. */
   #built(): string[] {
-    const slashed = (path: string) => path.replaceAll('\\', '/');
     const isIn = (file: string, folder: string) => isBelow(slashed(file), slashed(folder));
     const copiesFile = ({ build, mounts }: Service) =>
       this.otherFiles.some(

@@ -45,7 +45,7 @@ export function planNextStart(
   const skipped = new Set(check.problems.filter((one) => !problems.includes(one)).map(keyOf));
   const cured =
     mayPatch && edited === undefined
-      ? cure(editor, original, check, { checked, isWanted: (one) => !skipped.has(keyOf(one)) })
+      ? cure(editor, original, check, { checked, mayCure: (one) => !skipped.has(keyOf(one)) })
       : undefined;
   const variables = [...new Set(found.flatMap((one) => (one?.kind === 'shell' ? one.variable : [])))];
   const patched = cured?.draft ?? original;

@@ -44,7 +44,7 @@ export function serversAtStake(
 const mayHaveData = (member: Member): boolean =>
   isServer(member) ? !member.start.isSentinel : member.start.kind !== 'creator' && isRedis(member);
 
-const mayReplicate = (member: Member): boolean =>
+export const mayReplicate = (member: Member): boolean =>
   !isServer(member) || settingOf(member.start, 'replicaof') !== undefined;
 
 /** Compose may restart or replace a container along with one on which it depends. */

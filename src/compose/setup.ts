@@ -1,12 +1,17 @@
 /** A topology's Compose projects, with what each service would start. */
+
 import type { NodeSnapshot } from '../core/model/snapshot';
+import { type Text, text } from '../core/model/text';
 import { getOrCreate, oncePer } from '../core/model/util/cache';
 import { groupBy } from '../core/model/util/group-by';
+import type { Directive } from '../core/startup/directives';
 import type { ImageDefaults } from '../core/startup/images';
+import { mountAt } from './read/container-files';
 import { imageInFiles } from './read/dockerfile';
-import { type Machine, type Project, type ProjectLabels, readProject, type Service } from './read/project';
-import { readServiceStart, type ServerStart, type ServiceStart } from './read/service-start';
-import { unlessUndecided } from './read/undecided-start';
+import { hasGap } from './read/interpolate';
+import type { Machine, Project, ProjectLabels, Service } from './read/model';
+import { readProject } from './read/project';
+import { readServiceStart, type ServerStart, type ServiceStart, settingName } from './read/service-start';
 
 /** A container of one of the projects, as the engine describes it. */
 export interface ProjectContainer {
@@ -107,7 +112,6 @@ export const masterNames = ({ monitors, answer }: NodeSnapshot): readonly string
     ? (monitors ?? [])
     : answer.views.map((view) => view.masterName);
 
-/** The member of a service in a setup that was read again. */
 /** Looks members up by keys, in the order of the files. Searching them all for each service would take quadratic time. */
 export function membersBy(
   keysOf: (member: Member, setup: Setup) => readonly string[],
@@ -123,7 +127,62 @@ export function membersBy(
 
 const membersNamed = membersBy(({ service }) => [service.name]);
 
+/** The member of a service in a setup that was read again. */
 export const memberOf = (
   setup: Setup,
   { project, name }: Pick<Service, 'project' | 'name'>,
 ): Member | undefined => membersNamed(setup, name).find(({ service }) => service.project === project);
+
+/** Keys that decide what runs, or whom it can reach. */
+const DECIDING_KEYS = [
+  'build',
+  'environment',
+  'secrets',
+  'working_dir',
+  'network_mode',
+  'extra_hosts',
+  'links',
+];
+
+/** Settings that the checks take at face value. They know that hosts, passwords and the quorum may be unknown. */
+const DECIDING_SETTING =
+  /^(?:(?:tls-|cluster-|cluster-announce-bus-)?port|bind|protected-mode|cluster-bus-port-protected-mode|cluster-enabled|tls-cluster|daemonize|dir|logfile|appendonly|save|replica-priority|sentinel resolve-hostnames)$/;
+
+const DECIDING_VARIABLE =
+  /^ALLOW_EMPTY_PASSWORD$|^(?:REDIS|VALKEY)_(?:NODES|CLUSTER_(?:CREATOR|REPLICAS)|\w+_FILE)$/;
+
+function isDeciding(directive: Directive): boolean {
+  const { words } = directive;
+  const at = words.findIndex(({ chars }) => chars.some(({ isUnknown, unset }) => isUnknown && unset));
+  if (at < 0) return false;
+  const name = settingName(directive);
+  // After the last value, a variable may hold further options.
+  const isSurplus =
+    name.startsWith('sentinel ') && !/^sentinel (?:monitor|known-)/.test(name) && words.length > 4;
+  return hasGap(name) || isSurplus || DECIDING_SETTING.test(name);
+}
+
+function dependsOnVariable({ unsetVariables, mounts, image }: Service, start: ServiceStart): boolean {
+  if (unsetVariables.length === 0) return false;
+  if (start.kind === 'script') return hasGap(image) && !/^[^?]+:/.test(image);
+  const isUsedIn = (test: (key: string) => boolean): boolean =>
+    unsetVariables.some(({ usedIn }) => test(usedIn));
+  if (isUsedIn((key) => DECIDING_KEYS.includes(key)) || mounts.some(({ target }) => hasGap(target)))
+    return true;
+  if (start.kind === 'unreadable') return hasGap(mountAt({ mounts }, start.path)?.source);
+  if (start.kind === 'creator') return false;
+  // Bitnami's scripts look for a configuration file in some folders.
+  const mayFindFile = mounts.some(({ source, target }) => hasGap(source) && !target.endsWith('/data'));
+  const isByImage =
+    start.variables !== undefined && (mayFindFile || isUsedIn((key) => DECIDING_VARIABLE.test(key)));
+  return isByImage || start.directives.some(isDeciding);
+}
+
+/** A start that depends on more than the values of its settings is not read while a variable is missing. */
+function unlessUndecided(service: Service, start: ServiceStart): ServiceStart {
+  const { missingEnvFile, failure, span } = service;
+  const unread = (why: Text): ServiceStart => ({ kind: 'script', why, span });
+  if (failure) return unread(text('its definition cannot be read'));
+  if (missingEnvFile) return unread(text('its env file is missing'));
+  return dependsOnVariable(service, start) ? unread(text('a variable is not set')) : start;
+}

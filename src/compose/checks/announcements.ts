@@ -2,9 +2,11 @@
  * The addresses that nodes hand to sentinels, to each other and to clients. Clients outside Docker need the machine's own
  * address and the published ports there, so such a value is corrected, but never removed.
  */
+
 import { isAddress, isLocalhost } from '../../core/model/addresses/addresses';
 import { isInSubnet } from '../../core/model/addresses/subnets';
 import { type Text, text } from '../../core/model/text';
+import { only } from '../../core/model/util/group-by';
 import { isKnown } from '../../core/startup/traced';
 import type { Change } from '../change';
 import { type Setting, settingOf } from '../read/service-start';
@@ -127,7 +129,7 @@ export function wrongHostProblem(context: CheckContext, use: AddressUse): Proble
       isInSubnet(host, subnet) &&
       !gateways.includes(address),
   );
-  const successor = successors.length === 1 ? successors[0]?.address : undefined;
+  const successor = only(successors)?.address;
   const { label, span } = definitionOf(written, name);
   const others = written.values.slice(1).map(({ value }) => value);
   return {
@@ -241,12 +243,12 @@ function unknownToSentinels(
   const announced = Number(port?.text) || portOf(member);
   const host = use ? hostOf(use) : '';
   const destination = use && reach(context, viewer, host, announced);
-  const isRight = destination
+  const leadsToIt = destination
     ? destination.member?.service === member.service && destination.kind !== 'assigned'
     : announced === portOf(member);
   const isEvident =
     !destination || destination.member !== undefined || isLocalhost(host) || isInTrouble(context, member);
-  if (isRight || !isEvident || destination?.kind === 'unknown') return undefined;
+  if (leadsToIt || !isEvident || destination?.kind === 'unknown') return undefined;
   const isUncertain = destination !== undefined && !isDecidedByFiles(context, viewer, host);
   const removal = [`${prefix}-ip`, `${prefix}-port`]
     .filter((name) => settingOf(member.start, name))

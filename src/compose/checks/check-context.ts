@@ -1,4 +1,5 @@
 /** What the checks of the next start look at: the files, and the servers if there are any. */
+
 import { mountAt as presentMountAt } from '../../core/model/config/data-files';
 import { hasAllKeysOf, shareHistory } from '../../core/model/copies/compare-replies';
 import { atLeast, versionOf } from '../../core/model/images/server-version';
@@ -9,7 +10,7 @@ import type { Finding } from '../../core/model/rules/rule';
 import type { RuleId } from '../../core/model/rules/rule-id';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
-import { keysOf, masterOf, rightfulMaster } from '../../core/model/topology';
+import { keysOf, masterOf, observedRole, rightfulMaster } from '../../core/model/topology';
 import { type Span, spansOf, type Word } from '../../core/startup/traced';
 import type { Change, Secret, Value } from '../change';
 import { containerPath, isKept, mountAt } from '../read/container-files';
@@ -255,6 +256,12 @@ export const isScaled = ({ service, container }: Member, { members }: Setup): bo
     ? members.some((one) => one.service === service && one.container !== container)
     : service.scale > 1;
 
+export const isAnswering = ({ node }: Member): boolean =>
+  node?.answer.kind === 'data' || node?.answer.kind === 'sentinel';
+
+export const isMasterWithKeys = ({ node }: Member): boolean =>
+  node !== undefined && observedRole(node) === 'master' && keysOf(node) > 0;
+
 export const nameOf = ({ service }: Member): string => service.name;
 
 export const namesOf = (members: readonly Member[]): string => [...new Set(members.map(nameOf))].join(', ');
@@ -279,6 +286,16 @@ export const changeSetting = ({ service }: Member, name: string, values?: readon
   service,
   name,
   values,
+});
+
+/** Replaces text in a file. That may change all that the service starts. */
+export const rewrite = ({ service }: Member, span: Span, text: string, said: Text): Change => ({
+  kind: 'rewrite',
+  service,
+  span,
+  text,
+  said,
+  replacesStart: true,
 });
 
 export const dataFolder = (member: ServerMember): string =>

@@ -16,6 +16,7 @@ import {
   CheckContext,
   dataFolder,
   type Group,
+  isMasterWithKeys,
   keepsData,
   keyOf,
   type LiveState,
@@ -100,14 +101,6 @@ function unreadPlainServer(setup: Setup, live: LiveState): Text[] {
   return unreadNodes(new CheckContext(setup, live, { shape: 'none', members, helpers: [] }), new Map(), []);
 }
 
-/** Running servers have their ports, networks and permissions already, so these checks are for files alone. */
-const CHECKS_OF_FILES: Readonly<
-  Record<'service' | 'topology', readonly ((context: CheckContext) => Problem[])[]>
-> = {
-  service: [addressConflicts, undefinedReferences, sharedKeys],
-  topology: [hostAliasProblems, permissionProblems],
-};
-
 function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, 'ignored' | 'groups'> {
   const { live } = context;
   const isCluster = context.shape === 'cluster';
@@ -127,13 +120,14 @@ function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, '
         ],
       }
     : clusterOutlook(context, addressing);
-  const ofFiles = (level: keyof typeof CHECKS_OF_FILES): Problem[] =>
-    context.isLive ? [] : CHECKS_OF_FILES[level].flatMap((check) => check(context));
+  // Running servers have their ports, networks and permissions already, so some checks are for files alone.
+  const ofFiles = (...checks: ((context: CheckContext) => Problem[])[]): Problem[] =>
+    context.isLive ? [] : checks.flatMap((check) => check(context));
   const faults = [
     ...invisibleCharacters(context),
     ...startFaults(context),
     ...invalidSettings(context),
-    ...ofFiles('service'),
+    ...ofFiles(addressConflicts, undefinedReferences, sharedKeys),
   ];
   const ofTopology = (): Problem[] => [
     ...shape.problems,
@@ -142,7 +136,7 @@ function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, '
     ...settingProblems(context),
     ...exposureProblems(context),
     ...definitionProblems(context, addressing),
-    ...ofFiles('topology'),
+    ...ofFiles(hostAliasProblems, permissionProblems),
   ];
   const found = [...faults, ...(context.shape === 'none' ? [] : ofTopology())];
   const problems = withoutGuesses(
@@ -179,9 +173,6 @@ function roleOutlook({ links, wouldBe }: Roles): Text[] {
   ];
 }
 
-const masterWithKeys = ({ node }: Member): boolean =>
-  node !== undefined && observedRole(node) === 'master' && keysOf(node) > 0;
-
 function dataKeepingOf(
   member: Member,
   context: CheckContext,
@@ -214,7 +205,7 @@ function keptBy(member: Member, context: CheckContext): DataKeeping['keptBy'] {
 /** A replica gets its data again from its master. */
 const aofProblems = ({ data }: CheckContext): Problem[] =>
   data
-    .filter((member) => masterWithKeys(member) && lacksAof(member))
+    .filter((member) => isMasterWithKeys(member) && lacksAof(member))
     .map((member) => ({
       rule: 'data-loss',
       setting: 'appendonly',

@@ -3,7 +3,7 @@
 import { isBoundLocally } from '../../core/model/addresses/addresses';
 import { versionInTag } from '../../core/model/images/version-in-tag';
 import { type Text, text } from '../../core/model/text';
-import { keysOf, observedRole, selfPeer } from '../../core/model/topology';
+import { selfPeer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { groupBy } from '../../core/model/util/group-by';
 import { imageNamed } from '../../core/startup/images';
@@ -17,6 +17,7 @@ import {
   type CheckContext,
   changeSetting,
   dataFolder,
+  isMasterWithKeys,
   keepsData,
   keepsFile,
   nameOf,
@@ -46,13 +47,15 @@ export function clusterOutlook(
     ...creation.problems,
   ];
   if (!isSaved) return { outlook: problems.length === 0 ? creation.outlook : [], problems };
+  const startsEmpty = (one: ServerMember): boolean =>
+    isMasterWithKeys(one) && !keepsData(one) && context.data.some(keepsData);
   return {
     outlook: [text('{0} would rejoin the cluster that is saved in nodes.conf.', namesOf(remembering))],
     problems: [
       ...problems,
       ...remembering.flatMap((one) => addressProblem(context, addressing, one)),
       ...forgetting.map(forgetful),
-      ...remembering.flatMap(emptyMaster(context)),
+      ...remembering.filter(startsEmpty).map(emptyMaster),
     ],
   };
 }
@@ -177,26 +180,15 @@ const forgetful = (member: ServerMember): Problem => ({
   isUncertain: member.node === undefined,
   what: (names) => text('{0} would start as a new node, which is not part of the cluster', names),
   member,
-  losesData: member.node !== undefined && observedRole(member.node) === 'master' && keysOf(member.node) > 0,
+  losesData: isMasterWithKeys(member),
   changes: [],
   advice: text('Mount a volume at {0}.', dataFolder(member)),
 });
 
-const emptyMaster =
-  (context: CheckContext) =>
-  (member: ServerMember): Problem[] =>
-    member.node &&
-    observedRole(member.node) === 'master' &&
-    keysOf(member.node) > 0 &&
-    !keepsData(member) &&
-    context.data.some(keepsData)
-      ? [
-          {
-            rule: 'data-loss',
-            what: (names) => text('{0} would start as master without any keys', names),
-            member,
-            losesData: true,
-            changes: [],
-          },
-        ]
-      : [];
+const emptyMaster = (member: ServerMember): Problem => ({
+  rule: 'data-loss',
+  what: (names) => text('{0} would start as master without any keys', names),
+  member,
+  losesData: true,
+  changes: [],
+});

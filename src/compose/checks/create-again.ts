@@ -6,7 +6,7 @@ import type { Change } from '../change';
 import { forShell } from '../edit/edit-candidates';
 import { atEnd } from '../edit/text-edit';
 import { hasCluster } from './add-creator';
-import { type CheckContext, namesOf, type Problem } from './check-context';
+import { type CheckContext, namesOf, type Problem, rewrite } from './check-context';
 import { addressIn, type Creator, isInScript, nodeWords, spanOfCommand, WITH_VALUE } from './create-command';
 
 /** A failure at a later start does no harm, unless something waits for its success or it is restarted without end. */
@@ -69,7 +69,7 @@ function acceptExistingCluster({ setup }: CheckContext, member: Creator): Change
     if (written.some((one) => /['\\]/.test(one))) return [];
     const added = ` || ${clusterTest((word) => written[options.indexOf(word)] ?? '')}`;
     const said = text('let the command succeed if the cluster exists');
-    return [{ kind: 'rewrite', service, span: atEnd(last), text: added, said, replacesStart: true }];
+    return [rewrite(member, atEnd(last), added, said)];
   }
   if (service.entrypoint && service.command) return [];
   const spell = (word: Word) => forShell(word, read);

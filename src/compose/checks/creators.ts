@@ -1,14 +1,13 @@
 /** Whether the service that runs `redis-cli --cluster create` would succeed, at the first start and at later ones. */
 
 import { type Text, text } from '../../core/model/text';
-import { imageNamed } from '../../core/startup/images';
+import { imageNamed, variableName } from '../../core/startup/images';
 import type { Launch } from '../../core/startup/read-start';
-import { isKnown, spansOf, type Word } from '../../core/startup/traced';
+import { isKnown, spanOf, spansOf, type Word } from '../../core/startup/traced';
 import { hasGap } from '../read/interpolate';
 import { isServer, type Member, type ServerMember } from '../setup';
 import { missingCreator, passwordOf, RETRIES } from './add-creator';
 import type { Addressing } from './addressing';
-import { bitnamiCreation, createsByVariables } from './bitnami-creator';
 import { type CheckContext, nameOf, namesOf, type Problem, settingText } from './check-context';
 import { secondStart } from './create-again';
 import {
@@ -95,7 +94,6 @@ function failedScript(member: Member): Problem[] {
   return [
     {
       rule: 'cluster-create-failed',
-      isUncertain: true,
       what: (names) =>
         text(
           '{0} has failed with exit code {1}, so a cluster that is formed in another way lasts only until “down”',
@@ -310,7 +308,6 @@ function earlyStart(
   if (service.meaning.has('restart') && service.meaning.get('restart') !== '"no"') return [];
   const common = {
     rule: 'cluster-create-early',
-    isUncertain: true,
     member,
     span: spanOfCommand(member),
     causes: CAUSES,
@@ -334,4 +331,60 @@ function earlyStart(
       changes: [{ kind: 'key', service, path: ['depends_on'], value: context.data.map(nameOf) }],
     },
   ];
+}
+
+/** One node of Bitnami's cluster image creates the cluster from its variables (run.sh, librediscluster.sh). */
+const createsByVariables = ({ start }: ServerMember): boolean =>
+  /^(yes|true|1)$/i.test(start.variables?.value('CLUSTER_CREATOR') ?? '');
+
+function bitnamiCreation(context: CheckContext, member: ServerMember): Problem[] {
+  const {
+    service,
+    start: { variables },
+  } = member;
+  if (!variables) return [];
+  const named = (name: string): string => variableName(variables.image, name);
+  const nodes = variables
+    .value('NODES')
+    .split(/[\s,;]+/)
+    .filter(Boolean);
+  const span = spanOf(variables.chars('NODES'));
+  const problems = nodes.flatMap((node): Problem[] => {
+    const [host = '', port = portOf(member)] = node.split(':');
+    if (reach(context, member, host, Number(port)).kind !== 'nowhere') return [];
+    return [
+      {
+        rule: 'cluster-create-nodes',
+        isUncertain: !isDecidedByFiles(context, member, host),
+        what: (names) => text('{0} would not find all nodes at the addresses that it is given', names),
+        member,
+        span,
+        changes: [],
+        advice: text('In {0}, name each service, with its port if that is another one.', named('NODES')),
+        causes: CAUSES,
+      },
+    ];
+  });
+  const replicas = Number(variables.value('CLUSTER_REPLICAS') || 1);
+  const tooFew = tooFewNodes(member, nodes.length, replicas, (value) => [
+    { kind: 'variable', service, name: named('CLUSTER_REPLICAS'), value },
+  ]);
+  if (tooFew) problems.push({ ...tooFew, span: spanOf(variables.chars('CLUSTER_REPLICAS')) ?? span });
+  const password = passwordOf(context);
+  if (
+    password &&
+    isKnown(password) &&
+    !['REDISCLI_AUTH', 'VALKEYCLI_AUTH'].some((name) => service.environment.has(name))
+  )
+    problems.push({
+      rule: 'cluster-create-login',
+      // Not all versions of the scripts were tried.
+      isUncertain: true,
+      what: (names) => text('{0} would be unable to log in to {1}', names, namesOf(context.data)),
+      member,
+      span: spanOf(variables.chars('CLUSTER_CREATOR')),
+      changes: [{ kind: 'variable', service, name: 'REDISCLI_AUTH', value: context.secretFor(password) }],
+      causes: CAUSES,
+    });
+  return problems;
 }

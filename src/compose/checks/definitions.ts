@@ -5,7 +5,7 @@ import { GLOBAL_SENTINEL_SETTINGS } from '../../core/model/parse/sentinel';
 import { text } from '../../core/model/text';
 import { keysOf } from '../../core/model/topology';
 import { isKnown, type Span, spanOf } from '../../core/startup/traced';
-import type { Service } from '../read/project';
+import type { Service } from '../read/model';
 import { directivesNamed, settingName, settingOf } from '../read/service-start';
 import type { ServerMember } from '../setup';
 import type { Addressing } from './addressing';
@@ -153,7 +153,6 @@ const rememberedNodes: Check = (member, context, addressing) => {
       : undefined;
   return {
     rule: 'sentinel-known-nodes',
-    isUncertain: true,
     what: (all) =>
       text('{0} would look for replicas and sentinels at addresses that they may no longer have', all),
     member,

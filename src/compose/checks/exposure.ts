@@ -4,7 +4,7 @@ import { isBoundLocally } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
 import { isKnown } from '../../core/startup/traced';
 import type { Change } from '../change';
-import type { ServicePort } from '../read/project';
+import type { ServicePort } from '../read/model';
 import { directivesNamed, settingOf } from '../read/service-start';
 import type { ServerMember } from '../setup';
 import { accessOf, type CheckContext, changeSetting, type Problem, settingText } from './check-context';

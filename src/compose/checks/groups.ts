@@ -1,12 +1,11 @@
 /** Which services form a topology. Running servers tell that themselves; files tell it by their links. */
 
 import { groupBy } from '../../core/model/util/group-by';
-import { imageNamed } from '../../core/startup/images';
+import { imageNamed, isReplicaMode } from '../../core/startup/images';
 import { textOf } from '../../core/startup/traced';
 import { isServer, type Member, type ServerMember, type Setup } from '../setup';
 import { CheckContext, type Group, type LiveState, settingText } from './check-context';
 import { addressIn, isCreator, nodeWords } from './create-command';
-import { masterInVariables, namesMaster, namesReplica, replicaVariable } from './intentions';
 import { linksIn, type WrittenLink } from './links';
 import { areApart, portsOf, reach, serviceAt } from './reach';
 
@@ -204,4 +203,26 @@ function targetOf(
     candidates.filter((one) => portsOf(one).includes(port)),
   ];
   return choices.find(({ length }) => length === 1)?.[0];
+}
+
+/** A name only hints at the role that a service is meant to have. No error rests on one. */
+export const namesReplica = ({ service }: Member): boolean =>
+  /slave|replica|follower|secondary/i.test(service.name);
+
+export const namesMaster = (member: Member): boolean =>
+  /master|primary|leader|main/i.test(member.service.name) && !namesReplica(member);
+
+/** The variable of Bitnami's images by which a service is told to be a replica, if its own image ignores that. */
+export function replicaVariable(member: Member): string | undefined {
+  if (!isServer(member) || !member.start.command) return undefined;
+  return ['REDIS_REPLICATION_MODE', 'VALKEY_REPLICATION_MODE'].find((name) =>
+    isReplicaMode(textOf(member.service.environment.get(name) ?? [])),
+  );
+}
+
+/** The master's host in the variables of Bitnami's images. */
+function masterInVariables({ service }: Member): string | undefined {
+  const chars =
+    service.environment.get('REDIS_MASTER_HOST') ?? service.environment.get('VALKEY_PRIMARY_HOST');
+  return chars && textOf(chars);
 }

@@ -40,7 +40,6 @@ export function hostAliasProblems(context: CheckContext): Problem[] {
       .filter((one) => usesOf(one).length > 0)
       .map((member) => ({
         rule: 'host-alias',
-        isUncertain: true,
         what: (names) =>
           text(
             '{0} would reach {1} through {2} only on Docker Desktop, because its port is published on 127.0.0.1',
@@ -57,7 +56,6 @@ export function hostAliasProblems(context: CheckContext): Problem[] {
     .filter(({ service }) => networkOwner(context, service) === service && !service.extraHosts.has(host))
     .map((member) => ({
       rule: 'host-alias',
-      isUncertain: true,
       what: (names) => text('{0} would find {1} only on Docker Desktop, not on Linux', names, host),
       member,
       span: (usesOf(member)[0] ?? first)?.outer,

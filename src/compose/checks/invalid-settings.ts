@@ -1,4 +1,5 @@
 /** Settings at which a server exits while it reads them. */
+
 import { isAddress, isBoundLocally } from '../../core/model/addresses/addresses';
 import { usualName } from '../../core/model/config/directives';
 import { KNOWN_SETTINGS, type SettingForm } from '../../core/model/config/known-settings';
@@ -11,7 +12,8 @@ import { mayMount } from '../read/container-files';
 import { hasGap } from '../read/interpolate';
 import { type Directive, directivesNamed, settingName, settingOf } from '../read/service-start';
 import type { ServerMember, Setup } from '../setup';
-import { type CheckContext, changeSetting, EXITS, type Problem, settingText } from './check-context';
+import { type CheckContext, changeSetting, EXITS, isAnswering, type Problem, rewrite } from './check-context';
+import { isClusterNode } from './groups';
 import { isOnHost, networkOwner } from './reach';
 import { mayExit, newerSetting, partsOf, unknownSetting, wrongValues } from './setting-forms';
 
@@ -28,8 +30,8 @@ const invalid = (
   member: ServerMember,
   line: Directive | undefined,
   why: Text,
+  advice: Text | undefined,
   changes: readonly Change[] = [],
-  advice?: Text,
 ): Problem => ({
   rule: 'invalid-setting',
   // A line with too few or too many values may have a password where a name belongs.
@@ -44,15 +46,12 @@ const invalid = (
 
 export function invalidSettings(context: CheckContext): Problem[] {
   // A server that runs has accepted its settings.
-  const doubtful = context.nodes.filter(
-    ({ node }) => node?.answer.kind !== 'data' && node?.answer.kind !== 'sentinel',
-  );
+  const doubtful = context.nodes.filter((one) => !isAnswering(one));
   return doubtful.flatMap((member) => [
     ...member.start.directives.flatMap((line) =>
       line.words.every(isKnown) ? (invalidLine(member, line, context.setup) ?? []) : [],
     ),
-    ...(wrongMode(member) ?? []),
-    ...(foreignAddress(context, member) ?? []),
+    ...[wrongMode(member), foreignAddress(context, member)].filter((one) => one !== undefined),
   ]);
 }
 
@@ -82,14 +81,12 @@ function trailingComment(
   const kept = words[at - 1]?.outer;
   const last = words.at(-1)?.outer;
   const whole = first && last && { ...first, end: last.end };
-  if (!whole || !kept || !standsAlone(whole, read)) return invalid(member, line, why, [], advice);
+  if (!whole || !kept || !standsAlone(whole, read)) return invalid(member, line, why, advice);
   const content = read(whole.file);
   const lines = [content.slice(kept.end, whole.end).trim(), content.slice(whole.start, kept.end)];
   const moved = lines.join(lineBreakOf(content) + indentAt(content, whole.start));
   const said = text('move the comment above “{0}”', spelled);
-  return invalid(member, line, why, [
-    { kind: 'rewrite', service: member.service, span: whole, text: moved, said, replacesStart: true },
-  ]);
+  return invalid(member, line, why, undefined, [rewrite(member, whole, moved, said)]);
 }
 
 /** The settings that take addresses or numbers although the table does not say so. */
@@ -115,7 +112,7 @@ function unexpanded(member: ServerMember, line: Directive, spelled: string): Pro
   const advice = text('The server expands no variables. Write the value, or pass it as an argument.');
   // A server starts with any text as an address to announce, for instance, and fails only later.
   return {
-    ...invalid(member, line, why, [], advice),
+    ...invalid(member, line, why, advice),
     what: (names) => text('{0} would not work, because {1}', names, why),
   };
 }
@@ -147,7 +144,7 @@ function invalidLine(member: ServerMember, line: Directive, setup: Setup): Probl
   const wrong = wrongValues(member, line);
   if (wrong) {
     const { why, advice, tableEnd } = wrong;
-    const problem = invalid(member, line, why, [], advice);
+    const problem = invalid(member, line, why, advice);
     return tableEnd
       ? { ...problem, isUncertain: true, what: (names) => mayExit(names, why, tableEnd) }
       : problem;
@@ -159,7 +156,6 @@ function invalidLine(member: ServerMember, line: Directive, setup: Setup): Probl
       member,
       line,
       text('“{0}” needs version {1} or later', spelled, `${major}.${minor}`),
-      [],
       text('Use a newer image.'),
     );
   const monitors = name === 'sentinel monitor' ? directivesNamed(member.start, `${name} ${values[0]}`) : [];
@@ -168,7 +164,6 @@ function invalidLine(member: ServerMember, line: Directive, setup: Setup): Probl
       member,
       line,
       text('it monitors two masters of one name'),
-      [],
       text('Remove one of the lines.'),
     );
   if (!member.start.withoutFolder.includes(line)) return newerSetting(member, line);
@@ -176,7 +171,7 @@ function invalidLine(member: ServerMember, line: Directive, setup: Setup): Probl
   const value = name === 'dir' ? folderForData(member) : '';
   const changes = value === undefined ? [] : [changeSetting(member, settingName(line), [value])];
   return {
-    ...invalid(member, line, why, changes, text('Mount a volume there.')),
+    ...invalid(member, line, why, text('Mount a volume there.'), changes),
     risk: name === 'dir' ? text('It also changes where the server keeps its data.') : undefined,
   };
 }
@@ -188,45 +183,36 @@ function folderForData({ service }: ServerMember): string | undefined {
   return volumes.length === 1 ? volumes[0]?.target : undefined;
 }
 
-function wrongMode(member: ServerMember): Problem[] | undefined {
+function wrongMode(member: ServerMember): Problem | undefined {
   const { start } = member;
   const forSentinel = start.directives.find(({ words }) => words[0]?.value.toLowerCase() === 'sentinel');
   if (!start.isSentinel && forSentinel)
-    return [
-      invalid(
-        member,
-        forSentinel,
-        text('only a sentinel takes “sentinel” settings'),
-        [],
-        text('Start it with “--sentinel”.'),
-      ),
-    ];
+    return invalid(
+      member,
+      forSentinel,
+      text('only a sentinel takes “sentinel” settings'),
+      text('Start it with “--sentinel”.'),
+    );
   if (start.isSentinel && start.command && !start.file)
-    return [
-      invalid(
-        member,
-        forSentinel,
-        text('a sentinel needs a configuration file'),
-        [],
-        text('Make the file the first argument of {0}.', start.command[0]?.value ?? ''),
-      ),
-    ];
+    return invalid(
+      member,
+      forSentinel,
+      text('a sentinel needs a configuration file'),
+      text('Make the file the first argument of {0}.', start.command[0]?.value ?? ''),
+    );
   const link = settingOf(start, 'replicaof');
-  if (link && settingText(member, 'cluster-enabled')?.toLowerCase() === 'yes')
-    return [
-      invalid(
-        member,
-        link,
-        text('a cluster node takes no “replicaof”'),
-        [],
-        text('Remove one of “replicaof” and “cluster-enabled”.'),
-      ),
-    ];
+  if (link && isClusterNode(member))
+    return invalid(
+      member,
+      link,
+      text('a cluster node takes no “replicaof”'),
+      text('Remove one of “replicaof” and “cluster-enabled”.'),
+    );
   return undefined;
 }
 
 /** A server can listen only on the addresses of its own container. */
-function foreignAddress(context: CheckContext, member: ServerMember): Problem[] | undefined {
+function foreignAddress(context: CheckContext, member: ServerMember): Problem | undefined {
   const bind = settingOf(member.start, 'bind');
   const { networks } = networkOwner(context, member.service);
   const foreign = bind?.values.find(
@@ -237,17 +223,14 @@ function foreignAddress(context: CheckContext, member: ServerMember): Problem[] 
       !networks.some(({ address }) => address === value || hasGap(address)),
   );
   if (!bind || !foreign || isOnHost(context, member) || networks.length === 0) return undefined;
-  return [
-    {
-      ...invalid(
-        member,
-        bind,
-        text('its container does not have the address {0}', foreign.value),
-        [],
-        text('Use “bind 0.0.0.0” with a password, and limit access by the address in “ports”.'),
-      ),
-      rule: 'bind',
-      isUncertain: networks.some(({ address }) => address === undefined),
-    },
-  ];
+  return {
+    ...invalid(
+      member,
+      bind,
+      text('its container does not have the address {0}', foreign.value),
+      text('Use “bind 0.0.0.0” with a password, and limit access by the address in “ports”.'),
+    ),
+    rule: 'bind',
+    isUncertain: networks.some(({ address }) => address === undefined),
+  };
 }

@@ -19,7 +19,7 @@ import { hasInvisible, nameOfInvisible, type Slip } from '../read/invisible';
 import { layoutSlips } from '../read/yaml-slips';
 import { entriesOf, listOf, valueAt, type YamlNode } from '../read/yaml-tree';
 import type { Member, Setup } from '../setup';
-import { type CheckContext, EXITS, type Problem } from './check-context';
+import { type CheckContext, EXITS, isAnswering, type Problem, rewrite } from './check-context';
 import { commandSlips } from './command-slips';
 import { isRedis } from './groups';
 
@@ -72,9 +72,7 @@ export function invisibleCharacters({ setup, group }: CheckContext): Problem[] {
   const [first] = members;
   const ofProject = first ? problemsOf(first, rejectedSlips(setup), setup, true) : [];
   // A server that runs has accepted its command and its settings.
-  const doubtful = members.filter(
-    ({ node }) => node?.answer.kind !== 'data' && node?.answer.kind !== 'sentinel',
-  );
+  const doubtful = members.filter((one) => !isAnswering(one));
   return [
     ...ofProject,
     ...doubtful.filter(isRedis).flatMap((one) => problemsOf(one, slipsOf(one, setup), setup, false)),
@@ -113,16 +111,7 @@ function problemsOf(
           : text('{0} would not start as written, because of the invisible character {1}', names, name),
       member,
       span: { file, start, end: start + 1 },
-      changes: [
-        {
-          kind: 'rewrite',
-          service: member.service,
-          span: { file, start, end },
-          text: corrected,
-          said,
-          replacesStart: true,
-        },
-      ],
+      changes: [rewrite(member, { file, start, end }, corrected, said)],
       causes: EXITS,
     };
   });

@@ -21,8 +21,7 @@ import {
   settingText,
 } from './check-context';
 import { isOnExternalNetwork } from './exposure';
-import { isClusterNode, isHelper, isRedis } from './groups';
-import { namesMaster, replicaVariable } from './intentions';
+import { isClusterNode, isHelper, isRedis, namesMaster, replicaVariable } from './groups';
 import { isIncomplete, linksIn, type WrittenLink } from './links';
 import { mayFailOver } from './quorum';
 import { isDeadHost, isDecidedByFiles, portOf, serviceAt, sharedNetworks, workingAddresses } from './reach';

@@ -1,4 +1,5 @@
 /** Configuration files and scripts that do not reach the server for which they are meant. */
+
 import { directivesIn, lastOf } from '../../core/model/config/directives';
 import { text } from '../../core/model/text';
 import { baseName } from '../../core/startup/container';
@@ -7,9 +8,9 @@ import type { Span } from '../../core/startup/traced';
 import type { Change } from '../change';
 import { atEnd } from '../edit/text-edit';
 import { mountAt, sourceOf } from '../read/container-files';
-import type { ServiceMount } from '../read/project';
+import type { ServiceMount } from '../read/model';
 import { isServer, type Member, type ServerMember } from '../setup';
-import { type CheckContext, EXITS, type Problem } from './check-context';
+import { type CheckContext, EXITS, type Problem, rewrite } from './check-context';
 
 export function notInContainer(member: Member, path: string, span: Span | undefined): Problem {
   const other = member.service.mounts.find(({ target }) => target.endsWith('.conf'));
@@ -75,11 +76,10 @@ export function missingFile({ setup }: CheckContext, member: Member, path: strin
   };
 }
 
-function remount({ service }: Member, { written }: ServiceMount, path: string): Change[] {
+function remount(member: Member, { written }: ServiceMount, path: string): Change[] {
   const source = path.startsWith('../') ? path : `./${path}`;
   if (!written || /[$:]/.test(source)) return [];
-  const said = text('mount {0} instead', source);
-  return [{ kind: 'rewrite', service, span: written.span, text: source, said, replacesStart: true }];
+  return [rewrite(member, written.span, source, text('mount {0} instead', source))];
 }
 
 interface Unused {
@@ -128,14 +128,7 @@ export function unusedConfig(context: CheckContext, member: ServerMember): Probl
     changes.push({ kind: 'key', service, path: ['command'], value, replacesStart: true });
   } else if (program?.outer && !program.isItem && !unused.isForSentinel && /^[\w./-]+$/.test(target)) {
     const said = text('give the server {0}', target);
-    changes.push({
-      kind: 'rewrite',
-      service,
-      span: atEnd(program.outer),
-      text: ` ${target}`,
-      said,
-      replacesStart: true,
-    });
+    changes.push(rewrite(member, atEnd(program.outer), ` ${target}`, said));
   }
   return {
     rule: 'unused-config',

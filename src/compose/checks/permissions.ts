@@ -11,12 +11,10 @@ import type { ServerMember } from '../setup';
 import { type CheckContext, dataFolder, isScaled, type Problem, settingText } from './check-context';
 
 export const permissionProblems = (context: CheckContext): Problem[] =>
-  context.nodes.flatMap((member) => [
-    ...[member.start.isSentinel ? sentinelFolder(context, member) : bitnamiFolder(context, member)].filter(
-      (one) => one !== undefined,
-    ),
-    ...foreignFolders(context, member),
-  ]);
+  context.nodes.flatMap((member) => {
+    const own = member.start.isSentinel ? sentinelFolder(context, member) : bitnamiFolder(context, member);
+    return [...(own ? [own] : []), ...foreignFolders(context, member)];
+  });
 
 const isRedis8 = (context: CheckContext, member: ServerMember): boolean =>
   imageNamed(member.baseImage)?.product === 'redis' && context.isAtLeast(member, 8, 0);
@@ -86,7 +84,6 @@ function foreignFolders(context: CheckContext, member: ServerMember): Problem[] 
     .map((mount) => ({
       rule: 'file-permissions',
       setting: mount.target,
-      isUncertain: true,
       what: (names) =>
         text(
           '{0} would be unable to write to {1} on Linux, where the image’s user does not own that folder',
@@ -155,7 +152,6 @@ function bitnamiFolder({ setup: { machine } }: CheckContext, member: ServerMembe
   if (machine.isOpenToAll?.(mount.source) !== false) return undefined;
   return {
     rule: 'file-permissions',
-    isUncertain: true,
     what: (names) =>
       text('{0} would exit on Linux, where the image’s user may not write the mounted folder', names),
     member,

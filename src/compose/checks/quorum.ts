@@ -9,8 +9,7 @@ import { settingOf } from '../read/service-start';
 import type { Setup } from '../setup';
 import { isServer, type Member } from '../setup';
 import { type CheckContext, changeSetting, nameOf, namesOf, type Problem } from './check-context';
-import { isRedis } from './groups';
-import { namesReplica } from './intentions';
+import { isRedis, namesReplica } from './groups';
 import { linksIn, type WrittenLink } from './links';
 import { isOnHost } from './reach';
 
@@ -58,7 +57,7 @@ export function quorumProblems(context: CheckContext): Problem[] {
         [...counts.keys()].some((name) => settingOf(one.start, name)),
     ),
   ];
-  if (problems.length === 0 || others.length === 0) return problems;
+  if (others.length === 0) return problems;
   context.unchecked.push(
     text(
       'the quorum of {0} (it is too high, unless {1} adds sentinels)',

@@ -13,7 +13,7 @@ import { nodeAt } from '../../core/model/topology';
 import { oncePer } from '../../core/model/util/cache';
 import { imageNamed } from '../../core/startup/images';
 import { hasGap } from '../read/interpolate';
-import type { Service } from '../read/project';
+import type { Service } from '../read/model';
 import { isServer, type Member, memberOf, membersBy } from '../setup';
 import { type CheckContext, settingText } from './check-context';
 

@@ -9,10 +9,10 @@ import type { StartFault } from '../../core/startup/unknown';
 import type { Change } from '../change';
 import { lineBreakOf, lineStart } from '../edit/text-edit';
 import { mountAt, sourceOf } from '../read/container-files';
-import type { Machine } from '../read/project';
+import type { Machine } from '../read/model';
 import { plainOf, valueAt } from '../read/yaml-tree';
 import { isServer, type Member, type ServerMember } from '../setup';
-import { type CheckContext, EXITS, type Problem } from './check-context';
+import { type CheckContext, EXITS, type Problem, rewrite } from './check-context';
 import { missingFile, notInContainer, unusedConfig } from './mounted-files';
 
 export const startFaults = (context: CheckContext): Problem[] =>
@@ -79,15 +79,7 @@ function faultOf(context: CheckContext, member: Member): Problem | undefined {
 
 /** Notepad and Windows PowerShell write a byte order mark, and the server takes it for a part of the first word. */
 function byteOrderMark({ setup: { machine } }: CheckContext, member: Member, span: Span): Problem {
-  const said = text('remove the byte order mark');
-  const removal: Change = {
-    kind: 'rewrite',
-    service: member.service,
-    span,
-    text: '',
-    said,
-    replacesStart: true,
-  };
+  const removal = rewrite(member, span, '', text('remove the byte order mark'));
   return {
     rule: 'invalid-setting',
     what: (names) =>
@@ -128,18 +120,7 @@ function foldedDocument({ setup }: CheckContext, member: Member, span: Span | un
       text('{0} would not get its here-document, because YAML folds those lines into one', names),
     member,
     span,
-    changes: isFolded
-      ? [
-          {
-            kind: 'rewrite',
-            service: member.service,
-            span: { file: span.file, start, end: start + 1 },
-            text: '|',
-            said,
-            replacesStart: true,
-          },
-        ]
-      : [],
+    changes: isFolded ? [rewrite(member, { file: span.file, start, end: start + 1 }, '|', said)] : [],
     advice: text('Write the script in a block that begins with “|”.'),
     causes: EXITS,
   };
@@ -249,7 +230,7 @@ function notExecutable({ setup: { machine } }: CheckContext, member: Member): Pr
 
 function startWithShell(
   shell: string,
-  { service }: Member,
+  member: Member,
   { outer, isItem }: Word,
   path: string,
   machine: Machine,
@@ -258,7 +239,7 @@ function startWithShell(
   const between = isItem ? itemBefore(machine.read(outer.file) ?? '', outer) : ' ';
   const said = text('start the script with {0}', shell);
   const span = { ...outer, scalar: undefined };
-  return [{ kind: 'rewrite', service, span, text: shell + between + path, said, replacesStart: true }];
+  return [rewrite(member, span, shell + between + path, said)];
 }
 
 /** What separates an item of a list from a new one before it. */
@@ -280,14 +261,13 @@ function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): 
     lines !== '' &&
     !/\\\s/.test(content[start - 1] + lines) &&
     !/#/.test(content.slice(content.lastIndexOf('\n', start - 1), start));
-  const joinLines: Change = {
-    kind: 'rewrite',
-    service: member.service,
-    span: { ...span, scalar: undefined, start, end: start + lines.length },
-    text: lines.replace(/\s*\n\s*/g, ' '),
-    said: text('join the lines of the command'),
-    replacesStart: true,
-  };
+  const whole = { ...span, scalar: undefined, start, end: start + lines.length };
+  const joinLines = rewrite(
+    member,
+    whole,
+    lines.replace(/\s*\n\s*/g, ' '),
+    text('join the lines of the command'),
+  );
   return {
     rule: 'line-break',
     // A server that loses `--maxmemory` to the line break still does its job. One that loses `--replicaof` does not.

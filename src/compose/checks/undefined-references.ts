@@ -2,15 +2,13 @@
 
 import { type Text, text } from '../../core/model/text';
 import { oncePer } from '../../core/model/util/cache';
+import { allServices } from '../read/compare-readings';
 import { hasGap } from '../read/interpolate';
+import type { Project } from '../read/model';
 import { valueAt } from '../read/yaml-tree';
-import type { Setup } from '../setup';
 import type { CheckContext, Problem } from './check-context';
 
-const namesIn = oncePer(
-  ({ services, inactive }: Setup['projects'][number]) =>
-    new Set([...services, ...inactive].map(({ name }) => name)),
-);
+const namesIn = oncePer((project: Project) => new Set(allServices(project).map(({ name }) => name)));
 
 export function undefinedReferences({ setup, group }: CheckContext): Problem[] {
   const [project] = setup.projects;

@@ -3,7 +3,7 @@ import { configWord, shellWord } from '../../core/model/quoting';
 import { type Span, spanOf, spansOf, textOf, type Word } from '../../core/startup/traced';
 import { type Change, plainValue, type Value } from '../change';
 import { mountAt } from '../read/container-files';
-import type { Service, ServicePort } from '../read/project';
+import type { Service, ServicePort } from '../read/model';
 import { type Directive, directivesNamed, type ServerStart, settingOf } from '../read/service-start';
 import { plainOf, valueAt, type YamlList, type YamlMap, type YamlNode } from '../read/yaml-tree';
 import { isServer, type Member, type Setup } from '../setup';

@@ -18,8 +18,8 @@ import {
 import { isCreator, isInScript, replicasOf } from '../checks/create-command';
 import { isClusterNode } from '../checks/groups';
 import { canBePatched } from '../cure';
-import { settingOf } from '../read/service-start';
 import { AS_ROOT, type LintRule, RULES, WATCHES } from '../rules';
+import { mayReplicate } from '../servers-at-stake';
 import { isServer, type Member } from '../setup';
 
 /** The rules whose fix may turn a server that has run as a master into a replica, or give it other files. */
@@ -60,8 +60,6 @@ export function endangeredBy({ rule, member, isUncertain }: Problem, groups: rea
   const isClustered = isServer(member) && isClusterNode(member);
   const isLinked = isUncertain && ['hostname-lookup', 'unstable-address', 'masterauth'].includes(rule);
   if (own.length === 0 || isSentinel(member) || isClustered || isLinked) return [];
-  const mayReplicate = (one: Member): boolean =>
-    !isServer(one) || settingOf(one.start, 'replicaof') !== undefined;
   const related = groups.flatMap((group) =>
     group.members.filter((one) => own.includes(group) || !isServer(one) || !isServer(member)),
   );
@@ -72,21 +70,19 @@ export function endangeredBy({ rule, member, isUncertain }: Problem, groups: rea
   ];
 }
 
-const SAFE_EDITS = {
-  /**
-   * Lets a `redis-cli --cluster create` without replicas succeed. It refuses nodes that have keys or a cluster, and only
-   * gives the others slots. In a script, a login or a success would also reach the commands around it.
-   */
-  plainCreation: ({ member }: Problem): boolean =>
-    isCreator(member) && !isInScript(member) && replicasOf(member.start.launch) === 0,
-};
+/**
+ * Lets a `redis-cli --cluster create` without replicas succeed. It refuses nodes that have keys or a cluster, and only
+ * gives the others slots. In a script, a login or a success would also reach the commands around it.
+ */
+const isPlainCreation = ({ member }: Problem): boolean =>
+  isCreator(member) && !isInScript(member) && replicasOf(member.start.launch) === 0;
 
 /** What a problem's fix may cost, in a line. Undefined if it is safe. */
 export function riskOf(problem: Problem, groups: readonly Group[]): Text | undefined {
   const { rule, changes, isUncertain, risk } = problem;
   const { fix } = RULES[rule];
   if (fix === 'none') throw new Error(`the rule ${rule} has a fix, but its record names no cost`);
-  if (fix.safeFor && !isUncertain && SAFE_EDITS[fix.safeFor](problem)) return undefined;
+  if (fix.safeFor && !isUncertain && isPlainCreation(problem)) return undefined;
   const endangered = endangeredBy(problem, groups);
   const addsKey = (key: string): boolean =>
     changes.some((one) => one.kind === 'key' && one.path.includes(key));

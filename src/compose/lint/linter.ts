@@ -23,7 +23,7 @@ import { maskedText, passwordMask } from '../passwords';
 import { strayServices } from '../read/file-layout';
 import { UnreadableFile } from '../read/limits';
 import { UnknownPath } from '../read/load';
-import type { Machine, Project, ProjectLabels } from '../read/project';
+import type { Machine, Project, ProjectLabels } from '../read/model';
 import type { LintRule } from '../rules';
 import { serversAtStake } from '../servers-at-stake';
 import { type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
@@ -113,7 +113,7 @@ export class Linter {
   ): FixAttempt {
     const cured = cure(new Editor(this.#sources, this.machine.mayWrite), this.#original, this.#check, {
       checked: ({ setup }) => checkFiles(setup, this.#live),
-      isWanted: this.#wantedIn(scope),
+      mayCure: this.#wantedIn(scope),
       inBatches: !stopsAtFirst,
       objection: (draft) =>
         (scope === 'safe' ? this.#changedApplication(draft) : undefined) ?? objection?.(draft),

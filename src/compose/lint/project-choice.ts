@@ -2,7 +2,8 @@ import { basename, dirname } from 'node:path';
 import { textOf } from '../../core/startup/traced';
 import { filesFound, projectName } from '../projects/project-defaults';
 import { Loader } from '../read/load';
-import { type Machine, type ProjectLabels, readProject } from '../read/project';
+import type { Machine, ProjectLabels } from '../read/model';
+import { readProject } from '../read/project';
 
 /** A project as Compose's options select it. All paths are absolute. */
 export interface ProjectChoice {

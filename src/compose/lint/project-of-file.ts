@@ -4,7 +4,8 @@ import { Failure } from '../../core/model/failure';
 import { silentLog } from '../../core/model/log';
 import { filesBelow } from '../projects/files-below';
 import { DEFAULT_FILES, DEFAULT_OVERRIDES } from '../projects/project-defaults';
-import { type Machine, readProject } from '../read/project';
+import type { Machine } from '../read/model';
+import { readProject } from '../read/project';
 import { entriesOf, listOf, readYaml, valueAt, type YamlMap, type YamlNode } from '../read/yaml-tree';
 import { defaultProject, labelsOf, type ProjectChoice } from './project-choice';
 

@@ -8,8 +8,9 @@ import { changedMembers } from '../edit/edit-effects';
 import { filesBelow } from '../projects/files-below';
 import type { ProjectFiles } from '../projects/project-files';
 import { mayMount } from '../read/container-files';
-import type { Member, Setup } from '../setup';
-import type { LintProblem, LintResult } from './lint-result';
+import type { Member } from '../setup';
+import type { LintProblem } from './lint-result';
+import type { Linter } from './linter';
 import { defaultProject, type ProjectChoice } from './project-choice';
 import { isComposeName, projectOfFile, readable } from './project-of-file';
 
@@ -39,10 +40,7 @@ export function projectsNear(
     .filter(({ files }) => files.length > 0 && files.join() !== own.files.join());
 }
 
-interface Judged {
-  readonly setup: Setup;
-  readonly result: LintResult;
-}
+type Judged = Pick<Linter, 'setup' | 'result'>;
 
 export interface SharedEdit {
   readonly files: readonly string[];

@@ -2,7 +2,7 @@
 import { basename, dirname, relative, sep } from 'node:path';
 import { powerShellString, shellWord } from '../../core/model/quoting';
 import type { Invocation } from '../next-step';
-import type { Machine, Project } from '../read/project';
+import type { Machine, Project } from '../read/model';
 import { namedProfiles } from './compose-config';
 import { filesFound, projectName } from './project-defaults';
 

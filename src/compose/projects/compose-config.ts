@@ -5,7 +5,8 @@ import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { isRecord } from '../../core/model/util/json';
 import { timeLimits } from '../../core/time-limits';
-import { type Machine, type Project, type ProjectLabels, readProject } from '../read/project';
+import type { Machine, Project, ProjectLabels } from '../read/model';
+import { readProject } from '../read/project';
 
 const PROGRAMS = [['docker', 'compose'], ['docker-compose']] as const;
 

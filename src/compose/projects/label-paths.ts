@@ -1,7 +1,7 @@
 /** Finds the files that Compose's labels name. It records paths as its own process saw them. */
 import { existsSync } from 'node:fs';
 import path, { type PlatformPath } from 'node:path';
-import type { ProjectLabels } from '../read/project';
+import type { ProjectLabels } from '../read/model';
 
 export interface PathLabels {
   readonly workingDir: string;

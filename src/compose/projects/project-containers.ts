@@ -5,7 +5,7 @@ import { projectOf, serviceOf } from '../../core/model/compose-labels';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/cache';
 import { groupBy } from '../../core/model/util/group-by';
-import type { ProjectLabels } from '../read/project';
+import type { ProjectLabels } from '../read/model';
 import type { ProjectContainer } from '../setup';
 import { locateFiles } from './label-paths';
 

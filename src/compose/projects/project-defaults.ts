@@ -1,6 +1,6 @@
 /** What Compose takes if no option says otherwise. */
 import { delimiter } from 'node:path';
-import type { Machine, Project } from '../read/project';
+import type { Machine, Project } from '../read/model';
 
 /** In the order in which Compose looks for them. */
 export const DEFAULT_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];

@@ -17,8 +17,7 @@ import { getOrCreate } from '../../core/model/util/cache';
 import { isRecord } from '../../core/model/util/json';
 import type { FileFacts } from '../describe-problems';
 import { MAX_FILE_BYTES } from '../read/limits';
-import type { PathKind } from '../read/model';
-import type { Machine, ProjectLabels } from '../read/project';
+import type { Machine, PathKind, ProjectLabels } from '../read/model';
 import { decode, type Encoding, encode, encodingOf } from './encoding';
 import { filesBelow } from './files-below';
 

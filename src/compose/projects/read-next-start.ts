@@ -1,31 +1,37 @@
 import { dirname } from 'node:path';
+import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
+import { exec } from '../../core/docker/exec/exec';
 import { imageBuiltAt } from '../../core/docker/images/images';
 import { hasHostAlias } from '../../core/docker/networks/host-alias';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { namesOf } from '../../core/model/node-names';
 import type { NextStart, Patch, PatchReview } from '../../core/model/observed/next-start';
 import type { Examination } from '../../core/model/rules/examination';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
+import { hasContainer, runIdOf } from '../../core/model/topology';
+import { orLogged } from '../../core/model/util/or-logged';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
 import { presentNetwork } from '../../diagnosis/repair/present-network';
+import { recordedLines } from '../../diagnosis/repair/repair-record';
 import { pendingBuilds } from '../built-files';
-import type { LiveState } from '../checks/check-context';
+import type { LiveState, RunFacts } from '../checks/check-context';
 import { passwordMask } from '../passwords';
 import { planNextStart } from '../plan-patch';
 import { differingServices } from '../read/compare-readings';
-import { type Machine, type Project, type ProjectLabels, readProject } from '../read/project';
+import type { Machine, Project, ProjectLabels, Service } from '../read/model';
+import { isEnabled, readProject } from '../read/project';
 import { isLintRule } from '../rules';
 import { serversAtStake } from '../servers-at-stake';
+import type { ProjectContainer } from '../setup';
 import { isSame, type Member, readSetup, type Setup, type SetupSources } from '../setup';
-import { startOptions } from '../start-options';
 import { objectionTo } from './check-patch';
 import { Compose, namedProfiles } from './compose-config';
 import { hostInterfacesOf } from './host-interfaces';
 import type { LabeledContainer, Projects } from './project-containers';
 import { ProjectFiles } from './project-files';
-import { readRunFacts } from './running-servers';
 import { nextSteps } from './take-effect';
 
 /**
@@ -130,14 +136,9 @@ function withBuildTimes(
       !services.some(({ project, name, build }) => build && project === one.project && name === one.service)
     )
       return one;
-    try {
-      return { ...one, builtAt: await imageBuiltAt(engine, one.imageName) };
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      // Compose builds an image that is missing.
-      log.debug(`${one.imageName}: ${errorMessage(error)}`);
-      return one;
-    }
+    // Compose builds an image that is missing.
+    const builtAt = await orLogged(log, one.imageName, () => imageBuiltAt(engine, one.imageName));
+    return { ...one, builtAt };
   });
   return Promise.all(timed);
 }
@@ -208,3 +209,77 @@ const shortImage = (image: string): string =>
 
 // It needs the same reader of Compose files, and each further import() would split the bundle into more files.
 export { rejoinProject } from './rejoin-project';
+
+/** The options without which `up` would start less than there is now. */
+export function startOptions(
+  { services, profiles, defaultProfiles }: Project,
+  containers: readonly ProjectContainer[],
+): Text[] {
+  const countOf = ({ project, name }: Service) =>
+    containers.filter((one) => one.project === project && one.service === name).length;
+  const byDefault = new Set(defaultProfiles);
+  const optional = services.filter(
+    (service) => countOf(service) > 0 && !isEnabled(service.profiles, byDefault),
+  );
+  const flags = profiles.map((profile) => `--profile ${profile}`).join(' ');
+  return [
+    ...(optional.length > 0 ? [text('{0} would start only with “{1}”.', namesOf(optional), flags)] : []),
+    ...services
+      .filter((service) => countOf(service) > service.scale)
+      .map((service) =>
+        text(
+          'A plain “up” would start only {0} of the {1} containers of {2}. Add “{3}”.',
+          service.scale,
+          countOf(service),
+          service.name,
+          `--scale ${service.name}=${countOf(service)}`,
+        ),
+      ),
+  ];
+}
+
+/**
+ * The facts that distinguish a server that was reconfigured since its start from one whose files we have misread.
+ * By node id, for the servers that respond.
+ */
+async function readRunFacts(
+  engine: Engine,
+  { nodes }: TopologySnapshot,
+  log: Log,
+): Promise<Map<string, RunFacts>> {
+  const running = nodes.filter(hasContainer).filter((node) => runIdOf(node) !== undefined);
+  const facts = running.map(async (node): Promise<[string, RunFacts]> => {
+    const { id } = node.container;
+    const [inspected, lines = [], parent] = await Promise.all([
+      orLogged(log, node.name, () => inspectContainer(engine, id)),
+      orLogged(log, node.name, () => recordedLines(engine, id)),
+      orLogged(log, node.name, () => parentOf(engine, id, node)),
+    ]);
+    const namesFor = (reason: string): string[] => {
+      const prefix = `${runIdOf(node)} ${reason} `;
+      return lines.filter((line) => line.startsWith(prefix)).map((line) => line.slice(prefix.length));
+    };
+    const isFirstRun = inspected?.State.FinishedAt.startsWith('0001') === true;
+    return [node.id, { repaired: namesFor('repair'), advised: namesFor('advice'), isFirstRun, parent }];
+  });
+  return new Map(await Promise.all(facts));
+}
+
+const PRINT_PARENT =
+  'read -r _ _ _ parent _ < "/proc/$0/stat" && read -r name < "/proc/$parent/comm" && echo "$name"';
+
+/**
+ * The name of a server's parent process, such as `sh`. Only looked up for a server that relies on saving when it is
+ * stopped.
+ */
+async function parentOf(
+  engine: Engine,
+  containerId: string,
+  { answer }: NodeSnapshot,
+): Promise<string | undefined> {
+  if (answer.kind !== 'data' || answer.server.appendOnlyFile || !answer.server.keys) return undefined;
+  const { processId = 1 } = answer.server;
+  if (processId === 1) return undefined;
+  const { stdout } = await exec(engine, containerId, ['sh', '-c', PRINT_PARENT, String(processId)]);
+  return stdout.trim() || undefined;
+}

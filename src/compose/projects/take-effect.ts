@@ -11,7 +11,7 @@ import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/cache';
 import { engineOf } from '../../diagnosis/repair/plans/by-hand';
 import { type ProjectState, planNextStep } from '../next-step';
-import type { Project } from '../read/project';
+import type { Project } from '../read/model';
 import type { Setup } from '../setup';
 import { commandLine } from './compose-command';
 import { type Compose, namedProfiles } from './compose-config';

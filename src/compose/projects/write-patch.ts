@@ -45,11 +45,9 @@ async function unchangedBytes({ path, before }: Pick<PatchedFile, 'path' | 'befo
       cause: error,
     });
   });
-  if (decode(bytes) !== before) throw changedMeanwhile(path);
+  if (decode(bytes) !== before)
+    throw new Failure(text('{0} has changed since the patch was made, so no file was changed', path), {
+      next: text('Use {0} again to see the current plan.', userAction('repair')),
+    });
   return bytes;
 }
-
-const changedMeanwhile = (path: string): Failure =>
-  new Failure(text('{0} has changed since the patch was made, so no file was changed', path), {
-    next: text('Use {0} again to see the current plan.', userAction('repair')),
-  });

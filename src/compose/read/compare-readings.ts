@@ -1,6 +1,6 @@
 /** Compares our reading of a project with Compose's, and a project with its patched self. */
 import { textOf } from '../../core/startup/traced';
-import type { Project, Service } from './project';
+import type { Project, Service } from './model';
 
 /** What the checks use of a service, by the key that decides it, in a form that does not depend on how it is written. */
 export function comparableValues(service: Service): Map<string, string> {

@@ -6,7 +6,7 @@ import { contentOf, fileContent } from '../../core/startup/content';
 import { type Image, type ImageDefaults, imageNamed, inStockImage } from '../../core/startup/images';
 import { imageInFiles, type Step } from './dockerfile';
 import { hasGap } from './interpolate';
-import type { Machine, Service, ServiceMount } from './project';
+import type { Machine, Service, ServiceMount } from './model';
 
 export { containerPath, type ImageDefaults };
 

@@ -55,13 +55,11 @@ export class Loader {
       const value = Object.hasOwn(machine.variables, name) ? machine.variables[name] : undefined;
       return value === undefined ? undefined : untraced(value).map((char) => ({ ...char, unset: name }));
     };
-    const { variables } = this.#scope(folder, envFiles, shell);
-    this.nameInVariable = textOf(variables('COMPOSE_PROJECT_NAME') ?? []);
+    const scope = this.#scope(folder, envFiles, shell);
+    this.nameInVariable = textOf(scope.variables('COMPOSE_PROJECT_NAME') ?? []);
     this.scope = {
-      folder,
-      budget: this.budget,
-      isUnsetUnknown: labels.isCheckout,
-      variables: (name) => (name === 'COMPOSE_PROJECT_NAME' ? untraced(project) : variables(name)),
+      ...scope,
+      variables: (name) => (name === 'COMPOSE_PROJECT_NAME' ? untraced(project) : scope.variables(name)),
     };
   }
 

@@ -11,18 +11,6 @@ import { profilesOf, readService } from './service';
 import { fieldAt, fieldsOf, itemsOf, kindOf, plainValue, stringAt, stringsOf, type Value } from './values';
 import { entriesOf, valueAt, type YamlEntry } from './yaml-tree';
 
-export type {
-  Dependency,
-  Machine,
-  Network,
-  Project,
-  ProjectLabels,
-  Service,
-  ServiceMount,
-  ServiceNetwork,
-  ServicePort,
-} from './model';
-
 /** @throws Failure if one of its files cannot be read; UnreadableFile if that is due to a place in it */
 export function readProject(labels: ProjectLabels, machine: Machine): Project {
   const loader = new Loader(labels, machine);

@@ -8,7 +8,7 @@ import { type ImageDefaults, imageOf } from '../../core/startup/images';
 import { type KnownServer, type OtherStart, readStart } from '../../core/startup/read-start';
 import { plainWord, type Span, spanOf, type Word } from '../../core/startup/traced';
 import { ContainerFiles, isKept, mountAt } from './container-files';
-import type { Machine, Service, ServiceMount } from './project';
+import type { Machine, Service, ServiceMount } from './model';
 
 export { assignmentIn, type Directive, type Origin };
 

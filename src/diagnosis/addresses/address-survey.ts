@@ -14,6 +14,7 @@ import type { AddressRecord } from '../discovery/grouping/sighting';
 import type { AddressAccess } from './address-entry';
 import { AddressRoute, isLocked } from './address-route';
 import type { Survey, SurveyOptions } from './survey';
+import { greetingOf } from './survey';
 
 /** How often to try a server that has never answered or rejects our login, and to listen for sentinels. ms */
 const RETRY_MS = 15_000;
@@ -161,10 +162,7 @@ export class AddressSurvey implements Survey {
     );
     this.#maybeSentinels = !sentinels;
     for (const { masterName } of sentinels || []) this.#masterNames.add(masterName);
-    const heard = (sentinels || []).map(
-      ({ host, port, id }): PeerReport => ({ ip: host, port, id, role: 'sentinel', isUp: true }),
-    );
-    this.#greetings = { by, heard };
+    this.#greetings = { by, heard: (sentinels || []).map(greetingOf) };
   }
 
   /**

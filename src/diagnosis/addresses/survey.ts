@@ -1,7 +1,9 @@
+import type { PeerReport } from '../../core/model/answers/peer-reports';
 import type { Log } from '../../core/model/log';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';
+import type { HeardSentinel } from '../../core/redis/hear-sentinels';
 
 export interface SurveyOptions {
   readonly log: Log;
@@ -31,3 +33,11 @@ export interface Survey {
   routeTo(nodeName: string): Route | undefined;
   dispose(): void;
 }
+
+export const greetingOf = ({ host, port, id }: HeardSentinel): PeerReport => ({
+  ip: host,
+  port,
+  id,
+  role: 'sentinel',
+  isUp: true,
+});

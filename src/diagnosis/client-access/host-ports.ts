@@ -1,6 +1,7 @@
 import { HOST_NAME, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import type { PublishedPort } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { getOrCreate } from '../../core/model/util/cache';
 import { type ClientWalk, foundAt } from './client-route';
 
 /** Stands for a port that only the user knows. */
@@ -41,10 +42,7 @@ export class HostPorts {
 
   /** @param wanted the number to choose if it is free. Without it, an unseen port of a server by address is asked for */
   of(node: NodeSnapshot, inside: number, wanted?: number): HostPort {
-    const key = `${node.id} ${inside}`;
-    const chosen = this.#chosen.get(key) ?? this.#choose(node, inside, wanted);
-    this.#chosen.set(key, chosen);
-    return chosen;
+    return getOrCreate(this.#chosen, `${node.id} ${inside}`, () => this.#choose(node, inside, wanted));
   }
 
   #choose(node: NodeSnapshot, inside: number, wanted: number | undefined): HostPort {

@@ -54,12 +54,10 @@ export class DiscoveredContainer {
     return this.startup?.tls?.wanted || this.#hailed.has(port);
   }
 
-  /** Records that a port answered a TLS greeting. */
   answeredTls(port: number): void {
     this.#hailed.add(port);
   }
 
-  /** Whether the container should be examined now. */
   isDue(now: number): boolean {
     if (this.examining || now < this.notBefore) return false;
     if (this.runs) return this.servers.size === 0 || this.asleep || this.spokenOf.size > 0;

@@ -5,9 +5,9 @@ import { listeningPorts } from '../../core/docker/networks/ports';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';
+import type { DiscoveryOptions } from '../../core/monitor/discoverer';
 import { connectionKey, serverTarget } from '../../core/monitor/server-target';
 import type { NodeConnection } from '../../core/redis/connection';
-import type { Connections } from '../../core/redis/connection-pool';
 import { answersTls, type ProbeVerdict, probe } from '../../core/redis/queries/probe';
 import { queryNode } from '../../core/redis/queries/query-node';
 import type { TlsIdentity } from '../../core/redis/tls';
@@ -16,15 +16,10 @@ import { timeLimits } from '../../core/time-limits';
 import { type DiscoveredContainer, DiscoveredServer } from './discovered-container';
 import { areNeighbors } from './grouping/compose';
 
-interface InquiryOptions {
-  readonly connections: Connections;
-  readonly log: Log;
-  readonly now: () => number;
+interface InquiryOptions extends Pick<DiscoveryOptions, 'connections' | 'log' | 'now' | 'onChange'> {
   readonly loginOf: (server: DiscoveredServer) => Promise<Login | undefined>;
   /** How to verify a server over TLS, or undefined if it is reached without TLS. Rejects with a Failure. */
   readonly identityOf: (server: DiscoveredServer) => Promise<TlsIdentity | undefined>;
-  /** There are new results, or it is time to look again. */
-  readonly onChange: () => void;
 }
 
 /** How long to wait before probing something again that turned out not to be a server, ms. */
@@ -67,7 +62,6 @@ export class DiscoveryProbes {
     return this.#running.size > 0;
   }
 
-  /** Starts examining the containers that are due. */
   begin(cases: Iterable<DiscoveredContainer>): void {
     const engine = this.#engine;
     if (!engine) return;
@@ -175,7 +169,11 @@ export class DiscoveryProbes {
   #soonAgain(one: DiscoveredContainer): void {
     const wait = Math.min(STARTING_MS * 2 ** (one.attempts - 1), AGAIN_MS);
     one.notBefore = this.#options.now() + wait;
-    this.#againAfter(wait);
+    const timer = setTimeout(() => {
+      this.#retries.delete(timer);
+      this.#options.onChange();
+    }, wait);
+    this.#retries.add(timer.unref());
   }
 
   /** Queries servers that were just discovered. */
@@ -240,27 +238,10 @@ export class DiscoveryProbes {
       if (!connect(port).sentinelStalls.isStalling) connections.drop(connectionKey(serverAt(port).node));
     };
     const sharesNetwork = one.isHolder || one.startup?.joins !== undefined;
-    return {
-      engine,
-      log,
-      sharesNetwork,
-      connect,
-      probeTls,
-      close,
-      foreignPorts: one.foreignPorts,
-    };
-  }
-
-  #againAfter(ms: number): void {
-    const timer = setTimeout(() => {
-      this.#retries.delete(timer);
-      this.#options.onChange();
-    }, ms);
-    this.#retries.add(timer.unref());
+    return { engine, log, sharesNetwork, connect, probeTls, close, foreignPorts: one.foreignPorts };
   }
 }
 
-/** The result of probing a container. */
 interface ProbeResult {
   /** The most informative verdict among its ports. */
   readonly verdict: ProbeVerdict;
@@ -282,7 +263,6 @@ export interface ProbeTools {
   readonly foreignPorts: Set<number>;
 }
 
-/** The maximum number of ports to probe per container. */
 const MAX_PORTS = 24;
 
 /** The offset from a cluster node's port to its cluster bus port. */

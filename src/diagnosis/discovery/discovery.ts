@@ -1,3 +1,4 @@
+import { networkInterfaces } from 'node:os';
 import { type ContainerRow, isDouble, nameBefore } from '../../core/docker/containers/container-row';
 import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';
@@ -5,6 +6,7 @@ import { isLocalhost } from '../../core/model/addresses/addresses';
 import { errorMessage } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
 import type { Answer, ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { containerOf } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/cache';
 import { groupBy } from '../../core/model/util/group-by';
 import type { Discoverer, DiscoveryOptions, ServerPlace } from '../../core/monitor/discoverer';
@@ -14,12 +16,11 @@ import type { TlsFilePaths } from '../../core/startup/configuration';
 import { Certificates } from './certificates';
 import { DiscoveredContainer, type DiscoveredServer } from './discovered-container';
 import { DiscoveryProbes } from './discovery-probes';
-import { hostAddressesOf, inNetworkOf, ourServers } from './engine-sightings';
 import { discoveredTopology } from './grouping/discovered-topology';
 import { doubtAbout } from './grouping/doubts';
 import { type Group, groupServers } from './grouping/group-servers';
 import { isStartedThere } from './grouping/same-server';
-import { namespaceOf } from './grouping/sighting';
+import { idsIn, kindOfAnswer, namespaceOf, type ServerRecord } from './grouping/sighting';
 import { identify } from './identity';
 import { SavedLogins } from './saved-logins';
 
@@ -320,4 +321,41 @@ function isIn(
   homes: ReadonlySet<string>,
 ): boolean {
   return isLocalhost(ip) ? homes.has(row.facts.id) : row.addresses.some((address) => address.ip === ip);
+}
+
+/** The addresses of the engine's host, if known. */
+export const hostAddressesOf = ({ local }: Engine): string[] =>
+  local ? Object.values(networkInterfaces()).flatMap((list) => (list ?? []).map((one) => one.address)) : [];
+
+/** The nodes of the topologies created here: a discovered server may replicate or monitor one of them. */
+function ourServers(rows: readonly ContainerRow[], ours: readonly TopologySnapshot[]): ServerRecord[] {
+  const nodes = new Map(ours.flatMap((t) => t.nodes).map((n) => [containerOf(n).id, n]));
+  return rows.flatMap((row): ServerRecord[] => {
+    const node = nodes.get(row.facts.id);
+    if (!node) return [];
+    const { answer, port, name, intended } = node;
+    const told = answer.kind === 'data' || answer.kind === 'sentinel' ? answer : undefined;
+    const kind = told ? kindOfAnswer(told) : intended === 'sentinel' ? 'sentinel' : 'data';
+    const ids = told ? idsIn(told) : [];
+    const id = row.facts.name;
+    return [{ row, port, id, name, kind, aliases: [name], ours: true, told, ids, before: undefined }];
+  });
+}
+
+/** Gives a container that shares a network the addresses and ports that the engine lists only for the holder. */
+export function inNetworkOf(row: ContainerRow, holder: ContainerRow | undefined): ContainerRow {
+  if (!holder) return row;
+  const { name, id, ip, networkName, networkId, gateways = [], publishedOn } = holder.facts;
+  const { addresses, networks, hostNetwork } = holder;
+  const isUp = row.facts.state === 'running' || row.facts.state === 'paused';
+  const sharedNetwork = hostNetwork ? undefined : { holder: name, ip };
+  return {
+    ...row,
+    facts: { ...row.facts, ip, networkName, networkId, gateways, publishedOn, sharedNetwork },
+    addresses,
+    networks,
+    ports: isUp ? holder.ports : [],
+    hostNetwork,
+    joins: id,
+  };
 }

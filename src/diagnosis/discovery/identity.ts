@@ -1,13 +1,8 @@
 import { createHash } from 'node:crypto';
 import { projectOf, serviceOf } from '../../core/model/compose-labels';
+import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Group } from './grouping/group-servers';
 import type { ServerRecord } from './grouping/sighting';
-
-/** A discovered topology's stable id and display name. */
-interface TopologyIdentity {
-  readonly id: string;
-  readonly name: string;
-}
 
 /**
  * Assigns ids that are the same in every window and after containers restart. An id is derived from a cluster's
@@ -15,7 +10,10 @@ interface TopologyIdentity {
  * have containers with the same names. Within a window, a group keeps the id that most of its members had before.
  * @param engine the engine's id
  */
-export function identify(groups: readonly Group[], engine: string): ReadonlyMap<Group, TopologyIdentity> {
+export function identify(
+  groups: readonly Group[],
+  engine: string,
+): ReadonlyMap<Group, Pick<TopologySnapshot, 'id' | 'name'>> {
   const names = namesOf(groups);
   const taken = new Set<string>();
   const bySize = [...groups].sort((a, b) => b.members.length - a.members.length);

@@ -2,6 +2,7 @@ import { isAddress, isLocalhost } from '../../core/model/addresses/addresses';
 import { type PeerReport, peerReportsIn } from '../../core/model/answers/peer-reports';
 import { withoutNamespace } from '../../core/model/observed/pod-facts';
 import type { Answer } from '../../core/model/snapshot';
+import { distinctBy } from '../../core/model/util/group-by';
 import { type Group, groupServers, type MissingPeer } from '../discovery/grouping/group-servers';
 import { type AddressRecord, idsIn, kindOfAnswer, type LiveAnswer } from '../discovery/grouping/sighting';
 import type { NamespaceListing } from './api-types';
@@ -27,9 +28,7 @@ export const mentionsOf = ({ answer, greetings = [] }: AskedPod): PeerReport[] =
  * A peer that no pod has is a member only if it may be outside the namespace.
  */
 export function groupPods(asked: readonly AskedPod[], listing: NamespaceListing): Group<AddressRecord>[] {
-  const mentions = [
-    ...new Map(asked.flatMap(mentionsOf).map((said) => [`${said.ip}:${said.port}`, said])).values(),
-  ];
+  const mentions = distinctBy(asked.flatMap(mentionsOf), (said) => `${said.ip}:${said.port}`);
   const hasServer = (family: string): boolean =>
     asked.some(({ candidate, lastAnswer }) => lastAnswer && candidate.family === family);
   const records = asked

@@ -6,6 +6,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/cache';
 import { hearSentinels } from '../../core/redis/hear-sentinels';
 import type { Survey, SurveyOptions } from '../addresses/survey';
+import { greetingOf } from '../addresses/survey';
 import { addressedTopology } from '../discovery/grouping/addressed-topology';
 import type { NamespaceListing } from './api-types';
 import { type Candidate, candidatesIn, isCandidateAt } from './candidates';
@@ -16,7 +17,6 @@ import { type NamespaceEntry, namespaceId } from './namespace-entry';
 import { PodList } from './pod-list';
 import { PodRoute, type ReadSecrets } from './pod-route';
 import { parseSelector, type Selector } from './selector';
-import { TopologyNames } from './topology-names';
 
 /** How often to listen for sentinels that we do not know, to read a Secret, and to try a cluster that has failed. ms */
 const AGAIN_MS = { listen: 30_000, secret: 15_000, failed: 5000 };
@@ -226,13 +226,7 @@ export class PodSurvey implements Survey {
           );
       state.isKnown = Boolean(heard);
       for (const route of routes) route.greetings = undefined;
-      by.greetings = (heard || []).map(({ host, port, id }) => ({
-        ip: host,
-        port,
-        id,
-        role: 'sentinel',
-        isUp: true,
-      }));
+      by.greetings = (heard || []).map(greetingOf);
     });
     await Promise.all(listening);
   }
@@ -258,3 +252,36 @@ export class PodSurvey implements Survey {
 
 const logPath = ({ name, container, waitsFor }: PodFacts, tail: number, more: string): string =>
   `pods/${name}/log?container=${waitsFor ?? container}&tailLines=${tail}${more}`;
+
+/** Names topologies after their workloads. One keeps its name while its pods come and go. */
+class TopologyNames {
+  /** By family. */
+  readonly #given = new Map<string, string>();
+
+  /** @param groups the members of each topology */
+  of(groups: readonly (readonly Candidate[])[]): string[] {
+    const taken = new Set<string>();
+    return groups.map((members) => {
+      const data = members.filter(({ isSentinel }) => !isSentinel);
+      const naming = data.length > 0 ? data : members;
+      const workloads = naming.map(({ workload }) => workload).sort();
+      const choices = [
+        ...naming.flatMap(({ family }) => this.#given.get(family) ?? []),
+        commonStart(workloads),
+        ...workloads,
+        ...members.map(({ name }) => name),
+      ];
+      const name = choices.find((one) => one !== '' && !taken.has(one)) ?? `${workloads[0]}-${taken.size}`;
+      taken.add(name);
+      for (const { family } of naming) this.#given.set(family, name);
+      return name;
+    });
+  }
+}
+
+/** `cache-redis` for `cache-redis-master` and `cache-redis-replicas`. */
+function commonStart(names: readonly string[]): string {
+  const [first = [], ...others] = names.map((name) => name.split('-'));
+  const end = first.findIndex((word, i) => others.some((other) => other[i] !== word));
+  return first.slice(0, end < 0 ? undefined : end).join('-');
+}

@@ -23,6 +23,6 @@ function requirement(written: string): Selector {
     });
   if (!sign && !word) return (labels) => Object.hasOwn(labels, key) !== Boolean(not);
   const values = word ? list.split(',').map((one) => one.trim()) : [value];
-  const isWanted = sign !== '!=' && word !== 'notin';
-  return (labels) => values.some((one) => one === labels[key]) === isWanted;
+  const mustMatch = sign !== '!=' && word !== 'notin';
+  return (labels) => values.some((one) => one === labels[key]) === mustMatch;
 }

@@ -6,7 +6,8 @@ import {
   differingKeys,
   differingServices,
 } from '../../../src/compose/read/compare-readings';
-import { type Project, readProject, type Service } from '../../../src/compose/read/project';
+import type { Project, Service } from '../../../src/compose/read/model';
+import { readProject } from '../../../src/compose/read/project';
 import { Failure } from '../../../src/core/model/failure';
 import { textOf } from '../../../src/core/startup/traced';
 import { tryRun } from '../../lab/run';

@@ -4,7 +4,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UnreadableFile } from '../../../src/compose/read/limits';
 import { Loader } from '../../../src/compose/read/load';
-import { type Machine, readProject } from '../../../src/compose/read/project';
+import type { Machine } from '../../../src/compose/read/model';
+import { readProject } from '../../../src/compose/read/project';
 import { readYaml } from '../../../src/compose/read/yaml-tree';
 import { Failure } from '../../../src/core/model/failure';
 

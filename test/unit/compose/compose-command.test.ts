@@ -5,7 +5,8 @@ import { join, posix } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { commandLine } from '../../../src/compose/projects/compose-command';
 import { Compose, complaintIn } from '../../../src/compose/projects/compose-config';
-import { type ProjectLabels, readProject } from '../../../src/compose/read/project';
+import type { ProjectLabels } from '../../../src/compose/read/model';
+import { readProject } from '../../../src/compose/read/project';
 
 type Files = Record<string, string>;
 

@@ -1,6 +1,6 @@
 import { realpathSync, symlinkSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
-import { withScratchProject } from '../../../src/compose/projects/scratch-project';
+import { withScratchProject } from '../../../src/compose/projects/check-patch';
 import { silentLog } from '../../../src/core/model/log';
 import { Folder } from './lint/folder';
 

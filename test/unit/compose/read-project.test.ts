@@ -1,7 +1,8 @@
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { splitCommand } from '../../../src/compose/read/command-words';
-import { readProject, type Service } from '../../../src/compose/read/project';
+import type { Service } from '../../../src/compose/read/model';
+import { readProject } from '../../../src/compose/read/project';
 import { textOf, untraced } from '../../../src/core/startup/traced';
 
 function projectOf(files: Record<string, string>, existing = ['a']) {

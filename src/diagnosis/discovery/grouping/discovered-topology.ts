@@ -1,19 +1,13 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { ownViews, unaskedAnswer } from '../../../core/model/answers/node-answers';
-import type {
-  Answer,
-  ContainerFacts,
-  IntendedRole,
-  NodeSnapshot,
-  TopologySnapshot,
-} from '../../../core/model/snapshot';
+import type { Answer, ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import type { Shape } from '../../../core/model/spec';
 import { oncePer } from '../../../core/model/util/cache';
 import { addressesOfHost } from './address-resolver';
 import type { Group, MissingPeer } from './group-servers';
+import { addressOf } from './peer-finder';
 import { namespaceOf, publishedPort, type ServerRecord } from './sighting';
 
-/** What a discovered topology's snapshot needs besides the group. */
 interface SnapshotContext {
   readonly engine: string;
   /** The addresses of the network interfaces of the engine's host, if they are known. */
@@ -32,15 +26,12 @@ export function discoveredTopology(
   context: SnapshotContext,
 ): TopologySnapshot {
   const members = [...group.members].sort((a, b) => place(a) - place(b) || byName(a.name, b.name));
-  const missing = [...group.missing].sort((a, b) => byName(ghostName(a), ghostName(b)));
+  const missing = [...group.missing].sort((a, b) => byName(addressOf(a), addressOf(b)));
   const roles = assignRoles(group, [...members, ...missing]);
   const nodes = [
     ...members.map((server) => memberNode(server, group, id, context)),
     ...missing.map((peer) => outsideNode(peer, id)),
-  ].map((node, index) => {
-    const { role, shard } = roles[index] ?? { role: 'replica', shard: 0 };
-    return { ...node, intended: role, shard, index };
-  });
+  ].map((node, index) => ({ ...node, ...(roles[index] ?? NO_ROLE), index }));
   return {
     id,
     name,
@@ -59,8 +50,6 @@ export function discoveredTopology(
 const place = ({ kind }: ServerRecord) => (kind === 'sentinel' ? 1 : 0);
 
 const byName = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true });
-
-const ghostName = ({ ip, port }: MissingPeer) => `${ip}:${port}`;
 
 function shapeOf({ members, missing }: Group): Shape {
   if (members.some((s) => s.kind === 'cluster')) return 'cluster';
@@ -123,16 +112,15 @@ function answerOf(
 
 /** A node that others mention but that has no container here. It is shown, but no actions are available. */
 function outsideNode(peer: MissingPeer, topology: string): Unseated {
-  const name = ghostName(peer);
+  const name = addressOf(peer);
   const answer: Answer = { kind: 'notAsked', reason: 'elsewhere' };
   return { id: `${topology}/${name}`, name, host: peer.ip, port: peer.port, answer };
 }
 
 /** A node's role and shard in a discovered topology. No plan exists, so they are derived from the nodes' answers. */
-interface AssignedRole {
-  readonly role: IntendedRole;
-  readonly shard: number | undefined;
-}
+type AssignedRole = Pick<NodeSnapshot, 'intended' | 'shard'>;
+
+const NO_ROLE: AssignedRole = { intended: 'replica', shard: 0 };
 
 type Member = ServerRecord | MissingPeer;
 
@@ -152,7 +140,7 @@ function assignRoles(group: Group, ordered: readonly Member[]): readonly Assigne
     const head = line?.masterId ?? id ?? 'unknown';
     if (!shards.has(head)) shards.set(head, shards.size);
     const fallen = line?.flags.includes('fail') && line.slots.length === 0;
-    return { role: line && !line.masterId && !fallen ? 'master' : 'replica', shard: shards.get(head) };
+    return { intended: line && !line.masterId && !fallen ? 'master' : 'replica', shard: shards.get(head) };
   });
 }
 
@@ -168,7 +156,7 @@ function plainSeats(ordered: readonly Member[]): AssignedRole[] {
   const head = ordered.some(saysMaster) ? undefined : silent;
   return ordered.map((m) =>
     isSentinel(m)
-      ? { role: 'sentinel', shard: undefined }
-      : { role: saysMaster(m) || m === head ? 'master' : 'replica', shard: 0 },
+      ? { intended: 'sentinel', shard: undefined }
+      : { intended: saysMaster(m) || m === head ? 'master' : 'replica', shard: 0 },
   );
 }

@@ -27,15 +27,8 @@ import { duplicatesAmong, withoutUnrelated } from './same-server';
 import { historyOf, inContainer, listensOn, namespaceOf, type ServerRecord, type Sighting } from './sighting';
 
 /** A peer that nodes mention, but to which no sighting leads. */
-export interface MissingPeer {
+export interface MissingPeer extends Pick<PeerReference, 'ip' | 'port' | 'hostname' | 'id' | 'gone'> {
   readonly kind: 'data' | 'sentinel';
-  readonly ip: string;
-  readonly port: number;
-  readonly hostname?: string | undefined;
-  /** Its cluster node id or run id, if known. */
-  readonly id: string;
-  /** The node that mentions it considers it down. */
-  readonly gone?: boolean;
   /** The node that mentions it. */
   readonly by: Sighting;
 }

@@ -136,8 +136,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     registerTasks(commandContext),
     offerTools(commandContext, context.extensionPath),
     sessions.eachShown(({ monitor }) => ({ dispose: () => panels.closeOf(monitor) })),
-    sessions.each((session) => ({ dispose: undoInterruptedDrills(commandContext.at(session.id)) })),
-    sessions.each((session) => ({ dispose: endLockouts(commandContext.at(session.id)) })),
+    sessions.each((session) => cleanUpInterrupted(commandContext.at(session.id))),
     reportComposeProblems(nextStarts, log, rulesPage(context.extension.packageJSON)),
     nextStarts,
     panels,
@@ -188,27 +187,22 @@ export function createSessions(
   return sessions;
 }
 
-/**
- * Cleans up after drills whose windows were closed, as soon as any are listed. @returns a function that stops watching
- */
-const undoInterruptedDrills = (context: CommandContext): (() => void) =>
-  context.monitor.store.subscribe(({ kind }) => {
-    if (kind !== 'list' || context.monitor.store.interruptedDrills.length === 0) return;
+/** Cleans up after drills whose windows were closed, and restores that have left clients locked out, as soon as any are listed. */
+function cleanUpInterrupted(context: CommandContext): Disposable {
+  const { store } = context.monitor;
+  const run = (name: 'undoInterruptedDrills' | 'endLockouts', subject: string): void => {
     import('./ui/deferred')
-      .then((deferred) => deferred.undoInterruptedDrills(context))
-      .catch((error: unknown) => context.log.error(`interrupted drills: ${errorMessage(error)}`));
+      .then((deferred) => deferred[name](context))
+      .catch((error: unknown) => context.log.error(`${subject}: ${errorMessage(error)}`));
+  };
+  const unsubscribe = store.subscribe(({ kind }) => {
+    if (kind !== 'list') return;
+    if (store.interruptedDrills.length > 0) run('undoInterruptedDrills', 'interrupted drills');
+    if (store.topologies.some(({ unfinishedRestore }) => unfinishedRestore?.refusesClients))
+      run('endLockouts', 'interrupted restores');
   });
-
-/** The same for restores that have left clients locked out. */
-const endLockouts = (context: CommandContext): (() => void) =>
-  context.monitor.store.subscribe(({ kind }) => {
-    const { topologies } = context.monitor.store;
-    if (kind !== 'list' || !topologies.some(({ unfinishedRestore }) => unfinishedRestore?.refusesClients))
-      return;
-    import('./ui/deferred')
-      .then((deferred) => deferred.endLockouts(context))
-      .catch((error: unknown) => context.log.error(`interrupted restores: ${errorMessage(error)}`));
-  });
+  return new Disposable(unsubscribe);
+}
 
 function applyTimeoutScale(): void {
   try {

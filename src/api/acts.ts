@@ -65,19 +65,13 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
     },
     async failOver(id, node, options) {
       const { here, topology, operation } = await open(id, options);
-      return plainFailover(
-        await proposeFailover(here, await loadedTopology(here, topology, 'failOver', operation), {
-          node,
-        }).run(operation),
-      );
+      const loaded = await loadedTopology(here, topology, 'failOver', operation);
+      return plainFailover(await proposeFailover(here, loaded, { node }).run(operation));
     },
     async reshard(id, request, options) {
       const { here, topology, operation } = await open(id, options);
-      return plainReshard(
-        await proposeReshard(here, await loadedTopology(here, topology, 'moveSlots', operation), request).run(
-          operation,
-        ),
-      );
+      const loaded = await loadedTopology(here, topology, 'moveSlots', operation);
+      return plainReshard(await proposeReshard(here, loaded, request).run(operation));
     },
     async repair(id, finding, options = {}) {
       const { here, topology, operation } = await open(id, options);

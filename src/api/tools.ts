@@ -3,8 +3,7 @@ import { lintTool } from './compose/lint-tool';
 import type { AssistantTool } from './core/tool';
 import type { ToolName } from './core/tool-inputs';
 import { listTool, readTool } from './diagnosis/reading-tools';
-import { applyTool } from './topologies/apply-tool';
-import { createTool, removeTool } from './topologies/lifecycle-tools';
+import { applyTool, createTool, removeTool } from './topologies/lifecycle-tools';
 
 /** All tools. In the manifest and for MCP, their names begin with `redisTopology_`. */
 export const TOOLS: Readonly<Record<ToolName, AssistantTool>> = {

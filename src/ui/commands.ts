@@ -33,7 +33,7 @@ import {
 import { changeSettings, changeVersion } from './topologies/apply';
 import { deleteSavedDataCommand, restoreDataCommand, saveDataCommand } from './topologies/backup';
 import { exportBackupCommand, importDataCommand } from './topologies/backup-files';
-import { exportTopology } from './topologies/export';
+import { exportTopology, saveOrExport } from './topologies/export';
 import { failoverCommand } from './topologies/failover';
 import {
   cancelMigrationCommand,
@@ -62,7 +62,6 @@ import {
   stopCommand,
   unpauseCommand,
 } from './topologies/nodes';
-import { saveOrExport } from './topologies/save-or-export';
 import {
   addReplicaCommand,
   addSentinelCommand,

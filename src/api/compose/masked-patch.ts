@@ -3,9 +3,8 @@ import { nextStartMarkdown } from '../../compose/projects/plain-next-start';
 import type { Application } from '../../core/application';
 import { MASK } from '../../core/model/mask';
 import type { NextStart } from '../../core/model/observed/next-start';
-import type { OperationContext } from '../../core/model/operation-context';
 import { shellWord } from '../../core/model/quoting';
-import type { Translate } from '../../core/model/text';
+import type { ToolCall } from '../core/tool';
 
 const commandOf = (args: readonly string[]): string => `redis-topology-lab ${args.map(shellWord).join(' ')}`;
 
@@ -24,10 +23,7 @@ export async function nextStartLines(
   app: Application,
   next: NextStart,
   topology: string,
-  {
-    operation,
-    translate,
-  }: { readonly operation: OperationContext; readonly translate: Translate | undefined },
+  { operation, translate }: Omit<ToolCall, 'decide'>,
 ): Promise<string[]> {
   const args = ['repair', topology, '--write'];
   if (await needsBackup(app, next.patch?.atStake ?? [], operation))

@@ -11,7 +11,6 @@ import { MASK } from '../../core/model/mask';
 import { shellWord } from '../../core/model/quoting';
 import { SIGNS } from '../core/output';
 
-/** How problems are printed. */
 export interface LintFormat {
   problem(problem: PlainProblem): string[];
   unreadable(file: PlainUnreadable): string;

@@ -1,6 +1,5 @@
 import { constants } from 'node:os';
 
-/** All is well. */
 export const OK = 0;
 /** Something failed or is not well. */
 export const FAILED = 1;

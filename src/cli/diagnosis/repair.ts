@@ -1,9 +1,14 @@
 import type { Command } from 'commander';
-import { plainConditions, plainFinding, plainRepair } from '../../api/core/plain-topology';
+import { plainConditions, plainFinding, plainGaps, plainRepair } from '../../api/core/plain-topology';
 import { leftByRepair } from '../../core/model/conditions';
+import { Failure } from '../../core/model/failure';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly } from '../../core/model/sources';
+import { text } from '../../core/model/text';
+import { checksOf } from '../../diagnosis/addresses/watch-address';
+import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
+import { describeGaps } from '../../diagnosis/findings/inputs';
 import { verifyAndDiagnose } from '../../diagnosis/findings/verify';
 import {
   guessedEdits,
@@ -29,7 +34,6 @@ import {
 import { SIGNS, say } from '../core/output';
 import { failoverLines } from '../topologies/failover-lines';
 import { previewLines, type RepairCall, resultLines } from './repair-lines';
-import { verifyByAddress } from './verify-by-address';
 
 export function addCommands(program: Command): void {
   withUrl(
@@ -163,4 +167,42 @@ async function repair(
     resultLines(result, files, call),
   );
   return hasSucceeded(result, files);
+}
+
+/** `verify` for a URL. @returns whether all checks passed */
+async function verifyByAddress(
+  { app, out, operation }: Invocation,
+  { id }: TopologySnapshot,
+  writes: boolean,
+): Promise<boolean> {
+  if (writes)
+    throw new Failure(
+      text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
+      {
+        next: text('Use {0}.', '--no-write'),
+      },
+    );
+  const diagnosis = await diagnoseTopology(app, id, operation.signal);
+  const { gaps = [], conditions = [] } = diagnosis;
+  const checks = checksOf(diagnosis).map((check) => ({ ...check, what: say(check.what) }));
+  const passed = checks.every(({ outcome }) => outcome === 'passed');
+  const notes = [text('Writes were not checked.'), describeGaps(gaps) ?? []].flat();
+  out.result(
+    {
+      passed,
+      writes,
+      checks,
+      notChecked: plainGaps(gaps, inCommands),
+      failoverConditions: plainConditions(conditions, inCommands),
+    },
+    [
+      ...checks.flatMap(({ what, evidence }) => [
+        `${passed ? SIGNS.ok : SIGNS.error} ${what}`,
+        ...evidence.map((line) => `    ${line}`),
+      ]),
+      ...notes.map((note) => `${SIGNS.off} ${say(note)}`),
+      ...failoverLines(conditions),
+    ],
+  );
+  return passed;
 }

@@ -1,25 +1,36 @@
 import { startCaveat } from '../../compose/describe-start';
 import { discoveredCapabilities } from '../../core/model/capabilities';
+import { describeInRow, describeNode } from '../../core/model/health/describe';
 import { isToldIn } from '../../core/model/health/topology-health';
+import { someNames } from '../../core/model/node-names';
 import type { ClientAccess, ClientPlace } from '../../core/model/observed/client-access';
+import { CLIENT_PLACES } from '../../core/model/observed/client-access';
 import type { NextStart } from '../../core/model/observed/next-start';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { Finding } from '../../core/model/rules/rule';
-import type { Health, TopologySnapshot } from '../../core/model/snapshot';
+import type { Health, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, sourceCan } from '../../core/model/sources';
 import type { Text } from '../../core/model/text';
-import { alarmingPlace, failingPlace, SHUT_OUT } from '../../diagnosis/client-access/client-access';
+import { text } from '../../core/model/text';
+import { groupBy } from '../../core/model/util/group-by';
+import {
+  accessAnswer,
+  alarmingPlace,
+  CLIENT_IN,
+  CURE_FOR,
+  cureParts,
+  failingPlace,
+  SHUT_OUT,
+} from '../../diagnosis/client-access/client-access';
 import { findingsToRepair } from '../../diagnosis/repair/plans/rounds';
 import { nextStartLines, startWarningLines } from '../compose/next-start-lines';
 import { nextCommand } from '../core/advice';
 import { commandWords } from '../core/arguments/usage-error';
-import { nodeLines } from '../core/node-lines';
 import { forExample } from '../core/options';
-import { SIGNS, say } from '../core/output';
-import { sentenceLines } from '../core/wrap-lines';
+import { SIGNS, say, table } from '../core/output';
+import { columns, sentenceLines, withSentences } from '../core/wrap-lines';
 import { PASSWORD_SOURCES } from '../topologies/arguments/password';
 import { failoverLines, headline, outlookLines } from '../topologies/failover-lines';
-import { accessLines, cureLines } from './access-lines';
 import { findingParagraphs } from './finding-lines';
 
 export interface Status {
@@ -117,4 +128,64 @@ function nextStep(status: Status): string[] {
     return nextCommand('Afterwards, check again', 'status', name);
   const isStopped = topology.nodes.some(({ container }) => container?.state === 'exited');
   return isStopped ? nextCommand('To start the stopped nodes', 'start', name) : [];
+}
+
+/** Whether a client can connect, in one line for each place. */
+const accessLines = (access: ClientAccess): string[] =>
+  withSentences(
+    CLIENT_PLACES.map((place) => `  ${say(CLIENT_IN[place])}:`),
+    CLIENT_PLACES.map((place) => say(accessAnswer(access, place))),
+  );
+
+/** The cure for the place that the user names, or else for the first that fails. --verbose also has that for a limit. */
+function cureLines(access: ClientAccess, named: ClientPlace | undefined, isBrief: boolean): string[] {
+  const place = named ?? failingPlace(access) ?? (isBrief ? undefined : 'host');
+  const cure = place && access[place].cure;
+  if (!cure) return [];
+  const others = CLIENT_PLACES.filter((other) => other !== place).join(' or ');
+  return [
+    `${say(CURE_FOR[place])}${named ? '' : ` (if yours is elsewhere, add --client ${others})`}:`,
+    ...cureParts(cure).flatMap(({ what, lines }) => [
+      ...sentenceLines(say(what), '  '),
+      ...lines.map((line) => `    ${line}`),
+    ]),
+  ];
+}
+
+/** With very long names, the table gets wider instead. */
+const MIN_STATE_WIDTH = 40;
+
+/**
+ * A table of the nodes. A state that would make it too wide is shortened there, and spelled out once below it.
+ * @param isExplained whether a node's state needs no spelling out
+ */
+export function nodeLines(
+  topology: TopologySnapshot,
+  isExplained: (node: NodeSnapshot) => boolean = () => false,
+): string[] {
+  const { nodes } = topology;
+  const head = sourceCan(topology, 'containers') ? ['Node', 'State', 'Port'] : ['Node', 'State'];
+  const nameWidth = Math.max(0, ...nodes.map(({ name }) => name.length));
+  const room = Math.max(MIN_STATE_WIDTH, columns() - nameWidth - '    65535'.length);
+  const described = nodes.map((node) => ({ node, state: say(describeNode(node, topology)) }));
+  const rows = described.map(({ node, state }) => [
+    node.name,
+    state.length <= room
+      ? state
+      : `${say(describeInRow(node) ?? text('sentinel'))}${isExplained(node) ? '' : ' …'}`,
+    `${node.container?.publishedPort ?? '–'}`,
+  ]);
+  const shortened = groupBy(
+    described.filter(({ node, state }) => state.length > room && !isExplained(node)),
+    ({ state }) => state,
+  );
+  return [
+    ...table(
+      head,
+      rows.map((row) => row.slice(0, head.length)),
+    ),
+    ...shortened.flatMap((same) =>
+      sentenceLines(`${someNames(same.map(({ node }) => node))}: ${same[0].state}`, '… '),
+    ),
+  ];
 }

@@ -41,8 +41,6 @@ export interface Expectation {
   readonly isInHeadline?: boolean;
 }
 
-export { lostWrites };
-
 /** Judges a drill. A topology that does not recover is never as expected. */
 export function expectationsOf(
   report: DrillReport,

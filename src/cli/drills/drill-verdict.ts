@@ -1,17 +1,24 @@
 import { markdownText } from '../../core/document';
-import type { DrillReport } from '../../core/model/observed/drill-report';
+import type { DrillReport, ProgramRun } from '../../core/model/observed/drill-report';
+import type { ProgramsReport } from '../../core/model/observed/program-impact';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { DrillDeadline } from '../../drills/drill/deadline';
 import { compareWithEarlier } from '../../drills/drill/drill';
+import { programsDocument } from '../../drills/drill/drill-reports';
 import { faultMsAfterWatching, USUAL_FAULT_MS } from '../../drills/faults/fault-duration';
+import { programsOutcome } from '../../drills/programs/programs-outcome';
 import { writeText } from '../core/files';
 import type { Invocation } from '../core/invocation';
 import { say } from '../core/output';
-import { type Expectation, expectationsOf, junitReport } from './drill-expectations';
-import { drillLines } from './drill-lines';
+import { isRandomName } from '../topologies/arguments/topology-fields';
+import { adviceLines } from './client-report';
+import { type Expectation, expectationsOf, junitReport, programExpectations } from './drill-expectations';
+import { drillLines, programReportLines, requestNotes, withVerboseHint } from './drill-lines';
+import { junitXml } from './junit';
 import { plainDrill } from './plain-drill';
+import { plainPrograms } from './plain-programs';
 import type { TimedOptions, VerdictOptions } from './verdict-options';
 
 /** A program must not fail for lack of time that its limit allows. ms */
@@ -77,6 +84,55 @@ export async function giveVerdict(
       requests: report.run?.requests?.summary,
     },
     [...(comparison ? [comparison] : []), ...drillLines(report, expectations, common.verbose === true)],
+  );
+  return expectations.every(({ failure }) => failure === undefined);
+}
+
+/**
+ * Prints what a planned failover meant for a program, and writes its reports. There are no test clients.
+ * @param more what else it had to prove
+ * @returns whether everything was as expected
+ */
+export async function giveFailoverVerdict(
+  { out, options: common }: Invocation,
+  topology: string,
+  report: ProgramsReport,
+  options: TimedOptions & { readonly maxProgramOutage: number },
+  more: readonly Expectation[],
+  run: ProgramRun,
+): Promise<boolean> {
+  const { cause, programs, shape } = report;
+  const expectations = [...programExpectations(report, options.maxProgramOutage), ...more];
+  const outcome = `${say(cause)}. ${say(programsOutcome(programs))}`;
+  const verbose = common.verbose === true;
+  const notes = requestNotes(run);
+  const advice = adviceLines(programs, shape);
+  if (options.markdown) {
+    const markdown = withFailedChecks(markdownText(programsDocument(topology, report), say), expectations);
+    await writeText(options.markdown, [markdown, ...notes.map((note) => `${note}\n`)].join('\n'));
+  }
+  if (options.junit) {
+    const at = options.beganAt;
+    const suite = {
+      name: `Planned failover of ${isRandomName(topology) ? shape : topology}`,
+      at,
+      lastedMs: Date.now() - at,
+    };
+    await writeText(options.junit, junitXml({ ...suite, cases: expectations, output: [outcome, ...advice] }));
+  }
+  out.result(
+    {
+      outcome,
+      programs: plainPrograms(programs, shape),
+      expectations: expectations.map(({ what, failure }) => ({ what, failure })),
+      requests: run.requests?.summary,
+    },
+    programReportLines(
+      { ...report, run },
+      [withVerboseHint(verbose ? `${say(cause)}.` : 'A planned failover replaced the master.', verbose)],
+      expectations,
+      verbose,
+    ),
   );
   return expectations.every(({ failure }) => failure === undefined);
 }

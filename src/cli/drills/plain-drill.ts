@@ -1,10 +1,9 @@
 import { markdownText } from '../../core/document';
 import type { DrillReport } from '../../core/model/observed/drill-report';
 import { drillDocument } from '../../drills/drill/drill-reports';
-import { drillOutcome, longestWait } from '../../drills/drill/drill-result';
+import { drillOutcome, longestWait, lostWrites } from '../../drills/drill/drill-result';
 import { say } from '../core/output';
 import type { DrillResult } from '../library-types';
-import { lostWrites } from './drill-expectations';
 import { plainPrograms } from './plain-programs';
 
 /** A drill's result for other programs. */

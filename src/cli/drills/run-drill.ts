@@ -14,12 +14,11 @@ import { openTopology } from '../../topologies/find-topologies';
 import type { TemporaryTopology } from '../../topologies/temporary/temporary-topology';
 import type { Invocation } from '../core/invocation';
 import type { RequestFlags } from '../topologies/arguments/request-options';
-import { giveFailoverVerdict } from '../topologies/failover-verdict';
 import { type OutputOptions, startInBackground } from '../topologies/run/run-program';
 import { type SpringOptions, withSpring } from '../topologies/run/spring-variables';
 import { composeHint } from './compose-hint';
 import { runExpectations } from './drill-expectations';
-import { drillOperation, faultMsOf, giveVerdict } from './drill-verdict';
+import { drillOperation, faultMsOf, giveFailoverVerdict, giveVerdict } from './drill-verdict';
 import { PLANNED_FAILOVER, type VerdictOptions } from './verdict-options';
 
 export type DrillOptions = VerdictOptions & SpringOptions & RequestFlags & OutputOptions;

@@ -2,7 +2,9 @@ import { type CodeAction, CodeActionKind, Disposable, languages, Uri, window, wo
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { groupBy } from '../../core/model/util/group-by';
-import { CheckStatus } from './check-status';
+import type { CommandId } from '../command-ids';
+import { t } from '../core/localize';
+import type { CheckedProject } from './checked-project';
 import { fileKey } from './documents';
 import { diagnosticOf, marksOf } from './marks';
 import { filesOfStart, type NextStarts } from './next-starts';
@@ -93,5 +95,27 @@ export class ComposeProblems implements Disposable {
       this.log.error(`Compose files: ${error instanceof Error ? error.stack : errorMessage(error)}`);
     }
     for (const key of before.keys()) if (!this.#shown.has(key)) this.#collection.delete(Uri.parse(key));
+  }
+}
+
+const COMMAND: CommandId = 'redisTopologyLab.checkCompose';
+
+/** Says in the language status of a project's files what was checked, and leads to what was not. */
+class CheckStatus implements Disposable {
+  readonly #item = languages.createLanguageStatusItem('redisTopologyLab.lint', []);
+
+  show(projects: readonly CheckedProject[]): void {
+    const document = window.activeTextEditor?.document;
+    const project = document && projects.find((one) => one.matters && one.reads(document.uri.toString()));
+    const result = project?.lint?.result;
+    this.#item.selector = document && result ? { scheme: 'file', language: document.languageId } : [];
+    if (!project || !result) return;
+    this.#item.name = t('Redis Topologies');
+    this.#item.text = result.notChecked.length > 0 ? t('Redis: partly checked') : t('Redis: checked');
+    this.#item.command = { title: t('Show Details'), command: COMMAND, arguments: [Uri.file(project.file)] };
+  }
+
+  dispose(): void {
+    this.#item.dispose();
   }
 }

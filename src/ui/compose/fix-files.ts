@@ -1,21 +1,23 @@
 import { commands, Uri, window, workspace } from 'vscode';
 import { afterPatch, fileNames, patchCaveat, startCaveat, startObstacle } from '../../compose/describe-start';
 import { briefPatchCost } from '../../compose/lint/cautions';
+import { engineOf, writeAfterBackups } from '../../compose/projects/keep-data';
 import { writePatch } from '../../compose/projects/write-patch';
-import { Cancelled, Failure } from '../../core/model/failure';
-import type { NextStart, Patch } from '../../core/model/observed/next-start';
+import { Failure } from '../../core/model/failure';
+import type { NextStart, Patch, ServerAtStake } from '../../core/model/observed/next-start';
 import { repairableFindings } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { Text } from '../../core/model/text';
 import { text } from '../../core/model/text';
 import { isRecord } from '../../core/model/util/json';
 import { SHOW_PROBLEMS } from '../command-ids';
 import type { Command, CommandContext } from '../core/command-context';
+import { askInDialog, runWithProgress } from '../core/dialogs/confirm';
 import { inform, type Offer, offerCommand } from '../core/dialogs/inform';
 import { pickShownTopology } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
 import { joinNames, localize, t } from '../core/localize';
 import { runCommand } from '../core/run-command';
-import { backUpAndWrite } from './backups-first';
 import { unsavedAmong } from './documents';
 import { rangeOf } from './marks';
 import { filesOfStart } from './next-starts';
@@ -75,8 +77,7 @@ async function askToSave(files: readonly string[]): Promise<boolean> {
   if (names.length === 0) return false;
   const question = t('Save {0} first?', joinNames(names));
   const detail = t('The patch for a running project is made from its saved files.');
-  if (!(await window.showWarningMessage(question, { modal: true, detail }, t('Save and Continue'))))
-    throw new Cancelled();
+  await askInDialog(question, detail, t('Save and Continue'));
   await save(files);
   return true;
 }
@@ -188,4 +189,16 @@ export async function showCause(
   const place = places?.find((one) => one.file === file && one.line === line);
   if (!place) throw new Failure(text('This problem no longer exists.'));
   await window.showTextDocument(Uri.file(place.file), { selection: rangeOf(place) });
+}
+
+/** {@link writeAfterBackups} with progress. If a backup is impossible, it asks the user. @throws Failure, Cancelled */
+export async function backUpAndWrite(
+  context: CommandContext,
+  atStake: readonly ServerAtStake[],
+  write: () => Promise<void>,
+): Promise<Text[]> {
+  if (atStake.length === 0) return write().then(() => []);
+  return runWithProgress(context, t('Applying the fix'), (operation) =>
+    writeAfterBackups(engineOf(context), atStake, operation, write),
+  );
 }

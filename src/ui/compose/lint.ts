@@ -1,27 +1,29 @@
 /** The commands that check and fix a Compose project by its files. They also work without an engine. */
+
 import { Uri, window, workspace } from 'vscode';
 import { afterPatch } from '../../compose/describe-start';
-import { briefPatchCost, costsOf, needsConsent } from '../../compose/lint/cautions';
+import { briefPatchCost, costsOf, needsConsent, needsDown, withOurBackup } from '../../compose/lint/cautions';
 import { lintDocument } from '../../compose/lint/lint-document';
 import type { ProjectLint } from '../../compose/lint/lint-project';
 import { type LintFix, withReasons } from '../../compose/lint/lint-result';
 import { isComposeName } from '../../compose/lint/project-of-file';
-import { Failure } from '../../core/model/failure';
+import { listAllContainers } from '../../core/docker/containers/containers';
+import { errorMessage, Failure } from '../../core/model/failure';
 import type { PatchedFile } from '../../core/model/observed/next-start';
+import type { Text } from '../../core/model/text';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { isRecord } from '../../core/model/util/json';
 import type { Command, CommandContext } from '../core/command-context';
+import { askInDialog } from '../core/dialogs/confirm';
 import { inform, offerCommand } from '../core/dialogs/inform';
 import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
 import { hasRemoteFolder, RUNS_LOCALLY } from '../core/remote-window';
-import { backUpAndWrite } from './backups-first';
 import { CheckedProject } from './checked-project';
-import { confirmCost, costsHere } from './confirm-cost';
 import { isComposeDocument, unsavedAmong } from './documents';
 import { editFiles, outdatedFix } from './edit-files';
-import { fixFilesCommand, repairOffers } from './fix-files';
+import { backUpAndWrite, fixFilesCommand, repairOffers } from './fix-files';
 import { closePreview, showPreview } from './patch-preview';
 import { allowedFix, type OfferedEdit, whyWithheld } from './quick-fixes';
 import { type RunningProject, runningProjects } from './running-project';
@@ -208,3 +210,32 @@ async function confirm(lint: ProjectLint, fix: LintFix): Promise<void> {
       next: text('Fix the problems one at a time.'),
     });
 }
+
+/** Keys in a volume outlive their container, so only the warning about “down” depends on containers. */
+async function costsHere(context: CommandContext, fix: LintFix): Promise<Text[]> {
+  const costs = withOurBackup(costsOf(fix));
+  const isUnused = costs.some(needsDown) && (await hasNoContainers(context, fix.result.services));
+  return isUnused ? costs.filter((one) => !needsDown(one)) : costs;
+}
+
+/** Asks only engines that are connected already. It goes by the services, as a project can be started under any name. */
+async function hasNoContainers(
+  { sessions, log }: CommandContext,
+  services: readonly string[],
+): Promise<boolean> {
+  if (!sessions.all.every(({ monitor }) => monitor.store.listed)) return false;
+  try {
+    const rows = await Promise.all(
+      sessions.all.map(async ({ monitor }) => listAllContainers(await monitor.connect())),
+    );
+    return !rows.flat().some(({ facts }) => services.includes(facts.service ?? ''));
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    log.warn(`containers of a Compose project: ${errorMessage(error)}`);
+    return false;
+  }
+}
+
+/** Says what a fix costs, before any file is changed. @throws Cancelled */
+const confirmCost = (costs: readonly Text[]): Promise<unknown> =>
+  askInDialog(t('Apply this fix?'), costs.map(localize).join('\n\n'), t('Apply'));

@@ -1,9 +1,10 @@
-import { Disposable, type Uri, window, workspace } from 'vscode';
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { Disposable, RelativePattern, Uri, window, workspace } from 'vscode';
 import type { Log } from '../../core/model/log';
 import { settings } from '../core/settings';
 import { CheckedProject } from './checked-project';
 import { filesInTabs, isComposeDocument } from './documents';
-import { InputWatcher } from './input-watcher';
 
 /** The projects whose Compose file has been opened, for as long as any of their files is in a tab. */
 export class OpenProjects implements Disposable {
@@ -62,3 +63,33 @@ export class OpenProjects implements Disposable {
     if (affected.length > 0) this.onChange(true);
   }
 }
+
+/** Tells when files change, appear or vanish on disk, also outside the workspace. */
+class InputWatcher implements Disposable {
+  readonly #byFolder = new Map<string, Disposable>();
+
+  /** @param tell is also called for the files' neighbors, and for folders above them */
+  constructor(private readonly tell: (uri: Uri) => void) {}
+
+  /** Replaces the files that are watched. */
+  watch(files: readonly string[]): void {
+    const folders = new Set([...new Set(files.map((file) => dirname(file)))].map(nearestExisting));
+    for (const [folder, watcher] of this.#byFolder) {
+      if (folders.delete(folder)) continue;
+      watcher.dispose();
+      this.#byFolder.delete(folder);
+    }
+    for (const folder of folders) {
+      const watcher = workspace.createFileSystemWatcher(new RelativePattern(Uri.file(folder), '*'));
+      const events = [watcher.onDidChange, watcher.onDidCreate, watcher.onDidDelete];
+      this.#byFolder.set(folder, Disposable.from(watcher, ...events.map((on) => on(this.tell))));
+    }
+  }
+
+  dispose(): void {
+    this.watch([]);
+  }
+}
+
+const nearestExisting = (folder: string): string =>
+  existsSync(folder) || dirname(folder) === folder ? folder : nearestExisting(dirname(folder));

@@ -1,7 +1,6 @@
 import * as vscode from 'vscode';
 import { type Document, markdownText } from '../../core/document';
 import { localize, t } from './localize';
-import { showMarkdown } from './show-markdown';
 
 /** Serves the text of reports, which are read-only and never change. */
 export const registerReports = (): vscode.Disposable =>
@@ -34,3 +33,11 @@ function reportText(uri: vscode.Uri): string {
 }
 
 const SCHEME = 'redis-topology';
+
+/** Opens a Markdown document rendered, or as text if the user has disabled VS Code's Markdown support. */
+export async function showMarkdown(uri: vscode.Uri): Promise<void> {
+  const document = await vscode.workspace.openTextDocument(uri);
+  if (vscode.extensions.getExtension('vscode.markdown-language-features'))
+    await vscode.commands.executeCommand('vscode.openWith', uri, 'vscode.markdown.preview.editor');
+  else await vscode.window.showTextDocument(document);
+}

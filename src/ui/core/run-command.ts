@@ -7,7 +7,6 @@ import { collectNotices } from './dialogs/notices';
 import { failureSentence, t } from './localize';
 import { askForRegistryPrefix } from './registry-prefix';
 
-/** How a command ended. */
 type Outcome =
   | { readonly kind: 'done' }
   | { readonly kind: 'cancelled' }

@@ -120,7 +120,6 @@ export const settings = {
     };
   },
 
-  /** Calls back when the address on which ports are published changes. */
   onPublishOnChange: (listener: () => void) => onChange([PUBLISH_ON], listener),
 
   /** Whether to show topologies that were not created by this extension, and which containers to ignore. */
@@ -159,11 +158,11 @@ const onChange = (names: readonly string[], listener: () => void): Disposable =>
     if (names.some((name) => change.affectsConfiguration(`${SECTION}.${name}`))) listener();
   });
 
-/** Writes the list to the scope in effect: a workspace's list replaces the user's. */
 /** VS Code does not enforce a setting's schema. */
 const listsIn = (value: unknown): string[][] =>
   Array.isArray(value) ? value.filter(Array.isArray).map((list) => list.map(String)) : [];
 
+/** Writes the list to the scope in effect: a workspace's list replaces the user's. */
 async function setList(key: string, names: readonly unknown[]): Promise<void> {
   const configuration = workspace.getConfiguration(SECTION);
   if (configuration.inspect(key)?.workspaceValue !== undefined) {

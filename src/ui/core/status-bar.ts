@@ -33,7 +33,6 @@ const MAX_TEXT_LENGTH = 60;
 
 const COMMAND: CommandId = 'redisTopologyLab.openDashboard';
 
-/** What one topology contributes to the status bar. */
 interface Status {
   readonly level: Level;
   readonly words: string;

@@ -6,6 +6,7 @@ import type { NotAskedReason, TopologySnapshot } from '../../core/model/snapshot
 import type { AddressAccess, AddressEntry } from '../../diagnosis/addresses/address-entry';
 import { AccessNeeded, findByAddress, Unreachable } from '../../diagnosis/addresses/watch-address';
 import type { Command, CommandContext } from '../core/command-context';
+import { askInDialog } from '../core/dialogs/confirm';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { failureSentence, joinNames, localize, t } from '../core/localize';
@@ -136,17 +137,12 @@ async function supply(
   const [tried] = access.logins;
   if (need === 'login')
     return { ...access, logins: [await askLogin(title, tried ? tried.user : user, tried !== undefined)] };
-  if (need === 'masterName')
-    return changed({
-      masterName: (
-        await quickPick(
-          choices.map((label) => ({ label })),
-          { title },
-        )
-      ).label,
-    });
+  if (need === 'masterName') {
+    const items = choices.map((label) => ({ label }));
+    return changed({ masterName: (await quickPick(items, { title })).label });
+  }
   const action = need === 'serverName' ? t('Enter the Server’s Name…') : t('Choose a Certificate…');
-  if (!(await window.showWarningMessage(title, { modal: true, detail: why }, action))) throw new Cancelled();
+  await askInDialog(title, why, action);
   if (need === 'serverName')
     return changed({
       sni: (await input({ prompt: t('The host name that the server’s certificate must match.') })).trim(),
@@ -174,9 +170,7 @@ async function reachPeers(
     ? [t('Send the password to these servers too?'), t('Send Password')]
     : [t('These servers need different credentials'), t('Enter Password…')];
   const detail = `${joinNames(names)}\n\n${t('These servers were reported by the server whose address you entered. If you skip them, they are not checked.')}`;
-  const answer = await window.showWarningMessage(message, { modal: true, detail }, yes, t('Skip Them'));
-  if (!answer) throw new Cancelled();
-  if (answer !== yes) return undefined;
+  if ((await askInDialog(message, detail, yes, t('Skip Them'))) !== yes) return undefined;
   return {
     entry: {
       ...entry,

@@ -1,11 +1,11 @@
-import { window } from 'vscode';
-import { Cancelled, Failure } from '../../core/model/failure';
+import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { Forbidden, listContexts, listNamespaces } from '../../diagnosis/kubernetes/kubectl';
 import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
 import { certificateSecrets, passwordSecrets } from '../../diagnosis/kubernetes/secret-sources';
 import { findPods, noServers, type PodQuery } from '../../diagnosis/kubernetes/watch-pods';
 import type { Command, CommandContext } from '../core/command-context';
+import { askInDialog } from '../core/dialogs/confirm';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { t } from '../core/localize';
@@ -73,12 +73,5 @@ async function mayReadSecrets({ routes }: PodSurvey): Promise<boolean> {
     [...new Set(secrets)].join(', ') || 'env',
   );
   const yes = t('Read Secrets');
-  const answer = await window.showWarningMessage(
-    t('Log in with the pods’ Secrets?'),
-    { modal: true, detail },
-    yes,
-    t('Skip Them'),
-  );
-  if (!answer) throw new Cancelled();
-  return answer === yes;
+  return (await askInDialog(t('Log in with the pods’ Secrets?'), detail, yes, t('Skip Them'))) === yes;
 }

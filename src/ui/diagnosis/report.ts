@@ -1,4 +1,4 @@
-import { env, Uri, window } from 'vscode';
+import { env, type Uri, window } from 'vscode';
 import { type Document, markdownText } from '../../core/document';
 import { topologyCapabilities } from '../../core/model/capabilities';
 import { STEPS } from '../../core/model/exercise-steps';
@@ -12,12 +12,12 @@ import { htmlText } from '../../learn/report/exercise-html';
 import { exercisesOn, reportExercises } from '../../learn/report/report-exercises';
 import { plainName } from '../../topologies/export/blueprint';
 import type { Command, CommandContext } from '../core/command-context';
-import { exists, firstFolder, placeOf, writeChosenFile } from '../core/dialogs/chosen-files';
+import { chooseFileToSave, exists, placeOf, writeChosenFile } from '../core/dialogs/chosen-files';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
-import { showMarkdown } from '../core/show-markdown';
+import { showMarkdown } from '../core/report-documents';
 import { offerToOpen } from '../learn/open-report';
 import { mayWrite } from './repair';
 
@@ -45,12 +45,7 @@ export const saveReport: Command = async (from, args) => {
     shapes.size > 0
       ? [t('Redis exercise report'), ...shapes].join(' ').replaceAll(' ', '-').toLowerCase()
       : `${plainName(topology.name)}-report`;
-  const target = await window.showSaveDialog({
-    title,
-    filters: { Markdown: ['md'] },
-    defaultUri: Uri.joinPath(firstFolder(), `${name}.md`),
-  });
-  if (!target) throw new Cancelled();
+  const target = await chooseFileToSave(`${name}.md`, { title, filters: { Markdown: ['md'] } });
   const document = await withNotificationProgress(context.log, title, true, async (operation) => {
     if (exercises.length > 0) return reportExercises(context, exercises, operation);
     if (!isRunning) return explainTopology(context, topology.id, operation);

@@ -1,21 +1,21 @@
-import { env, Uri, window } from 'vscode';
+import { env, window } from 'vscode';
 import type { TimelineEntry } from '../../core/activity/entry';
 import { MAX_ENTRIES } from '../../core/activity/timeline';
 import { type Document, markdownText } from '../../core/document';
 import { TopologyBusy } from '../../core/locks/topology-locks';
 import { assertPossible } from '../../core/model/conditions';
-import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure } from '../../core/model/failure';
 import { FAULTS } from '../../core/model/observed/drill-report';
 import { NEVER } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
-import { proposeDrill } from '../../drills/drill/drill';
+import { bystanderWarnings, proposeDrill } from '../../drills/drill/drill';
 import { drillDocument, programsDocument } from '../../drills/drill/drill-reports';
 import { undoInterruptedDrill } from '../../drills/drill/interrupted-drills';
 import type { DrillPlan } from '../../drills/drill/plan-drill';
 import { planPossibleDrill } from '../../drills/drill/run-drill';
 import type { Command, CommandContext } from '../core/command-context';
-import { firstFolder, placeOf, writeChosenFile } from '../core/dialogs/chosen-files';
+import { chooseFileToSave, placeOf, writeChosenFile } from '../core/dialogs/chosen-files';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { pickTopology } from '../core/dialogs/pick';
 import { failureSentence, localize, t } from '../core/localize';
@@ -24,7 +24,6 @@ import { isSelected } from '../core/tree/selection';
 import { chooseDrill } from './choose-drill';
 import { rememberedPrograms } from './choose-program';
 import { breakableNodes, connectionOf, type DrillChoice, usualChoice, victimOf } from './drill-choice';
-import { needsConsent } from './drill-consent';
 import { drillUserProgram, failedChoice } from './drill-program';
 import { endpointInUse } from './endpoint';
 
@@ -135,11 +134,7 @@ export async function copyReport(context: CommandContext, topologyId: string, at
 /** Saves a report to a file of the user's choice. @throws Failure, Cancelled */
 export async function saveReport(context: CommandContext, topologyId: string, at: number): Promise<void> {
   const { name, content } = reportOf(context, topologyId, at);
-  const target = await window.showSaveDialog({
-    filters: { Markdown: ['md'] },
-    defaultUri: Uri.joinPath(firstFolder(), name),
-  });
-  if (!target) throw new Cancelled();
+  const target = await chooseFileToSave(name, { filters: { Markdown: ['md'] } });
   await writeChosenFile(target, content, 0o644);
   window.setStatusBarMessage(t('Saved {0}', placeOf(target)), 5000);
 }
@@ -184,4 +179,18 @@ export async function undoInterruptedDrills(context: CommandContext): Promise<vo
       void window.showErrorMessage(t('{0}: {1}', localize(what), why));
     }
   }
+}
+
+/**
+ * Whether a dialog has to follow the summary: for servers that somebody else has started, and for what the summary has no
+ * room for, such as keys that may be evicted.
+ */
+export function needsConsent(
+  { monitor }: CommandContext,
+  topology: TopologySnapshot,
+  { victim, remarks }: DrillPlan,
+): boolean {
+  const node = topology.nodes.find(({ id }) => id === victim.id);
+  const hasBystanders = node !== undefined && bystanderWarnings(monitor, node).length > 0;
+  return topology.origin !== 'created' || remarks.length > 0 || hasBystanders;
 }

@@ -1,13 +1,12 @@
-import { window } from 'vscode';
 import { currentStep, EXERCISE_ORDER, nextExercise, STEPS } from '../../core/model/exercise-steps';
-import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure } from '../../core/model/failure';
 import { serverImagesAmong } from '../../core/model/images/official-images';
 import type { Shape } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { doExerciseStep, endExercise, exerciseSpec, startExercise } from '../../learn/exercises/exercise';
 import { EXERCISES } from '../../learn/exercises/goals/lessons';
 import type { Command, CommandContext } from '../core/command-context';
-import { askingAboutLoss } from '../core/dialogs/accept-loss';
+import { askInDialog, runWithProgress } from '../core/dialogs/confirm';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { quickPick } from '../core/dialogs/quick-pick';
@@ -65,22 +64,18 @@ export const nextExerciseCommand: Command = async (from, args) => {
 
 export const doExerciseStepCommand: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, text('Select an exercise'), 'exerciseStep');
-  await askingAboutLoss((acceptLoss) =>
-    withNotificationProgress(context.log, t('Do It for Me'), true, (operation) =>
-      doExerciseStep(context, topology, { ...operation, acceptLoss }),
-    ),
+  await runWithProgress(context, t('Do It for Me'), (operation) =>
+    doExerciseStep(context, topology, operation),
   );
 };
 
 export const endExerciseCommand: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, text('Select an exercise'), 'exercise');
   if (currentStep(topology)) {
-    const end = t('End Exercise');
     const detail = t(
       'You cannot resume the exercise. Its nodes stay as they are, and any that you have not connected yet are reported as a problem.',
     );
-    if ((await window.showWarningMessage(t('End this exercise?'), { modal: true, detail }, end)) !== end)
-      throw new Cancelled();
+    await askInDialog(t('End this exercise?'), detail, t('End Exercise'));
   }
   await endExercise(context, topology);
 };

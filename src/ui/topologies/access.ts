@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { commands, env, type QuickPickItem, Uri, window, workspace } from 'vscode';
+import { commands, env, type QuickPickItem, type Uri, window, workspace } from 'vscode';
 import { discoveredCapabilities } from '../../core/model/capabilities';
 import {
   type Address,
@@ -27,7 +27,7 @@ import { assertConnectable, trustedFile } from '../../topologies/connection-code
 import type { ChosenNode } from '../../topologies/start-stop/node-actions';
 import type { Command, CommandContext } from '../core/command-context';
 import { tellInTerminals } from '../core/context-keys';
-import { firstFolder, writeChosenFile } from '../core/dialogs/chosen-files';
+import { chooseFileToSave, writeChosenFile } from '../core/dialogs/chosen-files';
 import { confirm } from '../core/dialogs/confirm';
 import { inform, offerCommand, offerPassword } from '../core/dialogs/inform';
 import { pickDiscoveredNodes, pickTopology } from '../core/dialogs/pick';
@@ -45,7 +45,8 @@ export const copyConnectionCode: Command = async (from, args) => {
   const { context, topology: chosen } = await pickTopology(from, args, which, 'verifiable');
   const { monitor, log } = context;
   const topology = await monitor.query(chosen.id);
-  const client = await chooseClient();
+  const items = CLIENTS.map((client) => ({ label: client.name, client }));
+  const { client } = await quickPick(items, { placeHolder: t('Select a client library') });
   const { location, endpoint } = await choosePlace(topology, connectionInfo(topology, 'host', false).onlyOn);
   const { code, info } = await connectionCode(context, topology, client, location, endpoint);
   await env.clipboard.writeText(code);
@@ -61,12 +62,6 @@ export const copyConnectionCode: Command = async (from, args) => {
     { title: t('Open in Editor'), run: () => showDocument(code, client.language) },
   );
 };
-
-async function chooseClient(): Promise<Client> {
-  const items = CLIENTS.map((client) => ({ label: client.name, client }));
-  const picked = await quickPick(items, { placeHolder: t('Select a client library') });
-  return picked.client;
-}
 
 interface Place {
   readonly location: ClientLocation;
@@ -325,12 +320,10 @@ export const exportCa: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, which, 'certified');
   const certificate = await context.monitor.credentials.authorityOf(topology.id);
   if (certificate === undefined) throw new Failure(text('{0} does not use TLS', topology.name));
-  const target = await window.showSaveDialog({
+  const target = await chooseFileToSave(`${topology.name}-ca.crt`, {
     title: t('Export CA Certificate'),
     filters: { [t('Certificates')]: ['crt', 'pem'] },
-    defaultUri: Uri.joinPath(firstFolder(), `${topology.name}-ca.crt`),
   });
-  if (!target) throw new Cancelled();
   await writeChosenFile(target, certificate, 0o600);
   void showExported(target, requiresClientCertificates(topology));
 };

@@ -37,15 +37,8 @@ export const importDataCommand: Command = async (from, args) => {
 async function withOtherShards(paths: readonly string[]): Promise<readonly string[]> {
   const [path, ...others] = paths;
   if (!path || others.length > 0 || !/^shard-\d+\.rdb$/.test(basename(path))) return paths;
-  const items = [
-    { label: t('All RDB files in the same folder'), paths: [dirname(path)] },
-    { label: t('Only {0}', basename(path)), paths },
-  ];
-  return (
-    await quickPick(items, {
-      placeHolder: t('This file is one shard of a cluster. What do you want to import?'),
-    })
-  ).paths;
+  const placeHolder = t('This file is one shard of a cluster. What do you want to import?');
+  return folderOrFile(path, t('All RDB files in the same folder'), placeHolder);
 }
 
 /** On Windows and Linux, a dialog for files cannot select a folder. */
@@ -53,12 +46,16 @@ async function orDataFolder(paths: readonly string[]): Promise<readonly string[]
   const [path, ...others] = paths;
   const log = path && others.length === 0 && (await appendOnlyBeside(path));
   if (!log) return paths;
-  const items = [
-    { label: t('What a server would load from this folder'), paths: [dirname(path)] },
-    { label: t('Only {0}', basename(path)), paths },
-  ];
   const placeHolder = t('The folder also has {0}, which may be newer. What do you want to import?', log);
-  return (await quickPick(items, { placeHolder })).paths;
+  return folderOrFile(path, t('What a server would load from this folder'), placeHolder);
+}
+
+async function folderOrFile(path: string, folderLabel: string, placeHolder: string): Promise<string[]> {
+  const items = [
+    { label: folderLabel, path: dirname(path) },
+    { label: t('Only {0}', basename(path)), path },
+  ];
+  return [(await quickPick(items, { placeHolder })).path];
 }
 
 /** Writes a backup into a new folder, as RDB files. */

@@ -123,11 +123,9 @@ export const deleteSavedDataCommand: Command = async (from, args) => {
   const meant = backupIdsOf(args);
   const { monitor, log } = meant.length > 0 ? from : await chooseEngine(from, args);
   const engine = await monitor.connect();
-  const { saved: backups, unfinished } = await listBackups(engine);
+  const all = await listBackups(engine);
   const chosen =
-    meant.length > 0
-      ? backups.filter(({ id }) => meant.includes(id))
-      : await choose(engine.name, { saved: backups, unfinished });
+    meant.length > 0 ? all.saved.filter(({ id }) => meant.includes(id)) : await choose(engine.name, all);
   if (chosen.length === 0) throw new Cancelled();
   await confirmDeletion(chosen.map(({ name }) => name));
   await withViewProgress(log, (operation) => deleteBackups(monitor, chosen, operation));

@@ -1,14 +1,18 @@
 import { commands, type QuickPickItem, Uri, window, workspace } from 'vscode';
+import { topologyCapabilities } from '../../core/model/capabilities';
 import { text } from '../../core/model/text';
 import { START_COMMAND } from '../../topologies/export/compose';
 import { blueprintNow, composeFolder, type ExportForm } from '../../topologies/export/export';
 import { shellScript } from '../../topologies/export/shell-script';
 import type { Command } from '../core/command-context';
 import { chooseFolder, hasPermissions, placeOf, writeNewFolder } from '../core/dialogs/chosen-files';
-import { pickTopology } from '../core/dialogs/pick';
+import { pickShownTopology, pickTopology } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
-import { quickPick } from '../core/dialogs/quick-pick';
+import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
+import { copyDiagnosis } from '../diagnosis/repair';
+import { saveReport } from '../diagnosis/report';
+import { saveAsFile } from './topology-file-commands';
 
 /** Exports a topology as files that recreate it without this extension. The second argument may name their form. */
 export const exportTopology: Command = async (from, args) => {
@@ -33,7 +37,7 @@ export const exportTopology: Command = async (from, args) => {
   void tell(folder, blueprint.password && !withSecrets, isOpen);
 };
 
-export const exportForms = (): (QuickPickItem & { form: ExportForm })[] => [
+const exportForms = (): (QuickPickItem & { form: ExportForm })[] => [
   {
     label: t('Compose file'),
     detail: t('A folder with compose.yaml and the configuration of every node, ready for docker compose up.'),
@@ -86,3 +90,36 @@ async function tell(folder: Uri, passwordMissing: boolean, isOpen: boolean): Pro
   if ((await window.showInformationMessage(note + care, open)) !== open) return;
   await commands.executeCommand('vscode.open', Uri.joinPath(folder, 'compose.yaml'));
 }
+
+/** Explains the ways to save or export a topology that are possible now, and runs the chosen one. */
+export const saveOrExport: Command = async (from, args) => {
+  const topology = await pickShownTopology(from, args, text('Select a topology to export'));
+  const { id } = topology;
+  const context = from.at(id);
+  const can = topologyCapabilities(topology);
+  const report = {
+    label: t('Report'),
+    detail: t('A Markdown file to read or hand in: how it was built, its checks, and its exercise.'),
+    run: () => saveReport(context, [id]),
+  };
+  const file = {
+    label: t('Topology file'),
+    detail: t('A short JSON file for your repository, from which Topology Lab creates it again.'),
+    run: () => saveAsFile(context, [id]),
+  };
+  const exports = exportForms().map((item) => ({
+    ...item,
+    run: () => exportTopology(context, [id, item.form]),
+  }));
+  const diagnostics = {
+    label: t('Diagnostics'),
+    detail: t('Copies its state and findings to the clipboard, without secrets, to ask for help.'),
+    run: () => copyDiagnosis(context, [id]),
+  };
+  const items = [
+    ...(can.includes('verifiable') ? [report, file, ...exports] : can.includes('removable') ? [report] : []),
+    diagnostics,
+  ];
+  const placeHolder = t('Select what to save of {0}. None of these includes its keys.', topology.name);
+  await (await pickUnlessSingle(items, { placeHolder, matchOnDetail: true })).run();
+};

@@ -14,7 +14,6 @@ import type { AddressMonitor } from '../../diagnosis/addresses/address-monitor';
 import { learnPasswords } from '../../topologies/nodes/node-logs';
 import { t } from '../core/localize';
 
-/** Where the output of nodes comes from. */
 interface LogSource {
   readonly store: Store;
   /** Resolves when the output ends or the signal is aborted. @throws Failure */

@@ -10,8 +10,7 @@ import { type ChosenNode, NODE_ACTIONS, type NodeActionName } from '../../topolo
 import { proposeActionOn } from '../../topologies/start-stop/propose-node-action';
 import { keepTopology } from '../../topologies/temporary/keep-topology';
 import type { Command, CommandContext } from '../core/command-context';
-import { askingAboutLoss } from '../core/dialogs/accept-loss';
-import { confirm } from '../core/dialogs/confirm';
+import { askingAboutLoss, confirm } from '../core/dialogs/confirm';
 import { pickDiscoveredNodes, pickNodes, pickShownNode } from '../core/dialogs/pick';
 import { withStatusProgress, withViewProgress } from '../core/dialogs/progress';
 import { joinNames, t } from '../core/localize';

@@ -33,7 +33,6 @@ import { rebalanceOnto } from './migration';
 import { resumable } from './resumable';
 import { askForReplica, askForShard } from './wizard/addition';
 
-/** Adds a replica to a master. */
 export const addReplicaCommand: Command = async (from, args) => {
   const which = text('Select a topology to add a replica to');
   const { context, topology } = await pickTopology(from, args, which, 'replicable');

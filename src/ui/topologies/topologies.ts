@@ -116,7 +116,6 @@ export const startAll: Command = async (from, args) => {
   await actOn(context, 'start', chosen);
 };
 
-/** Stops all running nodes of a topology. */
 export const stopAll: Command = async (from, args) => {
   const which = text('Select a topology to stop');
   const { context, topology } = await pickTopology(from, args, which, 'stoppableAll');

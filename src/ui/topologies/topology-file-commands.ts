@@ -1,6 +1,6 @@
 import { win32 } from 'node:path';
 import { commands, Uri, window, workspace } from 'vscode';
-import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
@@ -33,9 +33,8 @@ import {
   SPEC_SCHEME,
 } from '../../topologies/topology-file/topology-file-name';
 import type { Command, CommandContext } from '../core/command-context';
-import { askingAboutLoss } from '../core/dialogs/accept-loss';
-import { firstFolder, placeOf } from '../core/dialogs/chosen-files';
-import { confirm, runWithProgress } from '../core/dialogs/confirm';
+import { chooseFileToSave, placeOf } from '../core/dialogs/chosen-files';
+import { askingAboutLoss, confirm, runWithProgress } from '../core/dialogs/confirm';
 import { inform, newPasswordNote, offerCommand, offerPassword } from '../core/dialogs/inform';
 import { pickTopology } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
@@ -289,13 +288,10 @@ export const saveAsFile: Command = async (from, args) => {
   const { context, topology: chosen } = await pickTopology(from, args, which, 'verifiable');
   const { monitor, workspaceState } = context;
   const topology = await monitor.query(chosen.id);
-  const name = `${topology.name}${FILE_ENDING}`;
-  const uri = await window.showSaveDialog({
-    defaultUri: Uri.joinPath(firstFolder(), name),
+  const uri = await chooseFileToSave(`${topology.name}${FILE_ENDING}`, {
     // File dialogs do not treat an extension with a dot in it as present, and would append it a second time.
     filters: { [t('Topology file')]: ['json'] },
   });
-  if (!uri) throw new Cancelled();
   if (!isTopologyFile(uri.path))
     throw new Failure(text('{0} must end with {1}', placeOf(uri), FILE_ENDING), {
       next: text('The editor recognizes topology files by this extension.'),

@@ -1,6 +1,7 @@
 import {
   CodeLens,
   type CodeLensProvider,
+  Diagnostic,
   Disposable,
   EventEmitter,
   languages,
@@ -14,10 +15,9 @@ import { Failure } from '../../core/model/failure';
 import type { EngineSessions } from '../../core/monitor/engine-sessions';
 import { topologyOfFile } from '../../core/monitor/known-topologies';
 import { fileMark } from '../../topologies/topology-file/file-mark';
-import { FILE_GLOB, SPEC_SCHEME } from '../../topologies/topology-file/topology-file-name';
+import { FILE_GLOB, isTopologyFile, SPEC_SCHEME } from '../../topologies/topology-file/topology-file-name';
 import { type CommandId, MANAGE_TRUST } from '../command-ids';
-import { failureSentence, t } from '../core/localize';
-import { reportFileProblems } from './file-problems';
+import { failureSentence, localize, t } from '../core/localize';
 
 const SHOW_PROBLEMS = 'workbench.action.problems.focus';
 
@@ -93,4 +93,33 @@ export function registerSpecDocuments(): Disposable {
   return workspace.registerTextDocumentContentProvider(SPEC_SCHEME, {
     provideTextDocumentContent: (uri: Uri) => uri.query,
   });
+}
+
+/** Underlines what is wrong in open topology files, with the advice that a JSON schema cannot give. */
+function reportFileProblems(): Disposable {
+  const collection = languages.createDiagnosticCollection('redisTopologyLab');
+  const check = async (document: TextDocument): Promise<void> => {
+    const { uri } = document;
+    if (!isTopologyFile(uri.path) || uri.scheme === 'git') return;
+    // The parser and the schema would slow down the activation.
+    const { problemsInFile } = await import('../deferred');
+    if (document.isClosed) return;
+    collection.set(
+      uri,
+      problemsInFile(document.getText(), uri.path).map(
+        ({ offset, length, what }) =>
+          new Diagnostic(
+            new Range(document.positionAt(offset), document.positionAt(offset + length)),
+            localize(what),
+          ),
+      ),
+    );
+  };
+  for (const document of workspace.textDocuments) void check(document);
+  return Disposable.from(
+    collection,
+    workspace.onDidOpenTextDocument(check),
+    workspace.onDidChangeTextDocument(({ document }) => check(document)),
+    workspace.onDidCloseTextDocument(({ uri }) => collection.delete(uri)),
+  );
 }

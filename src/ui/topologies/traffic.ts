@@ -21,7 +21,6 @@ const WHICH = text('Select a topology for sample traffic');
 
 const RATES = [DEFAULT_TRAFFIC.rate, 1000, 5000];
 
-/** Starts sample traffic at the default rate. */
 export const startTrafficCommand: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, WHICH, 'verifiable');
   await start(context, topology, DEFAULT_TRAFFIC);

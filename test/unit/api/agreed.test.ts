@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { AgreedPlans } from '../../../src/api/core/agreed-plans';
+import { AgreedPlans } from '../../../src/api/core/tool';
 
 test('a plan that was shown is carried out once, for the same input in any order', () => {
   const plans = new AgreedPlans<string>();

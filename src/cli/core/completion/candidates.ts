@@ -3,7 +3,6 @@ import type { IntendedRole } from '../../../core/model/snapshot';
 import { COMMAND_NAMES } from '../help';
 import { shownChoices } from '../options';
 
-/** A topology with its nodes. */
 export interface Names {
   readonly name: string;
   /** `role` is undefined if it is not known. */

@@ -1,5 +1,5 @@
 /** The options with which `run --drill` calls a web server. */
-import { InvalidArgumentError, Option } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { parseRequestUrl } from '../../../drills/drill/with-programs/request-load';
 
 type Header = readonly [name: string, value: string];
@@ -14,7 +14,6 @@ export interface RequestFlags {
 /** Fewer would take longer to show a recovery than a drill waits. */
 const RATES = { least: 0.5, most: 100 };
 
-/** Parses the value of `--request`. */
 export function requestUrl(given: string): URL {
   const url = parseRequestUrl(given);
   if (url) return url;
@@ -47,20 +46,21 @@ export function requestStatuses(given: string, before: readonly number[] = []): 
   );
 }
 
-export const requestOptions = (): Record<'url' | 'header' | 'rate' | 'status', Option> => ({
-  url: new Option(
-    '--request <url>',
-    'wait until this URL answers, and keep calling it during the drill',
-  ).argParser(requestUrl),
-  header: new Option(
-    '--request-header <name=variable>',
-    'send this header, with the value of that variable; can be repeated',
-  ).argParser(requestHeader),
-  rate: new Option('--request-rate <n>', 'how many requests to send each second (default: 4)').argParser(
-    requestRate,
-  ),
-  status: new Option(
-    '--request-status <list>',
-    'count these statuses as answers too, such as 401,404',
-  ).argParser(requestStatuses),
-});
+export const withRequestOptions = (command: Command): Command =>
+  command
+    .option(
+      '--request <url>',
+      'wait until this URL answers, and keep calling it during the drill',
+      requestUrl,
+    )
+    .option(
+      '--request-header <name=variable>',
+      'send this header, with the value of that variable; can be repeated',
+      requestHeader,
+    )
+    .option('--request-rate <n>', 'how many requests to send each second (default: 4)', requestRate)
+    .option(
+      '--request-status <list>',
+      'count these statuses as answers too, such as 401,404',
+      requestStatuses,
+    );

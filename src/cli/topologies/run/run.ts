@@ -30,7 +30,7 @@ import { showPlans } from '../../core/plans';
 import { acceptedFindings } from '../../diagnosis/accepted-findings';
 import type { DrillOptions } from '../../drills/run-drill';
 import { PLANNED_FAILOVER, withVerdictOptions } from '../../drills/verdict-options';
-import { requestOptions } from '../arguments/request-options';
+import { withRequestOptions } from '../arguments/request-options';
 import {
   type CommandRequest,
   fieldsOf,
@@ -134,7 +134,6 @@ function portRemarks({ firstPort, firstSentinelPort }: PortNeeds): Text[] {
 }
 
 export function addCommands(program: Command): void {
-  const { url, header, rate, status } = requestOptions();
   const runCommand = withSpecOptions(program.command('run'))
     .description('run a program with a topology of its own, which is removed afterwards')
     .argument('<program...>', 'the program and its arguments, after --')
@@ -161,11 +160,8 @@ export function addCommands(program: Command): void {
         [...PREFERRED_FAULT_NAMES, PLANNED_FAILOVER],
         FAULT_NAMES,
       ),
-    )
-    .addOption(url)
-    .addOption(header)
-    .addOption(rate)
-    .addOption(status)
+    );
+  withRequestOptions(runCommand)
     .addOption(
       new Option(
         '--endpoint',

@@ -1,6 +1,6 @@
 import { chmod, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { Uri, window, workspace } from 'vscode';
+import { type SaveDialogOptions, Uri, window, workspace } from 'vscode';
 import { Cancelled, errorMessage, Failure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
 import type { ExportedFile } from '../../../topologies/export/blueprint';
@@ -64,6 +64,13 @@ export const exists = (uri: Uri): Promise<boolean> =>
 
 const notWritten = (uri: Uri, why: string): Failure =>
   new Failure(text('{0} could not be written', placeOf(uri)), { why, remedies: ['retry'] });
+
+/** Asks where to save a file, and suggests this name. @throws Cancelled */
+export async function chooseFileToSave(name: string, options: SaveDialogOptions): Promise<Uri> {
+  const file = await window.showSaveDialog({ ...options, defaultUri: Uri.joinPath(firstFolder(), name) });
+  if (!file) throw new Cancelled();
+  return file;
+}
 
 /** Asks where a new folder of this name belongs. @throws Cancelled */
 export async function chooseFolder(name: string): Promise<Uri> {

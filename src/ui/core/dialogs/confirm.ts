@@ -1,9 +1,9 @@
 import { window } from 'vscode';
 import { Cancelled } from '../../../core/model/failure';
+import { LossRefused } from '../../../core/model/loss';
 import type { Proposal, Question } from '../../../topologies/proposal';
 import type { CommandContext } from '../command-context';
-import { localize, t } from '../localize';
-import { askingAboutLoss } from './accept-loss';
+import { failureSentence, localize, t } from '../localize';
 import { type Act, withNotificationProgress } from './progress';
 
 /**
@@ -23,6 +23,17 @@ export async function confirm(
   let answer = await (whole === short ? ask(short) : ask(short, more));
   if (answer === more) answer = await ask(whole);
   if (answer !== yes) throw new Cancelled();
+}
+
+/** Asks in a dialog that has no further details. @returns the button that was chosen @throws Cancelled */
+export async function askInDialog(
+  question: string,
+  detail: string | undefined,
+  ...buttons: string[]
+): Promise<string> {
+  const answer = await window.showWarningMessage(question, { modal: true, detail }, ...buttons);
+  if (!answer) throw new Cancelled();
+  return answer;
 }
 
 /** Shows progress that can be canceled, and asks about a loss that the work refuses. @throws Failure, Cancelled */
@@ -46,4 +57,27 @@ export async function confirmAndRun<T>(
 ): Promise<T> {
   await confirm(proposal, yes);
   return runWithProgress(context, doing, proposal.run);
+}
+
+/**
+ * Runs an operation. If it refuses because of a loss, shows that loss, and runs it again if the user accepts it.
+ * @throws Cancelled if the user declines; what `run` throws
+ */
+export async function askingAboutLoss<T>(run: (acceptLoss: boolean) => Promise<T>): Promise<T> {
+  try {
+    return await run(false);
+  } catch (error) {
+    if (!(error instanceof LossRefused)) throw error;
+    // Enter chooses the first button other than Cancel, and must not accept the loss.
+    const decline = t('Do Not Continue');
+    const accept = t('Accept the Loss');
+    const answer = await askInDialog(
+      t('Continue and accept this loss?'),
+      failureSentence(error),
+      decline,
+      accept,
+    );
+    if (answer !== accept) throw new Cancelled();
+    return run(true);
+  }
 }

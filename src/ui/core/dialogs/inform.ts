@@ -4,7 +4,6 @@ import type { Log } from '../../../core/model/log';
 import { type Text, text } from '../../../core/model/text';
 import type { CommandId, SHOW_PROBLEMS } from '../../command-ids';
 import { localize, t } from '../localize';
-import { runChosen } from './run-chosen';
 
 /** A button of a notification. */
 export interface Offer {
@@ -41,7 +40,6 @@ export function inform(log: Log, message: string, ...offers: readonly Offer[]): 
   showNotices(log, [{ what: text('{0}', message), offers }]);
 }
 
-/** A button that runs a command. */
 export const offerCommand = (
   title: string,
   id: CommandId | typeof SHOW_PROBLEMS,
@@ -58,3 +56,16 @@ export const newPasswordNote = (): Text =>
 /** A button that copies the applications' password, for notifications that mention it. */
 export const offerPassword = (topologyId: string): Offer =>
   offerCommand(t('Copy Password'), 'redisTopologyLab.copyPassword', topologyId, 'app');
+
+/**
+ * When a notification closes, VS Code returns the focus to the dashboard 50 ms later, by a message (webviewElement.ts,
+ * _doFocus). That would take the keyboard from a list that has opened meanwhile. No event tells when it has happened.
+ */
+const FOCUS_RETURN_MS = 300;
+
+/** Runs the action of the button that has closed a notification, if one has. */
+async function runChosen(chosen: Offer | undefined): Promise<void> {
+  if (!chosen) return;
+  await new Promise((resolve) => setTimeout(resolve, FOCUS_RETURN_MS));
+  await chosen.run();
+}

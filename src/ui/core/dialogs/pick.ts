@@ -118,9 +118,6 @@ async function chooseTopology(
   return chosen.topology;
 }
 
-const topologiesToPick = (monitor: EngineMonitor): readonly Somewhere[] =>
-  selectedFirst(allTopologies(monitor), ({ topology }) => isSelected(topology.id));
-
 /**
  * The nodes that a command was invoked on: the clicked row, and the other selected rows if it is one of them. Otherwise
  * the user picks one of the nodes that support the command, on any engine.
@@ -162,7 +159,8 @@ export async function pickNodes(
   }
   assertRowExists(args);
   const several = monitor.beside.length > 0;
-  const items = topologiesToPick(monitor).flatMap((one) => itemsOf(one, several, isAble));
+  const topologies = selectedFirst(allTopologies(monitor), ({ topology }) => isSelected(topology.id));
+  const items = topologies.flatMap((one) => itemsOf(one, several, isAble));
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
   const [only, ...others] = items.filter(({ candidate }) => candidate);
   const onlyReads = able === undefined || able === 'logs' || able === 'reachable';

@@ -1,7 +1,9 @@
+import { cellText, partText, type SectionPart } from '../../../core/document';
 import { Failure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
+import { nodeDocument, readNode } from '../../../diagnosis/reports/node-report';
 import { runningDrills } from '../../../drills/drill/running-drills';
-import type { HostCall, MigrationAction, MigrationCall, QueryCall } from '../../../protocol';
+import type { HostCall, MigrationAction, NodeDetails } from '../../../protocol';
 import { estimateMigration, slotHeat } from '../../../topologies/slots/estimate';
 import { COMMANDS } from '../../commands';
 import { showCause } from '../../compose/fix-files';
@@ -9,9 +11,8 @@ import { copyReport, saveReport } from '../../drills/drill';
 import { runConsoleCall } from '../../learn/console-calls';
 import { moveBack, startMoving } from '../../topologies/migration';
 import type { CommandContext } from '../command-context';
-import { failureSentence } from '../localize';
+import { failureSentence, localize } from '../localize';
 import { remediesOf, runCommand } from '../run-command';
-import { nodeDetails } from './node-details';
 import { PageFailure } from './panel';
 
 /**
@@ -39,7 +40,11 @@ async function answer(context: CommandContext, topologyId: string, call: HostCal
   if (call.name === 'cancelDrill') return runningDrills.cancel(topologyId);
   if (call.name === 'slotStats') return slotHeat(context.monitor, topologyId);
   if (call.name === 'nodeDetails') return nodeDetails(context, topologyId, call.node);
-  if ('moves' in call || call.name === 'migration') return runMovingCall(context, topologyId, call);
+  if (call.name === 'estimateMigration') return estimateMigration(context.monitor, topologyId, call.moves);
+  // These are acknowledged as soon as the work has begun.
+  if (call.name === 'startMigration') return startMoving(context, topologyId, call.moves, call.method);
+  if (call.name === 'moveBack') return moveBack(context, topologyId, call.moves);
+  if (call.name === 'migration') return runMigrationAction(context, topologyId, call.action);
   if (call.name === 'report')
     return (call.action === 'copyReport' ? copyReport : saveReport)(context, topologyId, call.drill);
   if (call.name === 'topology' && call.place)
@@ -59,26 +64,6 @@ async function answer(context: CommandContext, topologyId: string, call: HostCal
   return undefined;
 }
 
-type MovingCall = MigrationCall | Extract<QueryCall, { name: 'estimateMigration' }>;
-
-/** Handles a page's questions and actions on slots. Actions are acknowledged as soon as the work has begun. */
-async function runMovingCall(
-  context: CommandContext,
-  topologyId: string,
-  call: MovingCall,
-): Promise<unknown> {
-  switch (call.name) {
-    case 'estimateMigration':
-      return estimateMigration(context.monitor, topologyId, call.moves);
-    case 'startMigration':
-      return startMoving(context, topologyId, call.moves, call.method);
-    case 'moveBack':
-      return moveBack(context, topologyId, call.moves);
-    case 'migration':
-      return runMigrationAction(context, topologyId, call.action);
-  }
-}
-
 /**
  * Finishing and undoing take long, so they are not awaited: the notification and the page's migration view show their
  * progress.
@@ -93,4 +78,27 @@ async function runMigrationAction(
   if (action === 'finish' || action === 'undo') return;
   const outcome = await over;
   if (outcome.kind === 'failed') throw new PageFailure(outcome.message, outcome.remedies);
+}
+
+/** Reads what the dashboard shows of a node on request. @throws Failure */
+async function nodeDetails(
+  context: CommandContext,
+  topologyId: string,
+  nodeId: string,
+): Promise<NodeDetails> {
+  const { monitor } = context.sessions.byAddress(topologyId) ?? context;
+  const found = monitor.store.findNode(nodeId);
+  if (found?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
+  const { lead, sections } = nodeDocument(found.node, found.topology, await readNode(monitor, found.node));
+  return {
+    notes: lead.map(localize),
+    sections: sections.map(({ title, parts }) => ({ title: localize(title), parts: parts.map(shown) })),
+  };
+}
+
+function shown(part: SectionPart): NodeDetails['sections'][number]['parts'][number] {
+  if (part.kind === 'note') return { note: cellText(part.note, localize) };
+  if (part.kind === 'rows')
+    return { rows: part.rows.map(({ name, value }) => [localize(name), cellText(value, localize)]) };
+  return { lines: partText(part, localize).replace(/^ {4}/gm, '') };
 }

@@ -1,3 +1,4 @@
+import type { Migrations } from '../../../core/activity/running-migrations';
 import { MAX_ENTRIES } from '../../../core/activity/timeline';
 import type { Timelines } from '../../../core/activity/timelines';
 import { withCause } from '../../../core/model/failure';
@@ -5,7 +6,6 @@ import type { ClientAccess } from '../../../core/model/observed/client-access';
 import type { ShownStart } from '../../../core/model/observed/next-start';
 import type { FailoverCondition } from '../../../core/model/rules/examination';
 import type { Finding } from '../../../core/model/rules/rule';
-import type { MigrationEnd, MigrationProgress } from '../../../core/model/slots/migration-progress';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { render, type Text } from '../../../core/model/text';
 import { usesTls } from '../../../core/model/topology';
@@ -41,13 +41,27 @@ interface PageSource {
 export interface Records {
   readonly history: Pick<ReplicationHistory, 'read' | 'outages'>;
   readonly timeline: Pick<Timelines, 'revision' | 'latest' | 'since' | 'onChange'>;
-  readonly migrations: MigrationSource;
+  readonly migrations: Pick<Migrations, 'of' | 'ended' | 'onChange'>;
   readonly findings: Pick<Diagnoser, 'of' | 'notChecked' | 'conditions' | 'examined' | 'onChange'>;
   readonly nextStarts?: Pick<NextStarts, 'of' | 'onChange'>;
 }
 
 /** How many entries a page initially receives, not counting older ones that hold a drill report. */
 const AT_FIRST = 200;
+
+/** The messages that each replace one part of a page. */
+const partsOf = (source: Partial<PageSource>): ToPage[] => [
+  { kind: 'programs', programs: source.programs ?? [] },
+  { kind: 'outages', outages: source.outages ?? [] },
+  { kind: 'notChecked', what: source.notChecked },
+  { kind: 'conditions', conditions: source.conditions ?? [] },
+  { kind: 'access', access: source.access },
+  { kind: 'nextStart', next: source.nextStart },
+  { kind: 'drill', drill: source.drill },
+];
+
+/** A hydrated page has none of these parts. */
+const NOTHING_TOLD = partsOf({});
 
 /** Tracks what a page has received and computes the messages that bring it up to date. Sends nothing itself. */
 export class PageFeed {
@@ -58,13 +72,7 @@ export class PageFeed {
   #migration: MigrationStatus = {};
   #findings: readonly Finding[] = [];
   #sent: PageSnapshot | undefined;
-  #programs: readonly ConnectedProgram[] = [];
-  #outages: readonly OutagePeriod[] = [];
-  #notChecked: Text | undefined;
-  #conditions: readonly FailoverCondition[] = [];
-  #access: ClientAccess | undefined;
-  #nextStart: ShownStart | undefined;
-  #drill: RunningDrill | undefined;
+  #parts = NOTHING_TOLD;
   #gone = false;
   #trouble = '';
 
@@ -83,19 +91,8 @@ export class PageFeed {
   }
 
   /** The messages that bring the page up to date; none if it already is. */
-  next({
-    topology,
-    listed,
-    engine,
-    now,
-    programs = [],
-    outages = [],
-    notChecked,
-    conditions = [],
-    access,
-    nextStart,
-    drill,
-  }: PageSource): ToPage[] {
+  next(source: PageSource): ToPage[] {
+    const { topology, listed, engine, now } = source;
     const messages: ToPage[] = [];
     if (topology) {
       const present = forPage(topology);
@@ -106,24 +103,9 @@ export class PageFeed {
         messages.push({ kind: 'update', update, now, history: this.#history.news(topology.id) });
       }
       messages.push(...this.#recorded(topology.id));
-      // A hydrated page has no programs.
-      if (!deepEqual(programs, first ? [] : this.#programs)) messages.push({ kind: 'programs', programs });
-      this.#programs = programs;
-      if (!deepEqual(outages, first ? [] : this.#outages)) messages.push({ kind: 'outages', outages });
-      this.#outages = outages;
-      if (!deepEqual(notChecked, first ? undefined : this.#notChecked))
-        messages.push({ kind: 'notChecked', what: notChecked });
-      this.#notChecked = notChecked;
-      if (!deepEqual(conditions, first ? [] : this.#conditions))
-        messages.push({ kind: 'conditions', conditions });
-      this.#conditions = conditions;
-      if (!deepEqual(access, first ? undefined : this.#access)) messages.push({ kind: 'access', access });
-      this.#access = access;
-      if (!deepEqual(nextStart, first ? undefined : this.#nextStart))
-        messages.push({ kind: 'nextStart', next: nextStart });
-      this.#nextStart = nextStart;
-      if (!deepEqual(drill, first ? undefined : this.#drill)) messages.push({ kind: 'drill', drill });
-      this.#drill = drill;
+      const before = first ? NOTHING_TOLD : this.#parts;
+      this.#parts = partsOf(source);
+      messages.push(...this.#parts.filter((part, i) => !deepEqual(part, before[i])));
       this.#sent = present;
       this.#gone = false;
     } else if (listed && !this.#gone) {
@@ -271,13 +253,4 @@ export class HistoryFeed {
     }
     return data;
   }
-}
-
-export interface MigrationSource {
-  /** Progress of a topology's migration; undefined if none is running. */
-  of(topologyId: string): MigrationProgress | undefined;
-  /** How the topology's last migration ended; undefined while one is running. */
-  ended(topologyId: string): MigrationEnd | undefined;
-  /** Calls back with the id of each topology whose migration changed. @returns a function that unsubscribes */
-  onChange(listener: (topologyId: string) => void): () => void;
 }

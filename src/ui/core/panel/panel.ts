@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import * as vscode from 'vscode';
 import { l10n } from 'vscode';
-import { pageHtml, type Shell } from '../../../../webview-ui/shell';
+import { pageHtml } from '../../../../webview-ui/shell';
 import { Cancelled, errorMessage } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { shownStart } from '../../../core/model/observed/next-start';
@@ -86,7 +86,8 @@ export class Panel implements vscode.Disposable {
     this.#panel = panel;
     this.#id = topologyId;
     this.#options = options;
-    this.#feed = new PageFeed(translations, options.records);
+    // In English, there is no bundle of translations.
+    this.#feed = new PageFeed(() => l10n.bundle ?? {}, options.records);
     this.#programs = new ProgramList(options.monitor, () => this.#soon());
     this.#access = new ClientAccessWatch(options.monitor, () => this.#soon());
     this.#drill = new ShownDrill(options.monitor.store, topologyId);
@@ -169,9 +170,15 @@ export class Panel implements vscode.Disposable {
 
   #load(first: readonly ToPage[]): void {
     const { extension, workspaceState } = this.#options;
-    const asTable = workspaceState.get(AS_TABLE) === true;
-    const consoleLayout = readConsoleLayout(workspaceState.get(CONSOLE_LAYOUT));
-    this.#panel.webview.html = panelHtml(extension, { title: this.#title(), first, asTable, consoleLayout });
+    this.#panel.webview.html = pageHtml({
+      ...pageFiles(extension),
+      nonce: randomBytes(16).toString('base64url'),
+      lang: vscode.env.language,
+      title: this.#title(),
+      first,
+      asTable: workspaceState.get(AS_TABLE) === true,
+      consoleLayout: readConsoleLayout(workspaceState.get(CONSOLE_LAYOUT)),
+    });
   }
 
   #remember(key: string, value: unknown): void {
@@ -349,22 +356,4 @@ function pageFiles(extension: vscode.Uri) {
   const fileOf = (name: string) => readFileSync(vscode.Uri.joinPath(extension, 'dist', name).fsPath, 'utf8');
   read ??= { script: fileOf('page.js'), style: fileOf('page.css') };
   return read;
-}
-
-/** The HTML for a panel's webview, with its own nonce. */
-function panelHtml(
-  extension: vscode.Uri,
-  own: Pick<Shell, 'title' | 'first' | 'asTable' | 'consoleLayout'>,
-): string {
-  return pageHtml({
-    ...pageFiles(extension),
-    nonce: randomBytes(16).toString('base64url'),
-    lang: vscode.env.language,
-    ...own,
-  });
-}
-
-/** The translations for VS Code's display language, for pages; empty in English. */
-function translations(): Readonly<Record<string, string>> {
-  return l10n.bundle ?? {};
 }

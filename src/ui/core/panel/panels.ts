@@ -7,7 +7,7 @@ import type { TopologySource } from '../../../core/monitor/roles';
 import type { Store } from '../../../core/monitor/store';
 import type { HostCall, WantedView } from '../../../protocol';
 import { t } from '../localize';
-import type { MigrationSource, Records } from './page-feed';
+import type { Records } from './page-feed';
 import { Panel, type PanelOptions } from './panel';
 
 const VIEW_TYPE = 'redisTopologyLab.dashboard';
@@ -132,8 +132,7 @@ export class Panels implements vscode.Disposable {
   }
 
   #take(panel: vscode.WebviewPanel, topologyId: string, home: Home): void {
-    const { extension } = this.#parts;
-    panel.iconPath = vscode.Uri.joinPath(extension, 'media', 'icon.png');
+    panel.iconPath = vscode.Uri.joinPath(this.#parts.extension, 'media', 'icon.png');
     const work = new Panel(panel, topologyId, { ...this.#parts, ...home });
     const leave = () => {
       this.#open.get(topologyId)?.parts.dispose();
@@ -225,7 +224,7 @@ interface Homes {
 /** The homes on all engines of this window. */
 export function homesOn(
   sessions: EngineSessions,
-  migrations: MigrationSource,
+  migrations: Records['migrations'],
   nextStarts?: Records['nextStarts'],
 ): Homes {
   const homeOn = ({ monitor, history, timeline, diagnostics }: Session): Home => ({
@@ -247,9 +246,8 @@ export function homesOn(
         return homeOn(addresses);
       }
       const asking = sessions.all.map((session) => holds(session, id));
-      // There is only one engine, so the page need not wait for its answer.
-      if (!sessions.several) return of(id);
-      await Promise.race([firstTrue(asking), Promise.all(asking)]);
+      // With only one engine, the page need not wait for its answer.
+      if (sessions.several) await Promise.race([firstTrue(asking), Promise.all(asking)]);
       return of(id);
     },
     onChange: (listener) =>

@@ -19,7 +19,6 @@ const DRILLS_KEPT_MS = 30 * KEPT_MS;
 
 const PREFIX = 'timeline:';
 
-/** The timelines of a session, as far as storage needs them. */
 type KeptTimelines = Pick<Timelines, 'latest' | 'join' | 'onChange'>;
 
 /**

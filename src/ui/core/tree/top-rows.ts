@@ -5,8 +5,8 @@ import { withCause } from '../../../core/model/failure';
 import { formatBytes, formatCount } from '../../../core/model/format';
 import { asShown } from '../../../core/model/health/shown-state';
 import type { Level } from '../../../core/model/snapshot';
-import type { EngineSessions, Session } from '../../../core/monitor/engine-sessions';
-import type { EngineStatus } from '../../../core/monitor/store';
+import type { EngineSession, EngineSessions, Session } from '../../../core/monitor/engine-sessions';
+import type { Store } from '../../../core/monitor/store';
 import { addressMonitorOf } from '../../../diagnosis/addresses/address-monitor';
 import type { PodSurvey } from '../../../diagnosis/kubernetes/pod-survey';
 import { totalBytes, totalKeys } from '../../../topologies/backup/backup-layout';
@@ -17,7 +17,8 @@ import { escapeMarkdown, healthWord, markdownTable, type Row, topologyRow } from
 /** The top-level rows: the topologies or, if several engines are shown, the engines with their topologies below. */
 export function topRows(sessions: EngineSessions): readonly Row[] {
   const addressed = watchedRows(sessions);
-  return sessions.several ? [...engineRows(sessions), ...addressed] : onlyEngine(sessions, addressed);
+  if (!sessions.several) return onlyEngine(sessions, addressed);
+  return [...sessions.all.map((session) => engineRow(sessions, session)), ...addressed];
 }
 
 /** The topologies that are watched by address, and a row for each namespace with its topologies below. */
@@ -58,24 +59,6 @@ function namespaceRow({ id, name, entry, problem, podCount }: PodSurvey, topolog
     },
     children: problem ? topologies.map(unknown) : topologies,
   };
-}
-
-function engineRows(sessions: EngineSessions): readonly Row[] {
-  return sessions.all.map((session) => {
-    const { store, endpoint } = session.monitor;
-    const shown = {
-      id: session.id,
-      name: session.name,
-      status: store.engine,
-      host: endpoint?.host,
-      listed: store.listed,
-      doubled: sessions.topologiesOf(session).length < store.topologies.length,
-      beside: session.asked !== undefined,
-    };
-    // Topologies and backups of an engine that is shown twice appear only under its first row.
-    const saved = shown.doubled ? [] : savedDataRows(session.id, store.saved);
-    return engineRow(shown, topologyRows(sessions, session), saved);
-  });
 }
 
 /**
@@ -140,33 +123,20 @@ function unknown({ id, view, children }: Row): Row {
   };
 }
 
-/** An engine as shown in its row, if there are several. */
-interface ShownEngine {
-  readonly id: string;
-  readonly name: string;
-  readonly status: EngineStatus;
-  /** Where it listens, if known. */
-  readonly host: string | undefined;
-  /** Whether all its containers have been listed; until then an empty engine may only seem empty. */
-  readonly listed: boolean;
-  /** Its topologies already appear under another row, because both are the same engine. */
-  readonly doubled: boolean;
-  /** Whether it is shown in addition to the current engine. */
-  readonly beside: boolean;
-}
-
-/**
- * The row of an engine with its topologies below; if the engine is not responding, it says why.
- * @param others rows below the topologies
- */
-function engineRow(engine: ShownEngine, topologies: readonly Row[], others: readonly Row[]): Row {
-  const { status, name } = engine;
+/** The row of an engine with its topologies below; if the engine is not responding, it says why. */
+function engineRow(sessions: EngineSessions, session: EngineSession): Row {
+  const { id, name, asked, monitor } = session;
+  const { store, endpoint } = monitor;
+  const status = store.engine;
+  // Topologies and backups of an engine that is shown twice appear only under its first row.
+  const doubled = sessions.topologiesOf(session).length < store.topologies.length;
+  const topologies = topologyRows(sessions, session);
   const level =
     status.kind === 'unavailable' ? 'error' : status.kind === 'ready' ? undefined : ('pending' as const);
-  const description = describe(engine, topologies.length);
+  const description = describe(store, doubled, topologies.length);
   const label = name || t('the current engine');
   return {
-    id: engine.id,
+    id,
     view: {
       label,
       description,
@@ -176,19 +146,19 @@ function engineRow(engine: ShownEngine, topologies: readonly Row[], others: read
         status.kind === 'unavailable'
           ? escapeMarkdown(failureSentence(status.failure))
           : markdownTable(label, [
-              [t('Address'), engine.host],
+              [t('Address'), endpoint?.host],
               [t('Version'), status.kind === 'ready' ? status.version : undefined],
             ]),
-      context: ['engine', ...(engine.beside ? ['hideable'] : [])].join(' '),
+      context: ['engine', ...(asked === undefined ? [] : ['hideable'])].join(' '),
       spoken: [label, ...(level ? [healthWord(level)] : []), description].join(', '),
       open: true,
       container: true,
     },
-    children: [...topologies, ...others],
+    children: [...topologies, ...(doubled ? [] : savedDataRows(id, store.saved))],
   };
 }
 
-function describe({ status, listed, doubled }: ShownEngine, topologies: number): string {
+function describe({ engine: status, listed }: Store, doubled: boolean, topologies: number): string {
   switch (status.kind) {
     case 'idle':
       return t('not connected yet');
@@ -274,7 +244,6 @@ function savedRow(sessionId: string, backup: Backup): Row {
   };
 }
 
-/** Builds a backup's row id from its engine's id and its own. */
 export const savedRowId = (sessionId: string, savedId: string): string => `${sessionId}#saved/${savedId}`;
 
 /** The backups that a command was invoked on: all selected rows, or the clicked one. */

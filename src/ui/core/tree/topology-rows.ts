@@ -277,10 +277,6 @@ function roleWord(role: IntendedRole): string {
   }
 }
 
-function sentinelRow(node: NodeSnapshot, topology: TopologySnapshot): Row {
-  return nodeRow('sentinel', node, topology);
-}
-
 /** How many sentinels agree on the master, or that it is down. */
 function agreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): string {
   if (sentinels.every(({ container }) => container?.state === 'exited')) return t('stopped');
@@ -295,7 +291,6 @@ function agreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapsho
     : t('agreeing: {0}, not queried: {1}', agreeing, unasked);
 }
 
-/** All sentinels of a topology. */
 function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): Row {
   const label = t('sentinels');
   const description = agreement(sentinels, topology);
@@ -310,7 +305,7 @@ function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnap
       spoken: `${label}, ${description}`,
       open: false,
     },
-    children: sentinels.map((node) => sentinelRow(node, topology)),
+    children: sentinels.map((node) => nodeRow('sentinel', node, topology)),
   };
 }
 
@@ -341,7 +336,6 @@ function shardRow(shard: Shard, topology: TopologySnapshot): Row {
   };
 }
 
-/** The row of the replica that is becoming master. */
 function takingOver(row: Row): Row {
   const description = t('taking over');
   return { ...row, view: { ...row.view, description, spoken: `${row.view.spoken}, ${description}` } };

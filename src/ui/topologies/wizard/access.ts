@@ -1,7 +1,7 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
 import type { ClientLocation } from '../../../core/model/connection-info';
 import { passwordProblem } from '../../../core/model/secrets';
-import { type AppRights, masterNameOf, type Spec, USUAL_RIGHTS } from '../../../core/model/spec';
+import { type AppRights, masterNameOf, USUAL_RIGHTS } from '../../../core/model/spec';
 import { masterNameProblem } from '../../../core/model/validate-spec';
 import { generatePassword } from '../../../topologies/create/new-secrets';
 import { t } from '../../core/localize';
@@ -105,13 +105,10 @@ export const tlsStep: Step<Draft> = async (ask, draft) => {
     ],
     isActive: (value) => value === (draft.spec.tls === true),
   });
-  return wanted === undefined ? undefined : { ...draft, spec: withTls(draft.spec, wanted) };
+  if (wanted === undefined) return undefined;
+  const { tls: _, ...without } = draft.spec;
+  return { ...draft, spec: wanted ? { ...draft.spec, tls: true } : without };
 };
-
-function withTls(spec: Spec, wanted: boolean): Spec {
-  const { tls: _, ...without } = spec;
-  return wanted ? { ...spec, tls: true } : without;
-}
 
 /** Asks where clients run, because cluster nodes and sentinels send them to other nodes' addresses. */
 export const clientsStep: Step<Draft> = async (ask, draft) => {

@@ -56,6 +56,17 @@ export function withShape(draft: Draft, shape: Shape): Draft {
   };
 }
 
+/** Undefined if the field is not set. */
+export function numberIn(spec: Spec, field: string): number | undefined {
+  const value: unknown = spec[field as keyof Spec];
+  return typeof value === 'number' ? value : undefined;
+}
+
+/** Callers only pass fields of the spec's own shape. */
+export function withNumber(spec: Spec, field: string, value: number | undefined): Spec {
+  return { ...spec, [field]: value };
+}
+
 /** What the wizard looks up while it asks. None of it changes anything. */
 export interface WizardContext {
   /** From the user's settings. */

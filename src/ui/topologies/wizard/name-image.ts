@@ -81,7 +81,6 @@ async function otherImage(title: string, present: string): Promise<string | unde
   return image?.trim();
 }
 
-/** An image that the wizard offers. */
 interface ImageChoice {
   readonly image: string;
   /** Whether the engine has it already, so that nothing is downloaded. */
@@ -111,7 +110,6 @@ export function imageChoices(local: readonly string[], wanted = ''): ImageChoice
   return images.map((image) => ({ image, local: here.has(image) }));
 }
 
-/** The same choices, with images that the engine already has first. */
 export function presentFirst(choices: readonly ImageChoice[]): ImageChoice[] {
   return [...choices.filter(({ local }) => local), ...choices.filter(({ local }) => !local)];
 }

@@ -26,6 +26,7 @@ import { localize, t } from '../../core/localize';
 import { settings } from '../../core/settings';
 import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
 import type { Draft, WizardContext } from './draft';
+import { numberIn, withNumber } from './draft';
 import { askInTurn, askLine, type Choice, forbid, remarkOn, type Step, warn, wholeNumber } from './prompt';
 
 interface Outcome {
@@ -152,7 +153,6 @@ function said(words: string): Text {
   return text('{0}', words);
 }
 
-/** The wizard step for an option. */
 export function optionStep(id: OptionId, context: WizardContext): Step<Draft> {
   switch (id) {
     case 'firstPort':
@@ -180,7 +180,7 @@ function numberStep(option: NumberOption): Step<Draft> {
   return async (ask, draft) => {
     const present = numberIn(draft.spec, option);
     const typed = await ask.line({
-      prompt: localize(promptFor(option)),
+      prompt: localize(prompts[option]),
       value: present === undefined ? '' : String(present),
       validate: (input) => {
         if (optional && input.trim() === '') return undefined;
@@ -196,16 +196,7 @@ function numberStep(option: NumberOption): Step<Draft> {
   };
 }
 
-/** Options whose value is a whole number in the spec. */
-const numberOptions = [
-  'maxmemoryMb',
-  'nodeTimeoutMs',
-  'downAfterMs',
-  'failoverTimeoutMs',
-  'parallelSyncs',
-] as const;
-
-type NumberOption = (typeof numberOptions)[number];
+type NumberOption = 'maxmemoryMb' | 'nodeTimeoutMs' | 'downAfterMs' | 'failoverTimeoutMs' | 'parallelSyncs';
 
 const prompts: Readonly<Record<NumberOption, Text>> = {
   maxmemoryMb: text('Memory limit of each data node in MB (maxmemory); empty: no limit.'),
@@ -218,21 +209,6 @@ const prompts: Readonly<Record<NumberOption, Text>> = {
   failoverTimeoutMs: text('Failover timeout in ms: a failed attempt is retried after twice this time.'),
   parallelSyncs: text('Parallel syncs: how many replicas synchronize with a new master at the same time.'),
 };
-
-function promptFor(option: NumberOption): Text {
-  return prompts[option];
-}
-
-/** The option's value in a spec; undefined if it is not set. */
-function numberIn(spec: Spec, option: NumberOption): number | undefined {
-  const value: unknown = Object.hasOwn(spec, option) ? spec[option as keyof Spec] : undefined;
-  return typeof value === 'number' ? value : undefined;
-}
-
-/** The spec with the option set. Callers only pass options of the spec's own shape. */
-function withNumber(spec: Spec, option: NumberOption, value: number | undefined): Spec {
-  return { ...spec, [option]: value };
-}
 
 const persistenceStep: Step<Draft> = async (ask, draft) => {
   const persistence = await ask.pick<Persistence>({
@@ -275,13 +251,13 @@ function portStep(field: PortField, context: WizardContext): Step<Draft> {
       validate: async (input) => {
         const port = wholeNumber(input);
         if (port === undefined) return forbid(text('Enter a whole number.'));
-        const spec = withPort(draft.spec, field, port);
+        const spec = withNumber(draft.spec, field, port);
         return forbid(portProblem(spec, field) ?? (await taken(spec, field, context)));
       },
     });
     if (typed === undefined) return undefined;
     const port = wholeNumber(typed) ?? portOf(draft.spec, field);
-    return { ...draft, spec: withPort(draft.spec, field, port) };
+    return { ...draft, spec: withNumber(draft.spec, field, port) };
   };
 }
 
@@ -303,10 +279,6 @@ type PortField = 'firstPort' | 'firstSentinelPort';
 
 function portOf(spec: Spec, field: PortField): number {
   return field === 'firstSentinelPort' && spec.shape === 'sentinel' ? spec.firstSentinelPort : spec.firstPort;
-}
-
-export function withPort(spec: Spec, field: PortField, port: number): Spec {
-  return { ...spec, [field]: port };
 }
 
 /** What is wrong with a spec's ports, regardless of which ports are in use; undefined if nothing is. */

@@ -1,8 +1,7 @@
 import * as vscode from 'vscode';
 import { Cancelled } from '../../../core/model/failure';
-import type { Spec } from '../../../core/model/spec';
-import { type Text, text } from '../../../core/model/text';
-import { type SpecProblem, specProblems } from '../../../core/model/validate-spec';
+import type { Text } from '../../../core/model/text';
+import type { SpecProblem } from '../../../core/model/validate-spec';
 import { localize } from '../../core/localize';
 
 /** Delay before input is validated, ms: long enough that typing a word queries the engine only once. */
@@ -44,7 +43,6 @@ class Prompt {
     readonly place: StepPosition,
   ) {}
 
-  /** Lets the user choose one of several items. */
   pick<T>({ placeholder, items, isActive }: Pick<T>): Promise<T | undefined> {
     const input = vscode.window.createQuickPick<Choice<T>>();
     input.placeholder = placeholder;
@@ -66,7 +64,6 @@ class Prompt {
     });
   }
 
-  /** Lets the user enter a line of text. */
   line({ prompt, value, placeholder, masked = false, validate, until }: Entry): Promise<string | undefined> {
     const input = vscode.window.createInputBox();
     input.prompt = prompt;
@@ -197,7 +194,6 @@ async function askSteps<S>(
 export const askLine = (title: string, entry: Entry): Promise<string | undefined> =>
   asking(() => new Prompt(title, { canGoBack: depth > 1, number: undefined }).line(entry));
 
-/** The position of a question in its sequence. */
 interface StepPosition {
   readonly canGoBack: boolean;
   readonly number: { readonly step: number; readonly total: number } | undefined;
@@ -244,32 +240,6 @@ export function warn(what: Text | undefined): Remark {
 export function remarkOn(problems: readonly SpecProblem[]): Remark {
   const error = problems.find((p) => p.severity === 'error');
   return forbid(error?.what) ?? warn(problems[0]?.what);
-}
-
-interface NumberQuestion {
-  /** The spec's field; its problems are shown below the input. */
-  readonly field: string;
-  readonly prompt: string;
-  readonly value: number;
-  /** Returns the spec with the number set. */
-  readonly put: (n: number) => Spec;
-}
-
-/** Asks for a whole number and validates it against the spec's rules while the user types. */
-export async function askNumber(
-  ask: Prompt,
-  { field, prompt, value, put }: NumberQuestion,
-): Promise<Spec | undefined> {
-  const typed = await ask.line({
-    prompt,
-    value: String(value),
-    validate: (input) => {
-      const n = wholeNumber(input);
-      if (n === undefined) return forbid(text('Enter a whole number.'));
-      return remarkOn(specProblems(put(n), []).filter((p) => p.field === field || p.field === 'size'));
-    },
-  });
-  return typed === undefined ? undefined : put(wholeNumber(typed) ?? value);
 }
 
 /** Parses a whole number, ignoring surrounding spaces; undefined if it is not one. */

@@ -1,5 +1,7 @@
 import { majorityOf } from '../../../core/model/sizes';
-import type { ClusterSpec, ReplicationSpec, SentinelSpec, Shape, Spec } from '../../../core/model/spec';
+import type { Shape, Spec } from '../../../core/model/spec';
+import { text } from '../../../core/model/text';
+import { specProblems } from '../../../core/model/validate-spec';
 import {
   describeCost,
   describeSize,
@@ -11,10 +13,9 @@ import {
   withSize,
 } from '../../../topologies/create/spec-summary';
 import { localize, t } from '../../core/localize';
-import { type Draft, withShape } from './draft';
-import { askInTurn, askNumber, type Choice, type Step } from './prompt';
+import { type Draft, numberIn, withNumber, withShape } from './draft';
+import { askInTurn, type Choice, forbid, remarkOn, type Step, wholeNumber } from './prompt';
 
-/** Asks for the shape: replication, sentinel or cluster. */
 export function shapeStep(needsHostClients: boolean): Step<Draft> {
   return async (ask, draft) => {
     const shape = await ask.pick({
@@ -106,65 +107,43 @@ function limits(spec: Spec): string {
 }
 
 /** The questions for a custom size, one number each. */
-function sizeNumbers(spec: Spec): Step<Spec>[] {
-  switch (spec.shape) {
-    case 'replication':
-      return [replicas];
-    case 'sentinel':
-      return [replicas, sentinels, quorum];
-    case 'cluster':
-      return [masters, replicasPerMaster];
-  }
+function sizeNumbers({ shape }: Spec): Step<Spec>[] {
+  if (shape === 'cluster')
+    return [
+      numberStep('masters', t('How many masters? They share the 16384 slots.')),
+      numberStep('replicasPerMaster', t('How many replicas for each master?')),
+    ];
+  const replicas = numberStep('replicas', t('How many replicas?'));
+  if (shape === 'replication') return [replicas];
+  return [
+    replicas,
+    numberStep('sentinels', t('How many sentinels? Use an odd number, at least 3.')),
+    numberStep(
+      'quorum',
+      t(
+        'Quorum: how many sentinels must consider the master down? A majority must still agree to the failover.',
+      ),
+    ),
+  ];
 }
 
-/** A step that applies to specs of certain shapes and is skipped for others. */
-function only<S extends Spec>(
-  isMine: (spec: Spec) => spec is S,
-  question: (spec: S) => Parameters<typeof askNumber>[1],
-): Step<Spec> {
-  return async (ask, spec) => (isMine(spec) ? askNumber(ask, question(spec)) : spec);
+/** Asks for a whole number and validates it against the spec's rules while the user types. */
+function numberStep(field: string, prompt: string): Step<Spec> {
+  return async (ask, spec) => {
+    const put = (n: number): Spec => {
+      const changed = withNumber(spec, field, n);
+      // The old quorum may no longer fit, so the next question proposes a majority.
+      return field === 'sentinels' ? withNumber(changed, 'quorum', majorityOf(n)) : changed;
+    };
+    const typed = await ask.line({
+      prompt,
+      value: String(numberIn(spec, field)),
+      validate: (input) => {
+        const n = wholeNumber(input);
+        if (n === undefined) return forbid(text('Enter a whole number.'));
+        return remarkOn(specProblems(put(n), []).filter((p) => p.field === field || p.field === 'size'));
+      },
+    });
+    return typed === undefined ? undefined : put(Number(typed));
+  };
 }
-
-const hasReplicas = (s: Spec): s is ReplicationSpec | SentinelSpec => s.shape !== 'cluster';
-
-const isSentinel = (s: Spec): s is SentinelSpec => s.shape === 'sentinel';
-
-const isCluster = (s: Spec): s is ClusterSpec => s.shape === 'cluster';
-
-const replicas = only(hasReplicas, (spec) => ({
-  field: 'replicas',
-  prompt: t('How many replicas?'),
-  value: spec.replicas,
-  put: (n) => ({ ...spec, replicas: n }),
-}));
-
-const sentinels = only(isSentinel, (spec) => ({
-  field: 'sentinels',
-  prompt: t('How many sentinels? Use an odd number, at least 3.'),
-  value: spec.sentinels,
-  // The old quorum may no longer fit, so the next question proposes a majority.
-  put: (n) => ({ ...spec, sentinels: n, quorum: majorityOf(n) }),
-}));
-
-const quorum = only(isSentinel, (spec) => ({
-  field: 'quorum',
-  prompt: t(
-    'Quorum: how many sentinels must consider the master down? A majority must still agree to the failover.',
-  ),
-  value: spec.quorum,
-  put: (n) => ({ ...spec, quorum: n }),
-}));
-
-const masters = only(isCluster, (spec) => ({
-  field: 'masters',
-  prompt: t('How many masters? They share the 16384 slots.'),
-  value: spec.masters,
-  put: (n) => ({ ...spec, masters: n }),
-}));
-
-const replicasPerMaster = only(isCluster, (spec) => ({
-  field: 'replicasPerMaster',
-  prompt: t('How many replicas for each master?'),
-  value: spec.replicasPerMaster,
-  put: (n) => ({ ...spec, replicasPerMaster: n }),
-}));

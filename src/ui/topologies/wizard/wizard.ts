@@ -47,7 +47,6 @@ export interface Correction {
 
 export const SUMMARY_STEP = 1;
 
-/** The steps in order. */
 export function wizardSteps(context: WizardContext, correction?: Correction): Step<Draft>[] {
   const unavailable = correction?.wrong === 'image' ? correction.draft.spec.image : undefined;
   return [
@@ -143,7 +142,6 @@ function machineItems({ spec, machines }: Draft, context: WizardContext): Choice
   ];
 }
 
-/** Lets the user choose the machines that get nodes. */
 async function chooseMachines(title: string, draft: Draft, context: WizardContext): Promise<Draft> {
   const present = draft.machines ?? context.machines;
   const items = context.machines.map((label) => ({ label, picked: present.includes(label) }));

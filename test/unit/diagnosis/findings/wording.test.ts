@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { nodeLines } from '../../../../src/cli/core/node-lines';
 import { findingLines } from '../../../../src/cli/diagnosis/finding-lines';
+import { nodeLines } from '../../../../src/cli/diagnosis/status-lines';
 import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';

@@ -7,6 +7,7 @@ import { Failure } from '../../../../src/core/model/failure';
 import { render, text } from '../../../../src/core/model/text';
 import { type DrillPlan, planDrill } from '../../../../src/drills/drill/plan-drill';
 import { chooseDrill } from '../../../../src/ui/drills/choose-drill';
+import { needsConsent } from '../../../../src/ui/drills/drill';
 import {
   connectionAdvice,
   type DrillChoice,
@@ -14,7 +15,6 @@ import {
   usualChoice,
   victimOf,
 } from '../../../../src/ui/drills/drill-choice';
-import { needsConsent } from '../../../../src/ui/drills/drill-consent';
 import { beginShowing, type FakeInput, input, Uri, workspace } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 import { contextWith } from '../../ui/commands/context';

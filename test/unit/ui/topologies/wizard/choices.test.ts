@@ -14,13 +14,13 @@ import {
   usualSizes,
   withSize,
 } from '../../../../../src/topologies/create/spec-summary';
-import { firstDraft, namesInUse, withShape } from '../../../../../src/ui/topologies/wizard/draft';
+import { firstDraft, namesInUse, withNumber, withShape } from '../../../../../src/ui/topologies/wizard/draft';
 import {
   imageChoices,
   looksLikeServer,
   presentFirst,
 } from '../../../../../src/ui/topologies/wizard/name-image';
-import { portProblem, withPort } from '../../../../../src/ui/topologies/wizard/options';
+import { portProblem } from '../../../../../src/ui/topologies/wizard/options';
 import { wholeNumber } from '../../../../../src/ui/topologies/wizard/prompt';
 
 const shapes: Shape[] = ['replication', 'sentinel', 'cluster'];
@@ -229,7 +229,7 @@ describe('numbers and ports', () => {
   test('sentinels keep off the data nodes’ ports', () => {
     const spec = defaultSpec('sentinel', 's', 'redis');
     const problem = (port: number) =>
-      portProblem(withPort(spec, 'firstSentinelPort', port), 'firstSentinelPort');
+      portProblem(withNumber(spec, 'firstSentinelPort', port), 'firstSentinelPort');
     expect(problem(26379)).toBeUndefined();
     expect(problem(6381)).toBeDefined();
     expect(problem(6377)).toBeDefined();

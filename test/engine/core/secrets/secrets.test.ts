@@ -46,6 +46,7 @@ const session = new EngineSession(
 );
 const { history, timeline, diagnostics } = session;
 const context: Application = {
+  features: FEATURES,
   at: () => context,
   monitor: fixture.monitor,
   diagnostics,

@@ -55,6 +55,7 @@ const context: CommandContext = {
     get: (key: string) => remembered.get(key),
     update: async (key: string, value: unknown) => void remembered.set(key, value),
   },
+  features: FEATURES,
 } as unknown as CommandContext;
 
 test('a file’s task removes what the file made, and asks about another topology of its name', {

@@ -111,7 +111,14 @@ test('a front end changes a topology only through a use case, which locks it and
     /\b(proveLock|Provisioner)\b/.test(readText(file)) &&
     !imports.get(file)?.includes('src/core/application.ts');
   expect(files.filter(isBareOperation)).toContain('src/topologies/start-stop/take-down.ts');
-  expect(
-    importsWhere((file, imported) => /^src\/(ui|cli|api)\//.test(file) && isBareOperation(imported)),
-  ).toEqual([]);
+  const ofFrontEnds = importsWhere(
+    (file, imported) => /^src\/(ui|cli|api)\//.test(file) && isBareOperation(imported),
+  );
+  // These take only the function that plans, and changes nothing.
+  expect(ofFrontEnds).toEqual([
+    'src/ui/diagnosis/repair.ts imports src/diagnosis/repair/run-repair.ts',
+    'src/ui/drills/drill.ts imports src/drills/drill/run-drill.ts',
+  ]);
+  expect(readText('src/ui/diagnosis/repair.ts')).not.toMatch(/\brunRepair\b/);
+  expect(readText('src/ui/drills/drill.ts')).toMatch(/^import \{ planPossibleDrill \} from '.*run-drill';$/m);
 });

@@ -3,6 +3,7 @@ import { type TextDocument, Uri } from 'vscode';
 import { TopologyLocks } from '../../../../src/core/locks/topology-locks';
 import { Cancelled, existing } from '../../../../src/core/model/failure';
 import type { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
+import { FEATURES } from '../../../../src/features';
 import * as consequences from '../../../../src/topologies/start-stop/node-consequences';
 import { fileMark } from '../../../../src/topologies/topology-file/file-mark';
 import { type CommandContext, contextOn } from '../../../../src/ui/core/command-context';
@@ -77,7 +78,13 @@ function contextOf(...all: ReturnType<typeof engine>[]): CommandContext {
     update: async (key: string, value: unknown) => void remembered.set(key, value),
   };
   const log = { info() {}, warn() {}, error() {}, debug() {} };
-  const shared = { sessions, workspaceState, log, locks: new TopologyLocks(() => 'this window') };
+  const shared = {
+    features: FEATURES,
+    sessions,
+    workspaceState,
+    log,
+    locks: new TopologyLocks(() => 'this window'),
+  };
   return contextOn(sessions.main, shared as unknown as Parameters<typeof contextOn>[1]);
 }
 

@@ -3,9 +3,8 @@ import { refuseLoss } from '../../core/model/loss';
 import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
-import { timeLimits } from '../../core/time-limits';
 import { WRITTEN_MS } from '../backup/snapshots/consistent-save';
-import { infoOf } from '../compare-data/keyspace';
+import { infoOf, sendAll } from '../compare-data/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
 import { readMemory } from '../nodes/read-memory';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
@@ -60,7 +59,7 @@ export function changeSentinelSettings(
     sentinels,
     [values],
     ({ connection }) => readMonitorOptions(connection, masterName),
-    (sentinel, options) => send(sentinel, [['SENTINEL', 'SET', masterName, ...[...options].flat()]]),
+    (sentinel, options) => sendAll(sentinel, [['SENTINEL', 'SET', masterName, ...[...options].flat()]]),
     operation,
   );
 }
@@ -125,11 +124,11 @@ const writeConfig: Write = async (node, values, operation) => {
   // So a higher limit is set before the policy, and a lower one after it.
   const isLowered = isTighter(Number(values.get('maxmemory')), Number(now.get('maxmemory')));
   for (const command of commands(isLowered ? [...others, 'maxmemory'] : ['maxmemory', ...others]))
-    await send(node, [command]);
+    await sendAll(node, [command]);
   const persistence = commands(['save', 'appendonly']);
   if (persistence.length > 0) await writeData(node, new Map([...now, ...values]), operation);
   // In one batch: if only the file kept the old persistence, the next start would load outdated data.
-  await send(node, [...persistence, REWRITE]);
+  await sendAll(node, [...persistence, REWRITE]);
 };
 
 /** Writes the data in the form that the next start will load, while the old form is still kept up. */
@@ -146,7 +145,7 @@ async function writeData(
   await waitUntil(
     what,
     () =>
-      send(node, [isAof ? ['CONFIG', 'SET', 'appendonly', 'yes'] : ['BGSAVE']]).catch((error: unknown) => {
+      sendAll(node, [isAof ? ['CONFIG', 'SET', 'appendonly', 'yes'] : ['BGSAVE']]).catch((error: unknown) => {
         if (error instanceof ServerError && /in progress|child process/i.test(error.message))
           return new NotYet(error.message);
         throw error;
@@ -170,9 +169,4 @@ async function writeData(
     wait,
   );
   await proveLock?.();
-}
-
-async function send({ connection }: NodeHandle, commands: readonly (readonly string[])[]): Promise<void> {
-  for (const reply of await connection.batch(commands, timeLimits.stalledReply))
-    if (reply instanceof ServerError) throw reply;
 }

@@ -2,6 +2,7 @@
  * Refuses a snapshot before it is copied, if its beginning shows that it cannot load. A server of the target's image
  * judges that: only it knows which versions, types and opcodes it can read.
  */
+
 import { randomInt } from 'node:crypto';
 import type { Engine } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
@@ -14,7 +15,7 @@ import { text } from '../../core/model/text';
 import { serverVersionOf } from '../servers/inspect-image';
 import { startTemporaryServer } from '../servers/temporary-server';
 import { DUMP_FILE } from './backup-layout';
-import { readText } from './data-file';
+import { readText, VERSION_WITHIN_BYTES } from './data-file';
 import { imageOf } from './data-masters';
 import type { DataSource } from './data-sources';
 
@@ -23,9 +24,6 @@ const BEGINNING_BYTES = 1024 * 1024;
 
 /** Beside the import of a file of this size, one more server costs next to nothing. */
 const LARGE_BYTES = 100 * 1024 * 1024;
-
-/** The version is the first field of a snapshot. */
-const VERSION_WITHIN_BYTES = 64;
 
 /** @throws Failure if a beginning cannot load; Cancelled */
 export async function checkBeginnings(

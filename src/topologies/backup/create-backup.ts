@@ -210,7 +210,7 @@ async function copyDumpFiles(
       return {
         node: master.name,
         file: DUMP_FILE,
-        keys: begun[i]?.keys ?? 0,
+        keys: begun[i] ?? 0,
         bytes,
         limit,
         ...(foreignSlots.length > 0 && { foreignSlots }),

@@ -24,6 +24,8 @@ export interface DataFile {
   readonly content: Content;
 }
 
+/** The version is the first field of a snapshot. */
+export const VERSION_WITHIN_BYTES = 64;
 /** Enough for the header of a tar archive. */
 const BEGINNING_BYTES = 512;
 

@@ -7,11 +7,8 @@ import {
 import { atLeast, versionOf } from '../../core/model/images/server-version';
 import { NEWEST_TESTED } from '../../core/model/images/untested-version';
 import { snapshotField } from '../../core/model/rdb/snapshot-fields';
-import { readText } from './data-file';
+import { readText, VERSION_WITHIN_BYTES } from './data-file';
 import type { DataSource } from './data-sources';
-
-/** The version is the first field of a snapshot. */
-const VERSION_WITHIN_BYTES = 64;
 
 /** The default image, unless a newer Redis wrote one of the snapshots: a server cannot load a newer format than its own. */
 export async function imageForSources(sources: readonly DataSource[]): Promise<string> {

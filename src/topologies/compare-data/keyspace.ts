@@ -67,6 +67,15 @@ export async function runIfKnown(server: Server, command: Command): Promise<Byte
   throw reply;
 }
 
+/** Waits as long as a stalled server may take. @throws the first ServerError; NoRoute, NoReply */
+export async function sendAll(
+  { connection }: Server,
+  commands: readonly (readonly string[])[],
+): Promise<void> {
+  for (const reply of await connection.batch(commands, timeLimits.stalledReply))
+    if (reply instanceof ServerError) throw reply;
+}
+
 export const listOf = (reply: BytesReply | ServerError | undefined): BytesReply[] =>
   Array.isArray(reply) ? reply : [];
 

@@ -12,7 +12,6 @@ import { setLogin } from './server-config';
 
 const ACQUAINTED_MS = 30_000;
 
-/** How a sentinel monitors a master. */
 export type MonitorSettings = Pick<
   SentinelSpec,
   'name' | 'quorum' | 'downAfterMs' | 'failoverTimeoutMs' | 'parallelSyncs'

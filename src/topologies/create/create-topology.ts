@@ -34,7 +34,7 @@ import { writeExercise } from '../../core/monitor/listing/exercise-records';
 import { withReachableClients } from '../../core/monitor/reachability';
 import type { Provisioner, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { newLoader } from '../backup/lockout/loader';
+import { newLoader } from '../backup/lockout/lockout';
 import type { NodeHandle } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { removeByLabel } from '../removal/remove-topology';
@@ -51,6 +51,7 @@ import { checkNetwork } from './check-network';
 import { releasePorts, sharedPorts } from './choose-ports';
 import { ServerEnded, waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
+import type { LaunchOptions } from './launch-nodes';
 import { launchNodes } from './launch-nodes';
 import { firstOnEachMachine } from './placement';
 import { type Plan, planTopology } from './plan-topology';
@@ -76,9 +77,7 @@ class NotReached extends Error {
   }
 }
 
-export interface CreationOptions {
-  /** Identifies the topology file it is created from, if any. */
-  readonly file?: string | undefined;
+export interface CreationOptions extends Pick<LaunchOptions, 'file' | 'temporary' | 'firstPublishedAs'> {
   /** The new topology's id. */
   readonly id?: string;
   /** The machines of a Swarm that get nodes; by default, all that respond. */
@@ -88,10 +87,6 @@ export interface CreationOptions {
   /** Makes it the exercise about its shape, which begins with unconnected nodes. */
   readonly exercise?: boolean;
   readonly loadData?: LoadData | undefined;
-  /** Marks it as the topology of a run, which the next run removes if this process is killed. */
-  readonly temporary?: boolean;
-  /** The port on which the first node is published, if its own has to stay free on the host. */
-  readonly firstPublishedAs?: number | undefined;
 }
 
 /**

@@ -11,7 +11,8 @@ import type { Seed } from '../backup/seed';
 import { PartlyRemoved, removeTopology } from '../removal/remove-topology';
 import { runOperation } from '../run-operation';
 import { choosePorts } from './choose-ports';
-import { createTopology, type LoadData } from './create-topology';
+import type { CreationOptions } from './create-topology';
+import { createTopology } from './create-topology';
 import { secretsFor } from './new-secrets';
 import { settlePorts } from './published-ports';
 import { describeSize, sizeOf, specWarnings, summaryParts } from './spec-summary';
@@ -47,7 +48,7 @@ export async function setUpTopology(
   password: string | undefined,
   operation: OperationContext,
   machines?: readonly string[],
-  origin: { readonly file?: string | undefined; readonly loadData?: LoadData | undefined } = {},
+  origin: Pick<CreationOptions, 'file' | 'loadData'> = {},
 ): Promise<string> {
   const { monitor, timeline } = app;
   const began = monitor.now();

@@ -36,9 +36,9 @@ export async function formCluster(
   operation: OperationContext,
 ): Promise<void> {
   try {
-    await Promise.all(nodes.map((m) => waitForServer(m, operation.signal, patienceMs(nodes.length))));
-    let epoch = 0;
     const timeoutMs = patienceMs(nodes.length);
+    await Promise.all(nodes.map((m) => waitForServer(m, operation.signal, timeoutMs)));
+    let epoch = 0;
     const masters = nodes.filter((m) => m.role === 'master');
     const someTakeOver = masters.length < nodes.length && mastersTakeOver(masters.length);
     if (someTakeOver) await acquaintance(nodes, operation.signal);

@@ -32,7 +32,7 @@ import type { PlannedNode } from './plan-topology';
 const AT_A_TIME = 6;
 const CREATED_AT_A_TIME = 3;
 
-interface LaunchOptions {
+export interface LaunchOptions {
   readonly topologyId: string;
   readonly spec: Spec;
   /** Identifies the topology file it is created from, if any. */
@@ -48,7 +48,7 @@ interface LaunchOptions {
   readonly addition: string | undefined;
   /** The lease under which the nodes are created (core/locks/work-lease.ts). */
   readonly creator: string;
-  /** Whether the topology is that of a run. */
+  /** Marks it as the topology of a run, which the next run removes if this process is killed. */
   readonly temporary?: boolean;
   /** The port on which the first node is published, if its own has to stay free on the host. */
   readonly firstPublishedAs?: number | undefined;

@@ -12,7 +12,7 @@ import type { Spec } from '../../core/model/spec';
 import { dataNodes } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
 import { runBatches, usersOf } from '../backup/lockout/admit-clients';
-import type { Loader } from '../backup/lockout/loader';
+import type { Loader } from '../backup/lockout/lockout';
 import { admissionCommands, commandRules, denyingRules } from '../backup/lockout/lockout';
 import { ownConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';

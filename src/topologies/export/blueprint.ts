@@ -8,12 +8,11 @@ import type { SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { SentinelSpec } from '../../core/model/spec';
 import { type AppRights, holderName, type Spec, sharesNetwork, USUAL_RIGHTS } from '../../core/model/spec';
-import { containerOf, ownSlots, topologyStructure } from '../../core/model/topology';
+import { containerOf, dataNodes, ownSlots, topologyStructure } from '../../core/model/topology';
 import { freeName } from '../../core/model/validate-spec';
-import { type NodesConfLine, nodesConfText } from '../create/cluster-config';
+import { allotSlots, type NodesConfLine, nodesConfText } from '../create/cluster-config';
 import { listening, redisConf } from '../create/server-config';
 import { specToRepeat } from './current-spec';
-import { intendedShards } from './intended-shards';
 
 /** A node to create elsewhere. */
 export interface BlueprintNode {
@@ -281,4 +280,21 @@ function ownSubnet(name: string): { subnet: string; address(index: number): stri
   for (const char of name) hash = (hash * 31 + (char.codePointAt(0) ?? 0)) >>> 0;
   const prefix = `10.${64 + (hash % 64)}.${(hash >>> 8) % 256}`;
   return { subnet: `${prefix}.0/24`, address: (index) => `${prefix}.${index + 10}` };
+}
+
+export interface WiredShard {
+  readonly master: NodeSnapshot;
+  readonly replicas: readonly NodeSnapshot[];
+  readonly slots: readonly SlotRange[];
+}
+
+/** The roles and slots that the nodes were created for. */
+export function intendedShards(topology: TopologySnapshot): WiredShard[] {
+  const nodes = dataNodes(topology);
+  const numbers = [...new Set(nodes.map(({ shard }) => shard))];
+  return allotSlots(numbers.length).flatMap((slots, i) => {
+    const members = nodes.filter(({ shard }) => shard === numbers[i]);
+    const master = members.find(({ intended }) => intended === 'master') ?? members[0];
+    return master ? [{ master, replicas: members.filter((node) => node !== master), slots: [slots] }] : [];
+  });
 }

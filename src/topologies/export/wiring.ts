@@ -7,7 +7,7 @@ import { type Text, text } from '../../core/model/text';
 import { dataNodes, ownSlots, rightfulMaster, topologyStructure } from '../../core/model/topology';
 import { setLogin } from '../create/server-config';
 import type { SentinelSettings } from './blueprint';
-import { intendedShards, type WiredShard } from './intended-shards';
+import { intendedShards, type WiredShard } from './blueprint';
 
 /** One step in connecting servers by hand. */
 export interface WiringStep {

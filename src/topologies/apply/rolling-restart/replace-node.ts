@@ -98,7 +98,8 @@ async function answeringReplacement(
   } catch (error) {
     if (await mayHaveNewWrites(engine, node, replacement.id)) throw notReached(node, error);
     await replacement.rollback(error);
-    return oldIsBack(notAnswering(node, error));
+    const what = text('The new container of {0} did not respond; the old one was restored', node.name);
+    return oldIsBack(new Failure(what, { why: errorMessage(error), remedies: ['showLog'], cause: error }));
   }
 }
 
@@ -120,14 +121,6 @@ async function returned(monitor: NodeControl, topology: TopologySnapshot, node: 
   await awaitServer(monitor, topology, node, containerOf(node).id).catch((error: unknown) =>
     monitor.log.warn(`${node.name} after its return: ${errorMessage(error)}`),
   );
-}
-
-function notAnswering(node: NodeSnapshot, error: unknown): Failure {
-  return new Failure(text('The new container of {0} did not respond; the old one was restored', node.name), {
-    why: errorMessage(error),
-    remedies: ['showLog'],
-    cause: error,
-  });
 }
 
 const notReached = (node: NodeSnapshot, error: unknown): Failure =>

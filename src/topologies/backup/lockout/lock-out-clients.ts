@@ -16,12 +16,13 @@ import { ownConnection } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
 import type { RestoreTarget } from '../restore/restore-target';
 import { admitClients, runBatches, usersOf } from './admit-clients';
-import { type Loader, newLoader } from './loader';
 import {
   admissionCommands,
   denyingRules,
   type KnownCommand,
+  type Loader,
   lockoutCommands,
+  newLoader,
   unsavableRules,
 } from './lockout';
 

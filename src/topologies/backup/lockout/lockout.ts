@@ -1,3 +1,6 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { LOCKOUT_PREFIX } from '../../../core/model/config/acl-rules';
+
 /**
  * While data is replaced, the ACL of each node lets only a temporary user, the loader, read or write it. Sentinels,
  * replicas and monitors need neither, so they keep working, whichever user they are.
@@ -96,4 +99,20 @@ export function admissionCommands(users: Users, prefix: string): [restore: strin
     }),
     ours.map(([name]) => ['ACL', 'DELUSER', name]),
   ];
+}
+
+/** The temporary user who may read and write while clients are locked out. Only this process knows its password. */
+export interface Loader {
+  readonly user: string;
+  readonly password: string;
+  readonly passwordHash: string;
+}
+
+export function newLoader(): Loader {
+  const password = randomBytes(24).toString('hex');
+  return {
+    user: LOCKOUT_PREFIX + randomBytes(4).toString('hex'),
+    password,
+    passwordHash: createHash('sha256').update(password).digest('hex'),
+  };
 }

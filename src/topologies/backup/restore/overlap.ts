@@ -135,12 +135,11 @@ export async function removeHiddenDuplicates(
   shards: readonly BackupShard[],
   signal: AbortSignal,
 ): Promise<{ from: readonly LoadedServer[]; overlaps: Overlap[] }> {
-  const foreign = shards.map(({ foreignSlots = [] }) => new Set(eachSlot(foreignSlots)));
   const remaining: LoadedServer[] = [];
   const overlaps: Overlap[] = [];
   for (const [i, server] of from.entries()) {
-    const slots = foreign[i];
-    if (!slots?.size) {
+    const slots = new Set(eachSlot(shards[i]?.foreignSlots ?? []));
+    if (slots.size === 0) {
       remaining.push(server);
       continue;
     }

@@ -6,23 +6,15 @@ import type { Log } from '../../../core/model/log';
 import { NEVER } from '../../../core/model/operation-context';
 import { parseInfo } from '../../../core/model/parse/info';
 import { text } from '../../../core/model/text';
-import type { NodeConnection } from '../../../core/redis/connection';
 import { ServerError } from '../../../core/redis/reply';
+import type { Server } from '../../compare-data/keyspace';
 import { keyCounts, sum } from '../../compare-data/keyspace';
 import { pauseWrites, type WritePause } from '../../nodes/pause-writes';
 import { NotYet, waitUntil } from '../../nodes/wait';
 
-/** A master that saves a snapshot. */
-export interface SavingMaster {
-  readonly name: string;
-  readonly connection: NodeConnection;
+export interface SavingMaster extends Server {
   /** Set for a replica that is saved by itself. It has no writes to pause. */
   readonly isReplica?: boolean;
-}
-
-/** A snapshot that has started, and the number of keys in it. */
-interface Begun {
-  readonly keys: number;
 }
 
 /** A server runs one save or rewrite at a time, so a current one has to finish first. In ms. */
@@ -36,21 +28,21 @@ const BEGIN_MS = 1500;
 /**
  * Makes all masters snapshot their data at the same moment: writes are paused on all of them, each forks its saving
  * process, and writes resume. Clients only wait for the forks, not for the files.
- * @returns the started snapshots, in the order of the masters
+ * @returns the numbers of keys in the started snapshots, in the order of the masters
  * @throws Failure, Cancelled; writes have been resumed by then
  */
 export async function saveConsistently(
   masters: readonly SavingMaster[],
   log: Log,
   signal: AbortSignal,
-): Promise<{ begun: Begun[]; heldMs: number }> {
+): Promise<{ begun: number[]; heldMs: number }> {
   for (let attempt = 1; ; attempt++) {
     await Promise.all(masters.map((master) => idle(master, signal)));
     throwIfCancelled(signal);
     const since = performance.now();
     const outcome = await whileWritesPause(masters, log, () => Promise.all(masters.map(begin)));
     const heldMs = performance.now() - since;
-    const begun = outcome.filter((one): one is Begun => !(one instanceof ServerError));
+    const begun = outcome.filter((one) => typeof one === 'number');
     if (begun.length === masters.length) return { begun, heldMs };
     const refused = outcome.find((one) => one instanceof ServerError);
     log.info(`saving at one moment: ${refused?.message}`);
@@ -97,7 +89,7 @@ function refuseLate(holds: readonly WritePause[]): void {
   );
 }
 
-async function begin({ connection }: SavingMaster): Promise<Begun | ServerError> {
+async function begin({ connection }: SavingMaster): Promise<number | ServerError> {
   const [answer, info, size] = await connection.batch(
     [['BGSAVE'], ['INFO', 'keyspace'], ['DBSIZE']],
     BEGIN_MS,
@@ -107,7 +99,7 @@ async function begin({ connection }: SavingMaster): Promise<Begun | ServerError>
   const counts = keyCounts(parseInfo(String(info)));
   // Redis 8.4 may delete the keys of migrated slots gradually. Meanwhile INFO counts them, but DBSIZE and snapshots do not.
   if (typeof size === 'number') counts.set(0, size);
-  return { keys: sum(counts.values()) };
+  return sum(counts.values());
 }
 
 /** Waits until a server is neither saving nor rewriting. */
@@ -154,7 +146,7 @@ export async function dumpFileOf({ name, connection }: SavingMaster): Promise<Du
   const [folder, file, save] = replies.map((reply) => {
     if (Array.isArray(reply) && typeof reply[1] === 'string') return reply[1];
     throw new Failure(text('{0} did not report where it stores its data', name), {
-      ...(reply instanceof ServerError ? { why: reply.message } : {}),
+      why: reply instanceof ServerError ? reply.message : undefined,
     });
   });
   return { folder: folder ?? '', file: file ?? '', itsOwn: save !== '' };

@@ -4,9 +4,7 @@ import { exec } from '../../../core/docker/exec/exec';
 import { Failure } from '../../../core/model/failure';
 import { NEVER } from '../../../core/model/operation-context';
 import { text } from '../../../core/model/text';
-import { ServerError } from '../../../core/redis/reply';
-import { timeLimits } from '../../../core/time-limits';
-import { infoOf } from '../../compare-data/keyspace';
+import { infoOf, sendAll } from '../../compare-data/keyspace';
 import type { RedisCommand } from '../../failover/failover-plan';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { reportedValues } from '../../servers/node-config';
@@ -28,10 +26,6 @@ export async function compactAppendOnlyFile(
   const { name, connection } = server;
   const { appendonly, [PREAMBLE]: preamble } = await reportedValues(connection, ['appendonly', PREAMBLE]);
   if (appendonly !== 'yes') return;
-  const send = async (commands: readonly RedisCommand[]): Promise<void> => {
-    for (const reply of await connection.batch(commands, timeLimits.stalledReply))
-      if (reply instanceof ServerError) throw reply;
-  };
   const set = (directive: string, value: string): RedisCommand => ['CONFIG', 'SET', directive, value];
   const known = await connection.run(['COMMAND', 'INFO', 'BGREWRITEAOF']);
   // Turning it on also rewrites it. The old files stay until the new one is complete.
@@ -40,12 +34,12 @@ export async function compactAppendOnlyFile(
       ? [['BGREWRITEAOF']]
       : [set('appendonly', 'no'), set('appendonly', 'yes')];
   await idle(server, NEVER);
-  await send([
+  await sendAll(server, [
     ...hold,
     ...(preamble === 'no' ? [set(PREAMBLE, 'yes'), ...rewrite, set(PREAMBLE, 'no')] : rewrite),
   ]);
   const look = async (): Promise<true | NotYet> => {
-    if (hold.length > 0) await send(hold);
+    if (hold.length > 0) await sendAll(server, hold);
     const info = await infoOf(server, 'persistence');
     const status = info.get('aof_last_bgrewrite_status');
     if (info.get('aof_rewrite_in_progress') === '1') return new NotYet('aof_rewrite_in_progress:1');

@@ -112,9 +112,9 @@ export class EngineMonitor implements Provisioner {
       use: (engine) => this.#use(engine),
       list: () => this.#listing.everything(),
       onEvent: (event) => {
-this.#events.emit(event);
-this.#listing.hear(event);
-},
+        this.#events.emit(event);
+        this.#listing.hear(event);
+      },
       onLease: () => this.#others.look(),
       onEvents: () => {
         this.#others.look();

@@ -4,8 +4,8 @@ import type { TopologySnapshot } from '../model/snapshot';
 import type { Diagnoser } from './diagnoser';
 import type { EngineMonitor } from './engine-monitor';
 import { ReplicationHistory } from './history/history-recorder';
-import type { StoreChange } from './store';
 import type { TopologySource } from './roles';
+import type { StoreChange } from './store';
 
 /** What a session needs of the features. src/features.ts hands it in. */
 export interface SessionFeatures {

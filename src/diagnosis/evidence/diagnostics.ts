@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listAllContainers } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { readSentinelPauses } from '../../core/docker/records/take-down-records';
-import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
+import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { hasSlowNodes, isSlow } from '../../core/model/answers/slow-nodes';
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
 import { isSilent } from '../../core/model/health/node-health';

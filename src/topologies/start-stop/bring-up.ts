@@ -1,5 +1,4 @@
-import { readSentinelPauses } from '../../core/docker/records/take-down-records';
-import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
+import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { startableNodes } from '../../core/model/capabilities';
 import { assertChecks, type Check } from '../../core/model/checks';
 import { assertPossible } from '../../core/model/conditions';

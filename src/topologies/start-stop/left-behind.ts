@@ -1,8 +1,7 @@
 /** Ends what earlier operations have done to hold off a failover, and could not undo themselves. */
 
 import type { Application } from '../../core/application';
-import { readSentinelPauses } from '../../core/docker/records/take-down-records';
-import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
+import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { TopologyBusy } from '../../core/locks/topology-locks';
 import { holdsIn } from '../../core/model/copies/take-down-record';
 import type { OperationContext } from '../../core/model/operation-context';

@@ -1,11 +1,16 @@
-import { readEnvironmentTls } from './contexts';
 import { readdirSync, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Failure } from '../../model/failure';
 import { text } from '../../model/text';
 import { builtInFolder, builtInSocket } from './built-in-engine';
-import { findContext, listContexts, readConfiguredContext, type TlsFiles } from './contexts';
+import {
+  findContext,
+  listContexts,
+  readConfiguredContext,
+  readEnvironmentTls,
+  type TlsFiles,
+} from './contexts';
 
 /** Where a Docker engine listens, and how it was chosen. */
 export interface Endpoint {

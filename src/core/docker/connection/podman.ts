@@ -1,7 +1,8 @@
 /** Makes up for what Podman's implementation of Docker's API cannot do. */
+
+import type { IncomingMessage } from 'node:http';
 import type Dockerode from 'dockerode';
 import { isRecord, parseJson } from '../../model/util/json';
-import type { IncomingMessage } from 'node:http';
 import type { Engine } from '../engine';
 import { isRefusal } from '../engine-errors';
 

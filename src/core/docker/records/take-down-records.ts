@@ -3,11 +3,11 @@
  * this one began.
  */
 
-import type { SentinelPause } from '../../model/observed/sentinel-pause';
-import { isRecord, isStrings } from '../../model/util/json';
 import { createHash } from 'node:crypto';
 import type { TakeDownRecord } from '../../model/copies/take-down-record';
+import type { SentinelPause } from '../../model/observed/sentinel-pause';
 import type { TopologySnapshot } from '../../model/snapshot';
+import { isRecord, isStrings } from '../../model/util/json';
 import { isTakeDownRecord } from '../../stored/take-down-record';
 import type { Engine } from '../engine';
 import { removeVolume } from '../volumes/volumes';

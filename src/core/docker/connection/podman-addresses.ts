@@ -1,5 +1,0 @@
-import type Dockerode from 'dockerode';
-
-
-
-

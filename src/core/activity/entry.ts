@@ -16,17 +16,11 @@ export type Severity = (typeof SEVERITIES)[number];
 /** What an operation did, which decides its icon. */
 export type Topic = 'add' | 'remove' | 'start' | 'stop' | 'restart' | 'pause' | 'slots' | 'data';
 
-/** One step within an entry. */
-export interface TimelineStep {
+export interface TimelineStep extends Pick<TimelineEntry, 'kind' | 'severity' | 'what' | 'nodes'> {
   /** Unique within its entry. */
   readonly id: string;
   /** ms after the start of the entry. */
   readonly offsetMs: number;
-  readonly kind: TimelineKind;
-  readonly severity: Severity;
-  readonly what: Text;
-  /** Ids of the nodes it is about. */
-  readonly nodes: readonly string[];
 }
 
 /** Something that happened to a topology. */

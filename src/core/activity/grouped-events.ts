@@ -1,5 +1,6 @@
 import { formatDuration } from '../model/format';
 import type { Text } from '../model/text';
+import type { EventId } from '../stored/event-texts';
 import { eventWords } from '../stored/event-texts';
 import type { Severity, TimelineEntry, Topic } from './entry';
 import type { History } from './history';
@@ -34,26 +35,15 @@ export interface Failover {
   readonly id: string;
   readonly shard: number;
   /** The master being replaced, once known. */
-  readonly old: string | undefined;
-  readonly promoted: { readonly node: string; readonly at: number } | undefined;
-  readonly ended: boolean;
-  readonly aborted: boolean;
-  readonly result: TimelineEvent | undefined;
+  readonly old?: string;
+  readonly promoted?: { readonly node: string; readonly at: number };
+  readonly ended?: boolean;
+  readonly aborted?: boolean;
+  readonly result?: TimelineEvent;
   readonly steps: readonly ReportedEvent[];
   /** When the shard's next outage began. Nothing from then on belongs to this one. */
   readonly until?: number;
 }
-
-export const beginFailover = (id: string, shard: number): Failover => ({
-  id,
-  shard,
-  old: undefined,
-  promoted: undefined,
-  ended: false,
-  aborted: false,
-  result: undefined,
-  steps: [],
-});
 
 /** Whether a failover still accepts events. @param at ms since 1970 */
 export function isOpen(f: Failover, at: number): boolean {
@@ -349,28 +339,21 @@ function topicOf({ topic, gathers = [] }: TimelineEvent): Topic | undefined {
 const worst = (group: EventGroup): Severity =>
   WORST.find((severity) => group.some((t) => t.note.severity === severity)) ?? 'info';
 
+const OF_SEVERAL: Readonly<Record<EngineAction, EventId>> = {
+  making: 'severalCreated',
+  removal: 'severalRemoved',
+  start: 'severalStarted',
+  end: 'severalExited',
+  pause: 'severalPaused',
+  unpause: 'severalUnpaused',
+  cut: 'severalDisconnected',
+  connection: 'severalReconnected',
+};
+
 /** Sums up the same event on several nodes in one sentence. */
 function sameOfAll(group: EventGroup): Text {
-  const count = group.length;
-  const happening = group[0]?.note.happening;
   const all = (state: string) => group.every((t) => t.note.state === state);
-  switch (happening as EngineAction) {
-    case 'making':
-      return eventWords('severalCreated', count);
-    case 'removal':
-      return eventWords('severalRemoved', count);
-    case 'start':
-      return eventWords('severalStarted', count);
-    case 'end':
-      if (all('stopped')) return eventWords('severalStopped', count);
-      return all('signalled') ? eventWords('severalSignaled', count) : eventWords('severalExited', count);
-    case 'pause':
-      return eventWords('severalPaused', count);
-    case 'unpause':
-      return eventWords('severalUnpaused', count);
-    case 'cut':
-      return eventWords('severalDisconnected', count);
-    case 'connection':
-      return eventWords('severalReconnected', count);
-  }
+  if (all('stopped')) return eventWords('severalStopped', group.length);
+  if (all('signalled')) return eventWords('severalSignaled', group.length);
+  return eventWords(OF_SEVERAL[group[0]?.note.happening as EngineAction], group.length);
 }

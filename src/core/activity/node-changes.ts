@@ -2,7 +2,7 @@ import { fullSyncOf } from '../model/health/full-sync';
 import { type SlotRange, slotsInBoth, slotsWithout } from '../model/slot-ranges';
 import type { Answer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
-import { masterOf, nodeAt, observedRole, ownSlots, peersOf } from '../model/topology';
+import { masterOf, nodeAt, observedRole, ownSlots, peersOf, selfPeer } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
 import type { Severity } from './entry';
 import { type FailoverPart, nameOf, type TimelineEvent } from './timeline-event';
@@ -102,7 +102,6 @@ function failingPeers(node: NodeSnapshot, snapshot: TopologySnapshot): Map<strin
   return failing;
 }
 
-/** A node's previous and current state. */
 export interface NodeChange {
   readonly node: NodeSnapshot;
   readonly snapshot: TopologySnapshot;
@@ -176,7 +175,7 @@ function roleEvents(change: NodeChange): TimelineEvent[] {
       afterPause,
       oldIsMaster: snapshot.nodes.some((n) => n.id === old && observedRole(n) === 'master'),
     };
-    const epoch = ownEpoch(node);
+    const epoch = selfPeer(node)?.configEpoch;
     const what =
       epoch === undefined
         ? eventWords('isMaster', node.name)
@@ -196,15 +195,15 @@ function roleEvents(change: NodeChange): TimelineEvent[] {
   ];
 }
 
+function asFollower({ node, snapshot, now }: NodeChange): FailoverPart {
+  return { role: 'follows', shard: shardOf(snapshot, now.following, node.id), node: node.id };
+}
+
 function linkEvents(change: NodeChange): TimelineEvent[] {
   const { node, snapshot, before, now } = change;
   if (now.role !== 'replica') return [];
   const about = `follows ${node.id}`;
-  const part: FailoverPart = {
-    role: 'follows',
-    shard: shardOf(snapshot, now.following, node.id),
-    node: node.id,
-  };
+  const part = asFollower(change);
   if (now.linkUp) {
     const master = now.following;
     const isNew = master !== before.following;
@@ -233,17 +232,10 @@ const runIdIn = ({ answer }: NodeState): string | undefined =>
 const REFUSED_AFTER = 3;
 
 function copyNotes(change: NodeChange): TimelineEvent[] {
-  const { node, snapshot, before, now } = change;
-  const shard = shardOf(snapshot, now.following, node.id);
+  const { node, before, now } = change;
   if (now.syncing && !before.syncing) {
     const what = eventWords('fullSync', node.name);
-    return [
-      nodeEvent(change, words(`copy ${node.id}`, 'begun', 'info', what), {
-        role: 'follows',
-        shard,
-        node: node.id,
-      }),
-    ];
+    return [nodeEvent(change, words(`copy ${node.id}`, 'begun', 'info', what), asFollower(change))];
   }
   if (now.unlisted === REFUSED_AFTER && before.unlisted < REFUSED_AFTER) {
     // It reports a full one as soon as it has asked, also if it asked for a partial one.
@@ -256,11 +248,6 @@ function copyNotes(change: NodeChange): TimelineEvent[] {
   if (!anew || !before.hadReplicas) return [];
   const what = eventWords('newReplicationId', node.name);
   return [nodeEvent(change, words(`history ${node.id}`, 'anew', 'info', what))];
-}
-
-function ownEpoch(node: NodeSnapshot): number | undefined {
-  const cluster = node.answer.kind === 'data' ? node.answer.cluster : undefined;
-  return cluster?.peers.find((p) => p.id === cluster.myId)?.configEpoch;
 }
 
 /** Changes in what a cluster node reports about the other nodes and the state of the cluster. */
@@ -315,13 +302,10 @@ export function clusterViewEvents(
   if (now.clusterState !== before.clusterState) {
     const fails = now.clusterState === 'fail';
     const failed = [...now.failing.keys(), ...before.failing.keys()].find((id) => roleOf(id) === 'master');
-    const shard = failed === undefined ? undefined : shardOf(snapshot, failed);
-    const part: FailoverPart | undefined =
-      failed === undefined || shard === undefined
-        ? undefined
-        : fails
-          ? { role: 'suspicion', shard, node: failed }
-          : { role: 'step', shard };
+    const partIn = (master: string): FailoverPart => {
+      const shard = shardOf(snapshot, master);
+      return fails ? { role: 'suspicion', shard, node: master } : { role: 'step', shard };
+    };
     const what = fails ? eventWords('clusterDown') : eventWords('clusterUp');
     const severity = fails ? 'error' : 'good';
     add([node.id], {
@@ -330,7 +314,7 @@ export function clusterViewEvents(
       by: node.name,
       severity,
       what,
-      ...(part && { part }),
+      ...(failed !== undefined && { part: partIn(failed) }),
       ...loggedAs(change, fails ? LINES.clusterDown : LINES.clusterUp),
     });
   }

@@ -3,7 +3,7 @@ import { monitoredName } from '../model/health/node-health';
 import { maskSecrets } from '../model/mask';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
-import { nodeAt, topologyStructure } from '../model/topology';
+import { nodeAt, topologyStructure, viewsOf } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
 import type { Severity } from './entry';
 import type { FailoverPart, TimelineEvent } from './timeline-event';
@@ -47,16 +47,14 @@ function isFoundAnew({ message: { event, instance }, snapshot }: MessageContext)
 }
 
 function watchedName({ sentinel, snapshot }: MessageContext): string {
-  const view = sentinel.answer.kind === 'sentinel' ? sentinel.answer.views[0] : undefined;
-  return view?.masterName ?? monitoredName(snapshot);
+  return viewsOf(sentinel)[0]?.masterName ?? monitoredName(snapshot);
 }
 
 function instanceEvent(heard: MessageContext): TimelineEvent | undefined {
   const { message, snapshot, sentinel } = heard;
   const { instance, event } = message;
   if (!instance) return undefined;
-  const { node, name } = nodeNameAt(snapshot, instance);
-  const nodes = node ? [node.id] : [];
+  const { node, name, nodes } = nodeNameAt(snapshot, instance);
   const by = sentinel.name;
   const about = `seen ${name}`;
   const watched = instance.kind !== 'sentinel' && node;
@@ -104,7 +102,7 @@ function instanceEvent(heard: MessageContext): TimelineEvent | undefined {
 }
 
 function isDown({ sentinel }: MessageContext, name: string) {
-  const view = sentinel.answer.kind === 'sentinel' ? sentinel.answer.views[0] : undefined;
+  const [view] = viewsOf(sentinel);
   return view ? eventWords('downAfter', name, view.downAfterMs / 1000) : eventWords('down', name);
 }
 
@@ -142,9 +140,10 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
   if (event === '+switch-master') return switched(heard);
   if (event === '+vote-for-leader') return voted(heard, payload);
   if (!instance) return undefined;
-  const { node, name } = nodeNameAt(snapshot, instance);
-  const nodes = node ? [node.id] : [];
+  const { node, name, nodes } = nodeNameAt(snapshot, instance);
   const begin: FailoverPart = { role: 'begin', shard: SENTINEL_SHARD, old: node?.id };
+  const enters = (what: Text, more?: Partial<TimelineEvent>) =>
+    says(heard, 'state', event, what, { ...more, part: step });
   switch (event) {
     case '+odown': {
       const [, agree, needed] = /#quorum (\d+)\/(\d+)/.exec(rest) ?? [];
@@ -157,18 +156,15 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
     case '+elected-leader':
       return says(heard, 'leader', by, eventWords('leads'), { by, part: begin });
     case '+failover-state-wait-start':
-      return says(heard, 'state', event, eventWords('failoverStarts'), { part: step });
+      return enters(eventWords('failoverStarts'));
     case '+failover-state-select-slave':
-      return says(heard, 'state', event, eventWords('choosing'), { part: step });
+      return enters(eventWords('choosing'));
     case '+selected-slave':
       return says(heard, 'chosen', name, chosen(node, name, snapshot), { nodes, part: step });
     case '+failover-state-send-slaveof-noone':
-      return says(heard, 'state', event, eventWords('promoting', name), { nodes, part: step });
+      return enters(eventWords('promoting', name), { nodes });
     case '+failover-state-wait-promotion':
-      return says(heard, 'state', event, eventWords('awaitingPromotion', name), {
-        nodes,
-        part: step,
-      });
+      return enters(eventWords('awaitingPromotion', name), { nodes });
     case '+promoted-slave': {
       const promotion: FailoverPart = {
         role: 'promotion',
@@ -180,9 +176,7 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
       return { ...said, severity: 'good', part: promotion };
     }
     case '+failover-state-reconf-slaves':
-      return says(heard, 'state', event, eventWords('replicasTold'), {
-        part: step,
-      });
+      return enters(eventWords('replicasTold'));
     case '+slave-reconf-sent':
       return says(heard, `reconf ${name}`, 'sent', eventWords('replicaTold', name), {
         nodes,
@@ -197,19 +191,15 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
       });
     }
     case '+failover-state-update-config':
-      return says(heard, 'state', event, eventWords('masterSaved'), {
-        part: step,
-      });
+      return enters(eventWords('masterSaved'));
     case '+failover-end':
     case '+failover-end-for-timeout':
       return says(
         heard,
         'end',
         event,
-        event === '+failover-end' ? eventWords('failoverComplete') : eventWords('failoverTimedOut'),
-        {
-          part: { role: 'end', shard: SENTINEL_SHARD },
-        },
+        eventWords(event === '+failover-end' ? 'failoverComplete' : 'failoverTimedOut'),
+        { part: { role: 'end', shard: SENTINEL_SHARD } },
       );
     default:
       return event.startsWith('-failover-abort') ? aborted(heard, name) : undefined;
@@ -239,8 +229,7 @@ function voted(heard: MessageContext, payload: string): TimelineEvent {
 function switched(heard: MessageContext): TimelineEvent | undefined {
   const change = parseSwitch(heard.message.payload);
   if (!change) return undefined;
-  const { node, name } = nodeNameAt(heard.snapshot, change.now);
-  const nodes = node ? [node.id] : [];
+  const { name, nodes } = nodeNameAt(heard.snapshot, change.now);
   const what = eventWords('clientsNotified', name);
   return says(heard, 'told', name, what, { by: heard.sentinel.name, nodes, part: step });
 }
@@ -267,7 +256,6 @@ interface MessageContext {
   readonly at: number;
 }
 
-/** Creates a timeline event from a sentinel's message. */
 function says(
   { snapshot, sentinel, at }: MessageContext,
   about: string,
@@ -283,7 +271,7 @@ function says(
 /** The node at an address, and its name or, if there is no such node, the address. */
 function nodeNameAt(snapshot: TopologySnapshot, { ip, port }: { ip: string; port: number }) {
   const node = nodeAt(snapshot, ip, port);
-  return { node, name: node?.name ?? `${ip}:${port}` };
+  return { node, name: node?.name ?? `${ip}:${port}`, nodes: node ? [node.id] : [] };
 }
 
 /** A server as named in a sentinel's message. */

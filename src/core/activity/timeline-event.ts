@@ -1,10 +1,7 @@
-import type { DrillReport } from '../model/observed/drill-report';
-import type { ProgramsReport } from '../model/observed/program-impact';
 import { countSlots, formatSlots, type SlotRange, uniteSlots } from '../model/slot-ranges';
-import type { Move } from '../model/slots/move';
 import { nameList, type Text, text } from '../model/text';
 import { eventWords } from '../stored/event-texts';
-import type { Severity, TimelineKind, Topic } from './entry';
+import type { TimelineEntry, TimelineKind, Topic } from './entry';
 
 /**
  * The role an event plays in a shard's failover. Failovers are assembled from all sources: the cause from the engine,
@@ -48,7 +45,8 @@ export type EngineAction =
   | 'connection';
 
 /** One observation from one source, before it is merged with equal ones. */
-export interface TimelineEvent {
+export interface TimelineEvent
+  extends Pick<TimelineEntry, 'severity' | 'what' | 'nodes' | 'drill' | 'programs' | 'moves'> {
   /** ms since 1970. Unless it is exact, this is when it was noticed, and it may have happened earlier. */
   readonly at: number;
   /** Whether `at` comes from the engine or from a server's log. */
@@ -56,10 +54,6 @@ export interface TimelineEvent {
   /** The log line that tells when it happened: the first of that node's that matches, from `since` on. */
   readonly logged?: { readonly node: string; readonly line: RegExp | string; readonly since: number };
   readonly kind: Exclude<TimelineKind, 'failover'>;
-  readonly severity: Severity;
-  readonly what: Text;
-  /** Ids of the nodes it is about. */
-  readonly nodes: readonly string[];
   /** The subject, followed by its new state. Events with the same subject and state are merged. */
   readonly about: string;
   readonly state: string;
@@ -84,10 +78,6 @@ export interface TimelineEvent {
   readonly gathers?: readonly (EngineAction | 'silence')[];
   /** Only needed if it does not follow from `gathers`. With `slots`, slots that change owner become steps. */
   readonly topic?: Topic;
-  readonly drill?: DrillReport;
-  readonly programs?: ProgramsReport;
-  /** The slots that a migration has moved, so that they can be moved back. */
-  readonly moves?: readonly Move[];
 }
 
 /** Extracts the node's name from its id (`<topology id>/<node name>`). */

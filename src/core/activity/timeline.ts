@@ -2,7 +2,6 @@ import type { Occurrence } from '../model/observed/drill-report';
 import { deepEqual } from '../model/util/deep-equal';
 import { filedAt, type TimelineChange, type TimelineEntry } from './entry';
 import {
-  beginFailover,
   belongs,
   belongsTo,
   type EventGroup,
@@ -198,10 +197,11 @@ export class Timeline {
     for (const { item, one } of this.#recent())
       if (steps.some(({ about, at }) => about === one.note.about && at === one.note.at))
         this.#takeOut(item, one);
-    const failover = steps.reduce(
-      (grown, step) => withStep(grown, step, this.#history),
-      beginFailover(this.#id(at), part.shard),
-    );
+    const failover = steps.reduce<Failover>((grown, step) => withStep(grown, step, this.#history), {
+      id: this.#id(at),
+      shard: part.shard,
+      steps: [],
+    });
     this.#failovers.set(part.shard, [...known.slice(-1), failover]);
     this.#items.push({ entry: failoverEntry(failover), told: [], events: [], revision: this.#revision });
     this.#show(failover);
@@ -259,11 +259,8 @@ export class Timeline {
   #takeOut(item: Item, one: ReportedEvent): void {
     if (isOperation(item.told)) return;
     const rest = item.told.filter((t) => t !== one);
-    if (rest.length > 0) {
-      this.#retell(item, rest);
-      return;
-    }
-    this.#remove(item);
+    if (rest.length > 0) this.#retell(item, rest);
+    else this.#remove(item);
   }
 
   #alone(event: TimelineEvent): void {

@@ -198,7 +198,7 @@ export class Timelines {
         continue;
       }
       const isDown = (id: string) => this.#isDown(topology.id, id);
-      const sightings = this.#sightingsOf(topology.id);
+      const sightings = getOrCreate(this.#sightings, topology.id, () => new ChangeDetector());
       const events = topology.nodes
         .filter(({ id }) => change.kind === 'list' || change.nodes.includes(id))
         .flatMap((node) => sightings.see(topology, [node.id], this.#answeredAt(node), isDown));
@@ -402,10 +402,6 @@ export class Timelines {
     const made = new Timeline(this.#origin);
     this.#timelines.set(topologyId, made);
     return made;
-  }
-
-  #sightingsOf(topologyId: string): ChangeDetector {
-    return getOrCreate(this.#sightings, topologyId, () => new ChangeDetector());
   }
 
   #forget(topologyId: string): void {

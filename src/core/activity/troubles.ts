@@ -1,5 +1,5 @@
 import { isDown } from '../model/answers/peer-reports';
-import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { NodeSnapshot, SentinelEntry, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { masterOf, nodeAt } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
@@ -81,7 +81,7 @@ function troublesOf(node: NodeSnapshot, snapshot: TopologySnapshot, at: number):
 
 /** Whether a sentinel or another node of the cluster still takes a node for down. */
 function isSuspected(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
-  const reports = snapshot.nodes.flatMap(({ answer }): readonly Report[] => {
+  const reports = snapshot.nodes.flatMap(({ answer }): readonly Omit<SentinelEntry, 'runId'>[] => {
     if (answer.kind === 'data') return answer.cluster?.peers ?? [];
     if (answer.kind !== 'sentinel') return [];
     return answer.views.flatMap(({ masterIp, masterPort, flags, replicas, otherSentinels }) => [
@@ -94,10 +94,4 @@ function isSuspected(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
     ({ ip, port, flags }) =>
       (isDown(flags) || flags.some((flag) => flag.startsWith('fail'))) && nodeAt(snapshot, ip, port) === node,
   );
-}
-
-interface Report {
-  readonly ip: string;
-  readonly port: number;
-  readonly flags: readonly string[];
 }

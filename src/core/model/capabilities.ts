@@ -2,7 +2,7 @@ import { currentStep, nextExercise } from './exercise-steps';
 import { openSlots } from './slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';
-import { observedRole, ownSlots, usesTls } from './topology';
+import { isLocked, observedRole, ownSlots, usesTls } from './topology';
 
 /** What the container's state allows. Becomes the tree's context value and the dashboard's buttons. */
 export type Capability = 'startable' | 'stoppable' | 'pausable' | 'unpausable' | 'reachable' | 'logs';
@@ -44,12 +44,11 @@ export type FoundCapability =
   | 'locked';
 
 export function discoveredCapabilities(
-  { container, answer }: NodeSnapshot,
+  node: NodeSnapshot,
   { origin }: Pick<TopologySnapshot, 'origin'>,
 ): readonly FoundCapability[] {
-  if (origin !== 'discovered' || !container) return [];
-  const locked = answer.kind === 'unreachable' && answer.reason === 'auth';
-  return locked ? ['ignorable', 'locked'] : ['ignorable'];
+  if (origin !== 'discovered' || !node.container) return [];
+  return isLocked(node) ? ['ignorable', 'locked'] : ['ignorable'];
 }
 
 /** The role shown for a node, which has one even when it does not answer. */

@@ -2,7 +2,7 @@ import { HOST_NAME, publishedAt } from './addresses/addresses';
 import { monitoredName } from './health/node-health';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { sharesNetwork, type UserName } from './spec';
-import { hostOf, observedRole, selfPeer, topologyStructure, usesTls } from './topology';
+import { hostOf, membersOf, observedRole, selfPeer, topologyStructure, usesTls } from './topology';
 
 export interface Address {
   /** Name or address, without brackets. */
@@ -90,7 +90,7 @@ export function connectionInfo(
   password: boolean,
 ): ConnectionInfo {
   const { shards, sentinels } = topologyStructure(snapshot);
-  const data = shards.flatMap(({ master, replicas }) => (master ? [master, ...replicas] : [...replicas]));
+  const data = shards.flatMap(membersOf);
   const mastersFirst = [
     ...data.filter((n) => observedRole(n) === 'master'),
     ...data.filter((n) => observedRole(n) !== 'master'),
@@ -103,8 +103,8 @@ export function connectionInfo(
   return {
     shape: snapshot.shape,
     masterName: monitoredName(snapshot),
-    nodes: mastersFirst.map(at).filter(isThere),
-    sentinels: sentinels.map(at).filter(isThere),
+    nodes: mastersFirst.flatMap((node) => at(node) ?? []),
+    sentinels: sentinels.flatMap((node) => at(node) ?? []),
     natMap: mapped(data),
     sentinelMap: mapped(sentinels),
     containerMap: snapshot.shape === 'cluster' ? mapped(data, inside) : [],
@@ -151,7 +151,7 @@ const outsideOf =
 
 /** Any node will do: all ports of a topology are published on the same host address. */
 const onlyOn = ({ engine, nodes }: TopologySnapshot): string | undefined =>
-  nodes.map(({ container }) => publishedAt(engine, container)?.onlyOn).find(isThere);
+  nodes.map(({ container }) => publishedAt(engine, container)?.onlyOn).find((on) => on !== undefined);
 
 /** Maps the addresses servers announce to those this machine can reach, leaving out those that are identical. */
 function natMap(nodes: readonly NodeSnapshot[], called: Place, outside: Place): AddressMapping[] {
@@ -162,8 +162,6 @@ function natMap(nodes: readonly NodeSnapshot[], called: Place, outside: Place): 
     return [{ inside: from, outside: to }];
   });
 }
-
-const isThere = <T>(v: T | undefined): v is T => v !== undefined;
 
 /** Where the connecting client runs. */
 export type ClientLocation =

@@ -48,7 +48,6 @@ const NO_SECRET =
 /** Its value is yes or no. */
 const BITNAMI_SWITCH = 'allow_empty_password';
 
-/** Whether the value of this name is secret. */
 export const isSecretName = (name: string): boolean =>
   SECRET_NAMES.has(name.toLowerCase()) || (SECRET_ENDING.test(name) && name.toLowerCase() !== BITNAMI_SWITCH);
 

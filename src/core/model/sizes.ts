@@ -25,13 +25,15 @@ export function quorumRemarks(sentinels: number, quorum: number): Text[] {
         majority,
       ),
     );
+  return [...found, ...countWarnings(sentinels)];
+}
+
+export function countWarnings(sentinels: number): Text[] {
   if (sentinels < 3)
-    found.push(
-      text('With fewer than 3 sentinels, no automatic failover is possible once one of them fails.'),
-    );
-  else if (sentinels % 2 === 0)
-    found.push(text('Use an odd number of sentinels: for example, 4 tolerate no more failures than 3.'));
-  return found;
+    return [text('With fewer than 3 sentinels, no automatic failover is possible once one of them fails.')];
+  if (sentinels % 2 === 0)
+    return [text('Use an odd number of sentinels: for example, 4 tolerate no more failures than 3.')];
+  return [];
 }
 
 /** How many nodes of each role a topology has. */

@@ -84,13 +84,8 @@ export function* eachSlot(ranges: readonly SlotRange[]): Generator<number> {
 
 /** Converts slots to sorted ranges, without duplicates and with adjacent slots merged. */
 export function rangesOf(slots: Iterable<number>): SlotRange[] {
-  const ranges: [number, number][] = [];
-  for (const slot of [...new Set(slots)].sort((a, b) => a - b)) {
-    const last = ranges.at(-1);
-    if (last && last[1] === slot - 1) last[1] = slot;
-    else ranges.push([slot, slot]);
-  }
-  return ranges;
+  const singles = Array.from(slots, (slot): SlotRange => [slot, slot]);
+  return uniteSlots(singles, []);
 }
 
 export const includesSlot = (ranges: readonly SlotRange[], slot: number): boolean =>

@@ -18,6 +18,7 @@ import { isReadOnly } from './sources';
 import { text } from './text';
 import { userAction } from './user-actions';
 import { oncePer } from './util/cache';
+import { only } from './util/group-by';
 
 export { hostOf, isAt, isReached };
 
@@ -115,8 +116,7 @@ export function nodeAt(snapshot: TopologySnapshot, ip: string, port: number): No
 
 /** A container that is cut off has lost its address. Its port still tells which node others mean, if only one has it. */
 function cutOffAt({ nodes }: TopologySnapshot, port: number): NodeSnapshot | undefined {
-  const [node, ...more] = nodes.filter((n) => n.port === port && n.container?.cutOffFrom !== undefined);
-  return more.length === 0 ? node : undefined;
+  return only(nodes.filter((n) => n.port === port && n.container?.cutOffFrom !== undefined));
 }
 
 /** The node that a replica says it replicates: by node id in a cluster, otherwise by address. */
@@ -208,15 +208,13 @@ function reportedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSna
         answer.kind === 'data' && answer.replication.replicas?.some(({ ip, port }) => isAt(node, ip, port)),
     );
   if (listing) return rootMaster(listing, snapshot);
-  for (const { answer } of nodes) {
-    const view = answer.kind === 'data' ? answer.cluster : undefined;
-    const masterId = view?.peers.find((p) =>
+  for (const other of nodes) {
+    const masterId = peersOf(other).find((p) =>
       node.container?.cutOffFrom === undefined
         ? isAt(node, p.ip, p.port)
         : nodeAt(snapshot, p.ip, p.port) === node,
     )?.masterId;
-    const master =
-      masterId && nodes.find((n) => n.answer.kind === 'data' && n.answer.cluster?.myId === masterId);
+    const master = masterId && byClusterId(snapshot).get(masterId);
     if (master) return master;
   }
   return undefined;
@@ -224,10 +222,8 @@ function reportedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSna
 
 /** The responding master that most sentinels send clients to, or that their leader has just promoted. */
 export function sentinelsMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  const views = snapshot.nodes.flatMap(({ answer }) =>
-    answer.kind === 'sentinel' ? answer.views.slice(0, 1) : [],
-  );
-  const masters = snapshot.nodes.filter((node) => observedRole(node) === 'master');
+  const views = snapshot.nodes.flatMap((node) => viewsOf(node).slice(0, 1));
+  const masters = mastersOf(snapshot);
   const promoted = views.flatMap(({ replicas }) =>
     replicas.filter(({ flags }) => flags.includes('promoted')),
   );
@@ -245,7 +241,7 @@ export function sentinelsMaster(snapshot: TopologySnapshot): NodeSnapshot | unde
  */
 export function rightfulMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
   if (snapshot.shape === 'cluster') return undefined;
-  const masters = snapshot.nodes.filter((node) => observedRole(node) === 'master');
+  const masters = mastersOf(snapshot);
   if (masters.length < 2) return masters[0];
   const followed = masters.filter(
     ({ answer }) =>
@@ -253,7 +249,7 @@ export function rightfulMaster(snapshot: TopologySnapshot): NodeSnapshot | undef
       answer.replication.role === 'master' &&
       answer.replication.replicas.length > 0,
   );
-  return sentinelsMaster(snapshot) ?? (followed.length === 1 ? followed[0] : undefined);
+  return sentinelsMaster(snapshot) ?? only(followed);
 }
 
 const byPlace = (a: NodeSnapshot, b: NodeSnapshot) => (a.shard ?? 0) - (b.shard ?? 0) || a.index - b.index;
@@ -264,8 +260,8 @@ const byPlace = (a: NodeSnapshot, b: NodeSnapshot) => (a.shard ?? 0) - (b.shard 
  * keep their position after a failover. Of rival masters, the rightful one comes first.
  */
 export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure {
-  const sentinels = snapshot.nodes.filter((n) => n.intended === 'sentinel').sort(byPlace);
-  const data = snapshot.nodes.filter((n) => n.intended !== 'sentinel').sort(byPlace);
+  const sentinels = sentinelNodes(snapshot).sort(byPlace);
+  const data = dataNodes(snapshot).sort(byPlace);
   const beneath = new Map<NodeSnapshot, NodeSnapshot[]>();
   // Operations need a master that answers, and none runs on a read-only source.
   const trustsPeers = isReadOnly(snapshot);
@@ -355,10 +351,7 @@ export const isAloneByChoice = (master: NodeSnapshot, snapshot: TopologySnapshot
   !snapshot.nodes.some(({ id, shard }) => shard === master.shard && id !== master.id);
 
 /** The only node that answers as master; undefined if there is none or several. */
-export function onlyMaster({ nodes }: TopologySnapshot): NodeSnapshot | undefined {
-  const masters = nodes.filter((n) => observedRole(n) === 'master');
-  return masters.length === 1 ? masters[0] : undefined;
-}
+export const onlyMaster = (snapshot: TopologySnapshot): NodeSnapshot | undefined => only(mastersOf(snapshot));
 
 /** Whether a cluster node has completed its handshake with another. */
 export const knows = ({ answer }: NodeSnapshot, other: NodeSnapshot): boolean =>

@@ -1,6 +1,6 @@
 import { DEFAULT_IMAGE } from './images/official-images';
 import { containsPassword, isSecretName, maskSecrets } from './mask';
-import { MAX_MEGABYTES } from './sizes';
+import { countWarnings, MAX_MEGABYTES } from './sizes';
 import { dataNodeCount, nodeCount, type Spec } from './spec';
 import { type Text, text } from './text';
 
@@ -91,17 +91,7 @@ export function specProblems(
         text('The quorum must be between 1 and the number of sentinels ({0}).', spec.sentinels),
       );
     }
-    if (spec.sentinels < 3)
-      warning(
-        'sentinels',
-        text('With fewer than 3 sentinels, no automatic failover is possible once one of them fails.'),
-      );
-    else if (spec.sentinels % 2 === 0) {
-      warning(
-        'sentinels',
-        text('Use an odd number of sentinels: for example, 4 tolerate no more failures than 3.'),
-      );
-    }
+    for (const what of countWarnings(spec.sentinels)) warning('sentinels', what);
     if (spec.downAfterMs < 100) error('downAfterMs', text('Down-after must be at least 100 ms.'));
     if (spec.failoverTimeoutMs < 1000)
       error('failoverTimeoutMs', text('The failover timeout must be at least 1000 ms.'));

@@ -111,7 +111,6 @@ const pair = (user: string | undefined, password: string | undefined): Login | u
 
 /** A server's TLS configuration. Paths are as configured. */
 export interface TlsDirectives {
-  /** The TLS port. */
   readonly port: number | undefined;
   /** Whether it accepts only TLS connections. */
   readonly alone: boolean;
@@ -123,7 +122,6 @@ export interface TlsDirectives {
   readonly files: TlsFilePaths;
 }
 
-/** The files a server uses for TLS. */
 export interface TlsFilePaths {
   /** The authority's certificate, or else the server's own certificate, which may be self-signed. */
   readonly authority: string | undefined;

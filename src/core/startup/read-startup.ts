@@ -292,11 +292,6 @@ function variable(env: ReadonlyMap<string, string>, names: readonly string[]): s
   return names.flatMap((name) => [env.get(`REDIS_${name}`), env.get(`VALKEY_${name}`)]).find(Boolean) ?? '';
 }
 
-/** Undefined also for a folder, which the engine creates in place of a mounted file that does not exist. */
-async function textOf(engine: Engine, id: string, path: string): Promise<string | undefined> {
-  return (await readPlainFile(engine, id, path))?.content.toString('utf8');
-}
-
 /**
  * The id of a node that is not running, read from its `nodes.conf` (the line with `myself`) or `sentinel.conf`. Empty
  * if there is no such file.
@@ -310,6 +305,7 @@ export async function idsOnFile(
   const [file, line] = sentinel
     ? [configFile, /^sentinel myid "?([0-9a-f]{40})/m]
     : [clusterFile, /^([0-9a-f]{40}) \S+ \S*\bmyself\b/m];
-  const own = file && line.exec((await textOf(engine, containerId, file)) ?? '')?.[1];
+  const found = file ? await readPlainFile(engine, containerId, file) : undefined;
+  const own = line.exec(found?.content.toString('utf8') ?? '')?.[1];
   return own ? [own] : [];
 }

@@ -1,16 +1,13 @@
 import type { TakeDownRecord } from '../model/copies/take-down-record';
 import { HELD } from '../model/observed/hold';
-import { isRecord } from '../model/util/json';
-
-const areStrings = (value: unknown): boolean =>
-  Array.isArray(value) && value.every((one) => typeof one === 'string');
+import { isRecord, isStrings } from '../model/util/json';
 
 /** Anyone can write labels, and the value of a hold is sent to a server. */
 export function isTakeDownRecord(value: unknown): value is TakeDownRecord {
-  if (!isRecord(value) || !areStrings([value.topology, value.node])) return false;
+  if (!isRecord(value) || !isStrings([value.topology, value.node])) return false;
   if (value.kind === 'hold')
     return (
-      areStrings([value.setting, value.value, value.masterName ?? '']) &&
+      isStrings([value.setting, value.value, value.masterName ?? '']) &&
       Object.hasOwn(HELD, String(value.setting)) &&
       /^(\d+|no)$/.test(String(value.value))
     );
@@ -20,8 +17,8 @@ export function isTakeDownRecord(value: unknown): value is TakeDownRecord {
   return (
     value.kind === 'stop' &&
     isRecord(position) &&
-    areStrings([value.startedAt, position.replicationId]) &&
+    isStrings([value.startedAt, position.replicationId]) &&
     typeof position.offset === 'number' &&
-    [value.complete, value.lagging].every(areStrings)
+    [value.complete, value.lagging].every(isStrings)
   );
 }

@@ -5,6 +5,7 @@ import type {
   ClusterPeer,
   IntendedRole,
   NodeSnapshot,
+  SentinelEntry,
   SentinelView,
   TopologySnapshot,
 } from '../snapshot';
@@ -41,36 +42,24 @@ export const hasLostEveryone = ({ flags, replicas }: SentinelView): boolean =>
 /** A replica acknowledges every second, but its master lists a silent one for a minute. */
 const SILENT_SECONDS = 10;
 
+type Listed = Omit<SentinelEntry, 'runId'> & { readonly runId: string | undefined };
+
+function reportOn(role: IntendedRole, { ip, port, flags, runId }: Listed): PeerReport {
+  return { ip, port, role, isUp: !isDown(flags), id: runId };
+}
+
 /** Everything that an answer says about other servers. */
 export function peerReportsIn(answer: Answer): PeerReport[] {
   if (answer.kind === 'sentinel')
     return answer.views.flatMap((view): PeerReport[] => [
-      {
+      reportOn('master', {
         ip: view.masterIp,
         port: view.masterPort,
-        role: 'master',
-        isUp: !isDown(view.flags),
-        id: view.masterRunId,
-      },
-      ...view.replicas.map(
-        ({ ip, port, flags, runId, linkOk }): PeerReport => ({
-          ip,
-          port,
-          role: 'replica',
-          isUp: !isDown(flags),
-          isLinked: linkOk,
-          id: runId,
-        }),
-      ),
-      ...view.otherSentinels.map(
-        ({ ip, port, flags, runId }): PeerReport => ({
-          ip,
-          port,
-          role: 'sentinel',
-          isUp: !isDown(flags),
-          id: runId,
-        }),
-      ),
+        flags: view.flags,
+        runId: view.masterRunId,
+      }),
+      ...view.replicas.map((replica) => ({ ...reportOn('replica', replica), isLinked: replica.linkOk })),
+      ...view.otherSentinels.map((sentinel) => reportOn('sentinel', sentinel)),
     ]);
   if (answer.kind !== 'data') return [];
   const { cluster, replication } = answer;
@@ -95,7 +84,7 @@ export function peerReportsIn(answer: Answer): PeerReport[] {
 export const bestOf = (said: readonly PeerReport[]): PeerReport | undefined =>
   said.find(({ isUp }) => isUp) ?? said[0];
 
-const allPeerReports = oncePer((nodes: readonly NodeSnapshot[]) =>
+export const allPeerReports = oncePer((nodes: readonly NodeSnapshot[]) =>
   nodes.flatMap(({ answer }) => peerReportsIn(answer)),
 );
 

@@ -1,6 +1,6 @@
 import { isAt } from '../addresses/node-address';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { bestOf, peerReportsIn } from './peer-reports';
+import { allPeerReports, bestOf } from './peer-reports';
 
 /** Plain replication has no such timeout, so it gets the one that we give sentinels and clusters by default. ms */
 const REPLICATION_MS = 5000;
@@ -21,9 +21,7 @@ function ownTimeoutMs({ shape, spec, nodes }: TopologySnapshot): number {
 }
 
 function isDownToPeers(node: NodeSnapshot, { nodes }: TopologySnapshot): boolean {
-  const said = nodes
-    .flatMap(({ answer }) => peerReportsIn(answer))
-    .filter(({ ip, port }) => isAt(node, ip, port));
+  const said = allPeerReports(nodes).filter(({ ip, port }) => isAt(node, ip, port));
   // Sentinels and cluster nodes, which know ids, notice a silence long before a replica's link breaks.
   const judged = said.filter(({ id }) => id !== undefined);
   return bestOf(judged.length > 0 ? judged : said)?.isUp === false;

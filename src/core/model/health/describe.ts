@@ -5,14 +5,14 @@ import { formatBytes, formatCount } from '../format';
 import { shortStatus } from '../observed/pod-facts';
 import type { Finding } from '../rules/rule';
 import { type Sizes, sizesOf } from '../sizes';
+import type { SlotRange } from '../slot-ranges';
 import { countSlots, formatSlots } from '../slot-ranges';
 import type { Answer, Level, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Shape } from '../spec';
 import { dataNodeCount, nodeCount } from '../spec';
 import { type Text, text } from '../text';
 import { lagBytes, masterOf, observedRole, ownSlots } from '../topology';
-import { containerHealth, nodeHealth, whyNotAsked, withoutClock } from './node-health';
-import { shortDoing } from './short-doing';
+import { containerHealth, nodeHealth, wasStopped, whyNotAsked, withoutClock } from './node-health';
 import { shownOutage } from './shown-state';
 import { seriousIn } from './topology-health';
 
@@ -26,7 +26,10 @@ export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot, { w
   if (role === undefined || containerHealth(node)) return health.sentence;
   if (role === 'sentinel')
     return health.level === 'ok' ? text('sentinel') : text('sentinel · {0}', health.sentence);
-  if (role === 'master') return describeMaster(node, health.level === 'ok' ? undefined : health.sentence);
+  if (role === 'master') {
+    if (health.level !== 'ok') return text('master · {0}', health.sentence);
+    return describeMaster(node, (slots) => text('master · slots {0}', formatSlots(slots)));
+  }
   const master = masterOf(node, snapshot);
   const of = master?.name ?? masterAddress(node);
   if (health.level !== 'ok') return text('replica of {0} · {1}', of, health.sentence);
@@ -41,13 +44,10 @@ function describeReported({ role, slots = [] }: PeerReport): Text {
   return slots.length > 0 ? text('master · slots {0}', formatSlots(slots)) : text('master');
 }
 
-function describeMaster(node: NodeSnapshot, trouble: Text | undefined): Text {
+function describeMaster(node: NodeSnapshot, withSlots: (slots: readonly SlotRange[]) => Text): Text {
+  if (node.answer.kind !== 'data' || !node.answer.cluster) return text('master');
   const slots = ownSlots(node);
-  if (trouble) return text('master · {0}', trouble);
-  if (node.answer.kind === 'data' && node.answer.cluster) {
-    return slots.length > 0 ? text('master · slots {0}', formatSlots(slots)) : text('master · no slots');
-  }
-  return text('master');
+  return slots.length > 0 ? withSlots(slots) : text('master · no slots');
 }
 
 function masterAddress(node: NodeSnapshot): string {
@@ -68,7 +68,7 @@ export function unusualState(node: NodeSnapshot): Text | undefined {
     case 'restarting':
       return text('keeps restarting');
     case 'exited':
-      return /^Exited \((0|137|143)\)/.test(container.status) ? text('stopped') : text('exited');
+      return wasStopped(container.status) ? text('stopped') : text('exited');
     case 'removing':
       return text('being removed');
     case 'dead':
@@ -104,12 +104,7 @@ export function describeInRow(node: NodeSnapshot): Text | undefined {
   const role = observedRole(node);
   if (role === 'master') {
     if (unusual && node.isSlow) return text('master · {0}', unusual);
-    const slots = ownSlots(node);
-    const isOfCluster = node.answer.kind === 'data' && node.answer.cluster !== undefined;
-    if (!isOfCluster) return text('master');
-    return slots.length > 0
-      ? text('master · {0} slots', formatCount(countSlots(slots)))
-      : text('master · no slots');
+    return describeMaster(node, (slots) => text('master · {0} slots', formatCount(countSlots(slots))));
   }
   if (role === 'replica') return unusual ? text('replica · {0}', unusual) : text('replica');
   return unusual;
@@ -181,4 +176,23 @@ function describedSizes(snapshot: TopologySnapshot): Sizes {
   const masters = spec.shape === 'cluster' ? spec.masters : 1;
   const data = dataNodeCount(spec);
   return { masters, replicas: data - masters, sentinels: nodeCount(spec) - data };
+}
+
+/** By the template of an operation that names its topology. */
+const SHORT: Readonly<Record<string, Text>> = {
+  'Backing up the data of {0}': text('Backing up'),
+  'Bringing up {0}': text('Starting'),
+  'Changing {0}': text('Changing'),
+  'Failover of {0}': text('Failover'),
+  'Finishing the migration in {0}': text('Finishing the migration'),
+  'Importing data into {0}': text('Importing data'),
+  'Moving slots in {0}': text('Moving slots'),
+  'Restoring data into {0}': text('Restoring data'),
+  'Undoing the migration in {0}': text('Undoing the migration'),
+};
+
+/** An operation as it is shown beside the name of its topology, which it need not repeat. */
+function shortDoing(doing: Text, topologyName: string): Text {
+  if (doing.key === 'Removing {0}' && doing.args[0] === topologyName) return text('Removing');
+  return SHORT[doing.key] ?? doing;
 }

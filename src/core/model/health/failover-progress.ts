@@ -1,8 +1,9 @@
 import { isDown as isOutOfReach } from '../answers/peer-reports';
-import type { ClusterPeer, ClusterView, NodeSnapshot, SentinelView, TopologySnapshot } from '../snapshot';
+import type { ClusterPeer, ClusterView, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { nodeAt, observedRole, viewsOf } from '../topology';
+import { mastersOf, nodeAt, observedRole, viewsOf } from '../topology';
 import { oncePer } from '../util/cache';
+import { sentinelViews } from './node-health';
 
 /** The failovers in progress, derived from this one snapshot; nothing is remembered between rounds. */
 export function failoverCourses(snapshot: TopologySnapshot): readonly FailoverCourse[] {
@@ -94,9 +95,7 @@ const STAGE_OF: Readonly<Record<string, number>> = {
  * failover, and ends when the leader is done and none reports either.
  */
 function sentinelCourse(snapshot: TopologySnapshot): readonly FailoverCourse[] {
-  const said = snapshot.nodes.flatMap(({ name, answer }) =>
-    answer.kind === 'sentinel' ? answer.views.map((view) => ({ name, view })) : [],
-  );
+  const said = sentinelViews(snapshot);
   const leader = said.find(({ view }) => view.failoverState !== undefined);
   const agreed = said.find(({ view }) => view.flags.includes('o_down'));
   const about = (leader ?? agreed)?.view;
@@ -111,7 +110,7 @@ function sentinelCourse(snapshot: TopologySnapshot): readonly FailoverCourse[] {
         ? undefined
         : text('{0} of {1} agree, {2} needed', down.length, said.length, about.quorum),
     ],
-    [text('elect a leader'), leader && text('{0} leads', leader.name)],
+    [text('elect a leader'), leader && text('{0} leads', leader.node)],
     [text('choose a replica')],
     [text('promote it'), promotedBy(snapshot, old)],
     [text('redirect the other replicas'), following(leader?.view)],
@@ -146,9 +145,7 @@ export function isWaitingToRetry(snapshot: TopologySnapshot): boolean {
 /** The new master: a node that answers as master and is not the old one. */
 function promotedBy(snapshot: TopologySnapshot, old: SentinelView): Text | undefined {
   const was = nodeAt(snapshot, old.masterIp, old.masterPort);
-  const isNew = (n: NodeSnapshot) =>
-    n !== was && n.answer.kind === 'data' && n.answer.replication.role === 'master';
-  const promoted = snapshot.nodes.find(isNew);
+  const promoted = mastersOf(snapshot).find((node) => node !== was);
   return promoted && text('{0} is now master', promoted.name);
 }
 

@@ -16,14 +16,14 @@ import type {
 } from '../snapshot';
 import { masterNameOf } from '../spec';
 import { type Text, type TextArg, text } from '../text';
-import { isAt, knows, masterOf, nodeAt, observedRole, sentinelsMaster } from '../topology';
+import { isAt, knows, masterOf, nodeAt, observedRole, sentinelsMaster, viewsOf } from '../topology';
 import { deepEqual } from '../util/deep-equal';
-import { groupBy } from '../util/group-by';
+import { groupBy, mostCommon } from '../util/group-by';
 import { fullSyncOf } from './full-sync';
 import { isInLoop } from './replica-chains';
 import { lastingLag } from './replica-lag';
 
-const health = (level: Level, sentence: Text): Health => ({ level, sentence });
+export const health = (level: Level, sentence: Text): Health => ({ level, sentence });
 
 /** Health of a node whose container is not running; undefined if it runs. */
 export function containerHealth(node: NodeSnapshot): Health | undefined {
@@ -237,19 +237,12 @@ type SentinelAnswer = Extract<Answer, { kind: 'sentinel' }>;
 
 /** What every responding sentinel reports about the topology's master. */
 export function sentinelViews(snapshot: TopologySnapshot): { node: string; view: SentinelView }[] {
-  return snapshot.nodes.flatMap((n) =>
-    n.answer.kind === 'sentinel' ? n.answer.views.map((view) => ({ node: n.name, view })) : [],
-  );
+  return snapshot.nodes.flatMap((n) => viewsOf(n).map((view) => ({ node: n.name, view })));
 }
 
 /** The master address that most responding sentinels report. */
 function majorityMaster(snapshot: TopologySnapshot): string | undefined {
-  const votes = new Map<string, number>();
-  for (const { view } of sentinelViews(snapshot)) {
-    const address = `${view.masterIp}:${view.masterPort}`;
-    votes.set(address, (votes.get(address) ?? 0) + 1);
-  }
-  return [...votes].sort((a, b) => b[1] - a[1])[0]?.[0];
+  return mostCommon(snapshot.nodes.flatMap(viewsOf).map((view) => `${view.masterIp}:${view.masterPort}`));
 }
 
 /**
@@ -257,13 +250,8 @@ function majorityMaster(snapshot: TopologySnapshot): string | undefined {
  * configured.
  */
 export function monitoredName(snapshot: TopologySnapshot): string {
-  const votes = new Map<string, number>();
-  for (const { view } of sentinelViews(snapshot))
-    votes.set(view.masterName, (votes.get(view.masterName) ?? 0) + 1);
-  return (
-    [...votes].sort((a, b) => b[1] - a[1])[0]?.[0] ??
-    (snapshot.spec ? masterNameOf(snapshot.spec) : snapshot.name)
-  );
+  const names = snapshot.nodes.flatMap(viewsOf).map(({ masterName }) => masterName);
+  return mostCommon(names) ?? (snapshot.spec ? masterNameOf(snapshot.spec) : snapshot.name);
 }
 
 /** Health of one sentinel, judged by its own answer. */
@@ -271,24 +259,19 @@ function sentinelOpinionHealth(answer: SentinelAnswer, snapshot: TopologySnapsho
   const [view] = answer.views;
   if (isBeingWired(snapshot) && !view?.quorumVerdict.startsWith('OK'))
     return health('pending', view ? text('no quorum yet') : text('not monitoring yet'));
-  if (!view) return { level: 'warning', sentence: text('does not monitor any master') };
-  if (answer.tilt) return { level: 'warning', sentence: text('in TILT mode: takes no action') };
-  if (`${view.masterIp}:${view.masterPort}` !== majorityMaster(snapshot)) {
-    return {
-      level: 'warning',
-      sentence: text(
-        'reports a different master: {0}',
-        nodeAt(snapshot, view.masterIp, view.masterPort)?.name ?? `${view.masterIp}:${view.masterPort}`,
-      ),
-    };
+  if (!view) return health('warning', text('does not monitor any master'));
+  if (answer.tilt) return health('warning', text('in TILT mode: takes no action'));
+  const address = `${view.masterIp}:${view.masterPort}`;
+  if (address !== majorityMaster(snapshot)) {
+    const name = nodeAt(snapshot, view.masterIp, view.masterPort)?.name ?? address;
+    return health('warning', text('reports a different master: {0}', name));
   }
-  if (view.failoverState) return { level: 'warning', sentence: failoverStateWords(view.failoverState) };
+  if (view.failoverState) return health('warning', failoverStateWords(view.failoverState));
   if (!answer.refused && !view.quorumVerdict.startsWith('OK'))
-    return { level: 'error', sentence: text('{0}', view.quorumVerdict) };
-  if (view.flags.includes('o_down'))
-    return { level: 'warning', sentence: text('master is down, others agree') };
-  if (view.flags.includes('s_down')) return { level: 'warning', sentence: text('considers the master down') };
-  return { level: 'ok', sentence: answer.refused ? text('responding') : text('quorum reachable') };
+    return health('error', text('{0}', view.quorumVerdict));
+  if (view.flags.includes('o_down')) return health('warning', text('master is down, others agree'));
+  if (view.flags.includes('s_down')) return health('warning', text('considers the master down'));
+  return health('ok', answer.refused ? text('responding') : text('quorum reachable'));
 }
 
 /** What a sentinel is doing in each state of its failover (sentinel.c, sentinelFailoverStateStr). */

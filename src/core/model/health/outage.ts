@@ -21,8 +21,10 @@ import {
   selfPeer,
   sentinelNodes,
   topologyStructure,
+  viewsOf,
 } from '../topology';
 import { userAction } from '../user-actions';
+import { only } from '../util/group-by';
 import { type FailoverCourse, failoverCourses, isWaitingToRetry } from './failover-progress';
 import { isBeingChecked, nodeHealth, sentinelViews } from './node-health';
 
@@ -64,7 +66,7 @@ export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
     lost,
     heir,
     isFailingOver: course !== undefined,
-    down: data.filter((n) => !isResponding(n) && !isUnchecked(n, snapshot)),
+    down: downAmong(data, snapshot),
     since: silentSince(lost),
     cause: causeOf(lost),
     clientsSee: text('Writes fail; replicas can still be read'),
@@ -85,9 +87,7 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
   const heirs = headless.flatMap(({ replicas }) => replicas.filter(canTakeOver));
   const courses = canElect && heirs.length > 0 ? failoverCourses(snapshot) : [];
   const course = courses.find(({ of }) => of === lost?.name);
-  const down = headless.flatMap(({ replicas }) =>
-    replicas.filter((n) => !isResponding(n) && !isUnchecked(n, snapshot)),
-  );
+  const down = headless.flatMap(({ replicas }) => downAmong(replicas, snapshot));
   const heir = course && heirs.length === 1 ? heirs[0] : undefined;
   const isDown = snapshot.nodes.some(
     ({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'fail',
@@ -121,8 +121,7 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
 /** Says that a master's replicas are down too; undefined if it has none, or one responds. */
 function allDown(lost: NodeSnapshot, shard: Shard | undefined, snapshot: TopologySnapshot): Text | undefined {
   const replicas = shard?.replicas.filter((n) => n !== lost) ?? [];
-  if (replicas.length === 0 || replicas.some((n) => isResponding(n) || isUnchecked(n, snapshot)))
-    return undefined;
+  if (replicas.length === 0 || downAmong(replicas, snapshot).length < replicas.length) return undefined;
   return replicas.length === 1
     ? text('{0} and its replica are both down', lost.name)
     : text('{0} and all its replicas are down', lost.name);
@@ -173,20 +172,18 @@ function notResponding(headless: readonly Shard[], snapshot: TopologySnapshot): 
 
 const isResponding = ({ answer }: NodeSnapshot): boolean => answer.kind === 'data';
 
+const downAmong = (nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): NodeSnapshot[] =>
+  nodes.filter((n) => !isResponding(n) && !isUnchecked(n, snapshot));
+
 /** The silent node that others report as their master, otherwise the one created as master. */
 function followed(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  const silent = nodes.filter((n) => !isResponding(n) && !isUnchecked(n, snapshot));
+  const silent = downAmong(nodes, snapshot);
   const named = nodes.map((n) => masterOf(n, snapshot)).find((m) => m && silent.includes(m));
   const owners = snapshot.nodes
     .flatMap(({ answer }) => (answer.kind === 'data' ? (answer.cluster ?? []) : []))[0]
     ?.peers.filter(({ slots }) => slots.length > 0);
   const owner = silent.find((n) => owners?.some(({ ip, port }) => isAt(n, ip, port)));
-  return (
-    named ??
-    owner ??
-    silent.find((n) => n.intended === 'master') ??
-    (silent.length === 1 ? silent[0] : undefined)
-  );
+  return named ?? owner ?? silent.find((n) => n.intended === 'master') ?? only(silent);
 }
 
 /** The replica that the leading sentinel has chosen. */
@@ -265,9 +262,7 @@ function underSentinels(
 
 /** After how much silence the first sentinel considers the master down, and finds its quorum of others that do. */
 export function detectionTimeMs(snapshot: TopologySnapshot): number {
-  const views = snapshot.nodes.flatMap(({ answer }) =>
-    answer.kind === 'sentinel' ? answer.views.slice(0, 1) : [],
-  );
+  const views = snapshot.nodes.flatMap((node) => viewsOf(node).slice(0, 1));
   const times = views.map(({ downAfterMs }) => downAfterMs).sort((a, b) => a - b);
   const agreed = views.map(({ downAfterMs, quorum }) =>
     Math.max(downAfterMs, times[quorum - 1] ?? times.at(-1) ?? 0),
@@ -289,6 +284,5 @@ function inCluster(
 }
 
 /** Whether a sentinel reports that the master is down, on its own or with a quorum. */
-export const reportsMasterDown = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'sentinel' &&
-  answer.views.some(({ flags }) => flags.some((flag) => /^[so]_down$/.test(flag)));
+export const reportsMasterDown = (node: NodeSnapshot): boolean =>
+  viewsOf(node).some(({ flags }) => flags.some((flag) => /^[so]_down$/.test(flag)));

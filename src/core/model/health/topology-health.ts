@@ -19,12 +19,12 @@ import {
   rootMaster,
   sentinelNodes,
   slotsElsewhere,
-  type TopologyStructure,
   topologyStructure,
 } from '../topology';
 import { describeMissing } from './describe-missing';
 import {
   containerHealth,
+  health,
   isBeingChecked,
   isBeingDemoted,
   isMerelyUnasked,
@@ -33,8 +33,6 @@ import {
   troubles,
   worse,
 } from './node-health';
-
-const health = (level: Level, sentence: Text): Health => ({ level, sentence });
 
 function replicationHealth(snapshot: TopologySnapshot): Health {
   const data = dataNodes(snapshot);
@@ -67,7 +65,6 @@ function replicationHealth(snapshot: TopologySnapshot): Health {
   return health(trouble.level, joinTexts([sentence, ...trouble.texts], '; ') ?? sentence);
 }
 
-/** Health of the sentinels as a group. */
 function sentinelHealth(snapshot: TopologySnapshot): Health {
   const all = sentinelNodes(snapshot);
   const sentinels = all.filter((n) => !isMerelyUnasked(n, snapshot));
@@ -77,7 +74,7 @@ function sentinelHealth(snapshot: TopologySnapshot): Health {
   const agree = sentinels.some(({ answer }) => answer.kind === 'sentinel' && answer.tilt)
     ? text('{0} of {1} sentinels can act', well.length, sentinels.length)
     : text('{0} of {1} sentinels agree', well.length, sentinels.length);
-  if (well.length === sentinels.length) return { level: 'ok', sentence: agree };
+  if (well.length === sentinels.length) return health('ok', agree);
   const sentence = joinTexts([agree, ...troubles(sentinels, snapshot).texts], '; ') ?? agree;
   return { level: (sentinels.length - well.length) * 2 < all.length ? 'warning' : 'error', sentence };
 }
@@ -147,32 +144,26 @@ function healthSoFar(snapshot: TopologySnapshot): Health {
       );
     }
     case 'cluster':
-      return clusterHealth(snapshot, topologyStructure(snapshot));
+      return clusterHealth(snapshot);
   }
 }
 
 /** Health of a cluster: are all slots served, do the nodes agree, does every master have a replica in sync? */
-function clusterHealth(snapshot: TopologySnapshot, { shards }: TopologyStructure): Health {
+function clusterHealth(snapshot: TopologySnapshot): Health {
   const lost = lostSlots(snapshot);
   const { disputed } = slotOwners(snapshot);
-  const serving = shards.filter((s) => s.master && ownSlots(s.master).length > 0);
+  const serving = topologyStructure(snapshot).shards.filter((s) => s.master && ownSlots(s.master).length > 0);
   const trouble = troubles(snapshot.nodes, snapshot);
   if (lost.length > 0) {
     const what = text('{0} of 16384 slots are not served: {1}', countSlots(lost), formatSlots(lost));
-    return { level: 'error', sentence: joinTexts([what, ...trouble.texts], '; ') ?? what };
+    return health('error', joinTexts([what, ...trouble.texts], '; ') ?? what);
   }
   if (disputed.length > 0) {
-    return {
-      level: 'error',
-      sentence: text('Nodes disagree about the owner of slots {0}', formatSlots(disputed)),
-    };
+    return health('error', text('Nodes disagree about the owner of slots {0}', formatSlots(disputed)));
   }
   const down = snapshot.nodes.filter((n) => n.answer.kind === 'data' && n.answer.cluster?.state === 'fail');
   if (down.length > 0) {
-    return {
-      level: 'error',
-      sentence: text('{0} reports that the cluster is down', shortNameList(down)),
-    };
+    return health('error', text('{0} reports that the cluster is down', shortNameList(down)));
   }
   const masters = serving.length + snapshot.nodes.filter((n) => slotsElsewhere(n, snapshot)?.length).length;
   const served =
@@ -190,18 +181,13 @@ function clusterHealth(snapshot: TopologySnapshot, { shards }: TopologyStructure
   if (meantToHave && lacking.length > 0) {
     const names = shortNameList(lacking.flatMap((s) => s.master ?? []));
     const what = text('no replica in sync for {0}', names);
-    return { level: 'warning', sentence: joinTexts([served, what, ...trouble.texts], '; ') ?? served };
+    return health('warning', joinTexts([served, what, ...trouble.texts], '; ') ?? served);
   }
   if (trouble.texts.length > 0) {
-    return { level: trouble.level, sentence: joinTexts([served, ...trouble.texts], '; ') ?? served };
+    return health(trouble.level, joinTexts([served, ...trouble.texts], '; ') ?? served);
   }
-  return {
-    level: 'ok',
-    sentence:
-      meantToHave && bare.length === 0 && masters === serving.length
-        ? text('{0}; every master has a replica in sync', served)
-        : served,
-  };
+  const areAllBacked = meantToHave && bare.length === 0 && masters === serving.length;
+  return health('ok', areAllBacked ? text('{0}; every master has a replica in sync', served) : served);
 }
 
 /** Findings of severity `info` do not affect the health, and symptoms add nothing to their cause. */

@@ -31,7 +31,6 @@ export const OFFICIAL_IMAGES: readonly string[] = [
   'valkey/valkey:7.2',
 ];
 
-/** The official image of a release. */
 export const officialImage = ({ product, major, minor }: Omit<ServerVersion, 'full'>): string =>
   `${product === 'valkey' ? 'valkey/valkey' : 'redis'}:${major}.${minor}`;
 

@@ -43,7 +43,6 @@ export interface ListedClient {
 /** Without the prefix that a cluster client of ioredis gives the connections over which it follows the cluster. */
 export const plainClientName = (name: string): string => name.replace(/^ioredis-cluster\(\w+\):?/, '');
 
-/** Parses the reply to `CLIENT LIST`. */
 export function parseClientList(reply: string): ListedClient[] {
   return reply.split('\n').flatMap((line) => {
     const fields = new Map(
@@ -115,13 +114,11 @@ export function commandCounts(info: ReadonlyMap<string, string>): ReadonlyMap<st
   const counts = new Map<string, CommandCount>();
   for (const [field, value] of info) {
     if (!field.startsWith('cmdstat_')) continue;
-    const [calls, rejected, failed] = ['calls', 'rejected_calls', 'failed_calls'].map((name) =>
-      countIn(value, name),
-    );
+    const failed = countIn(value, 'failed_calls');
     // A rejected command is not called; a failed one is.
     counts.set(field.slice('cmdstat_'.length).toLowerCase(), {
-      done: (calls ?? 0) - (failed ?? 0),
-      refused: (rejected ?? 0) + (failed ?? 0),
+      done: countIn(value, 'calls') - failed,
+      refused: countIn(value, 'rejected_calls') + failed,
     });
   }
   return counts;

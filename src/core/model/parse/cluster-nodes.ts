@@ -69,12 +69,7 @@ const openSlots = (line: string): OpenSlot[] =>
     peerId,
   }));
 
-function parseAddress(field: string): {
-  ip: string;
-  port: number;
-  busPort: number;
-  hostname: string | undefined;
-} {
+function parseAddress(field: string): Pick<ClusterPeer, 'ip' | 'port' | 'busPort' | 'hostname'> {
   const [endpoint = '', hostname] = field.split(',');
   // An IPv6 address contains colons itself, so the port follows the last one.
   const m = /^(.*):(\d+)(?:@(\d+))?$/.exec(endpoint);

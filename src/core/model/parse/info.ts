@@ -29,7 +29,6 @@ function given(info: ReadonlyMap<string, string>, field: string): number | undef
 /** For counters and limits, which servers leave out if they do not apply. */
 const number = (info: ReadonlyMap<string, string>, field: string) => given(info, field) ?? 0;
 
-/** Facts about the server itself. */
 export function serverFacts(info: ReadonlyMap<string, string>): ServerFacts {
   const valkey = info.get('valkey_version');
   const provider = /^Amazon (ElastiCache|MemoryDB)/.exec(info.get('os') ?? '')?.[0];

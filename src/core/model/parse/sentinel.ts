@@ -1,6 +1,7 @@
-import { directivesIn } from '../config/directives';
+import { directivesIn, sentinelLines } from '../config/directives';
 import type { SentinelFileEvidence } from '../observed/evidence';
-import type { SentinelPeer, SentinelReplica, SentinelView } from '../snapshot';
+import type { SentinelEntry, SentinelPeer, SentinelReplica, SentinelView } from '../snapshot';
+import { itemsIn } from '../util/json';
 
 /** Converts a flat reply [field, value, field, value …] to a map; undefined if the reply is not an array. */
 export function fieldsOf(reply: unknown): ReadonlyMap<string, string> | undefined {
@@ -10,10 +11,7 @@ export function fieldsOf(reply: unknown): ReadonlyMap<string, string> | undefine
   return fields;
 }
 
-const list = (reply: unknown) =>
-  (Array.isArray(reply) ? reply : [])
-    .map(fieldsOf)
-    .filter((f): f is ReadonlyMap<string, string> => f !== undefined);
+export const records = (reply: unknown) => itemsIn(reply).flatMap((item) => fieldsOf(item) ?? []);
 
 /** One sentinel's view of one master, from SENTINEL MASTER, REPLICAS, SENTINELS and CKQUORUM. */
 export function sentinelView(
@@ -35,17 +33,21 @@ export function sentinelView(
     ...(master.has('s-down-time') && { downForMs: Number(master.get('s-down-time')) }),
     failoverState: failover === undefined || failover === 'none' ? undefined : failover,
     quorumVerdict,
-    replicas: list(replicas).map(replica),
-    otherSentinels: list(sentinels).map(peer),
+    replicas: records(replicas).map(replica),
+    otherSentinels: records(sentinels).map(peer),
   };
 }
 
+const entry = (f: ReadonlyMap<string, string>): SentinelEntry => ({
+  ip: f.get('ip') ?? '',
+  port: Number(f.get('port') ?? 0),
+  runId: f.get('runid') ?? '',
+  flags: (f.get('flags') ?? '').split(','),
+});
+
 function replica(f: ReadonlyMap<string, string>): SentinelReplica {
   return {
-    ip: f.get('ip') ?? '',
-    port: Number(f.get('port') ?? 0),
-    runId: f.get('runid') ?? '',
-    flags: (f.get('flags') ?? '').split(','),
+    ...entry(f),
     linkOk: f.get('master-link-status') === 'ok',
     offset: Number(f.get('slave-repl-offset') ?? 0),
   };
@@ -53,10 +55,7 @@ function replica(f: ReadonlyMap<string, string>): SentinelReplica {
 
 function peer(f: ReadonlyMap<string, string>): SentinelPeer {
   return {
-    ip: f.get('ip') ?? '',
-    port: Number(f.get('port') ?? 0),
-    runId: f.get('runid') ?? '',
-    flags: (f.get('flags') ?? '').split(','),
+    ...entry(f),
     lastHelloMs: Number(f.get('last-hello-message') ?? 0),
     lastReplyMs: Number(f.get('last-ok-ping-reply') ?? 0),
   };
@@ -86,11 +85,7 @@ export function readSentinelFile(
   fingerprintOf: (password: string) => string | undefined = () => undefined,
 ): SentinelFileEvidence {
   const lines = directivesIn(content);
-  const entries = lines.flatMap(([directive = '', setting = '', name = '', value = '']) =>
-    directive.toLowerCase() === 'sentinel' && name !== ''
-      ? { setting: setting.toLowerCase(), name, value }
-      : [],
-  );
+  const entries = sentinelLines(lines).map((line) => ({ ...line, value: line.values[0] ?? '' }));
   const all = (wanted: string): typeof entries => entries.filter(({ setting }) => setting === wanted);
   const users = new Map(all('auth-user').map(({ name, value }) => [name, value]));
   const passwords = new Map(all('auth-pass').map(({ name, value }) => [name, value]));

@@ -1,4 +1,4 @@
-import { fieldsOf } from './sentinel';
+import { records } from './sentinel';
 
 /** State of an atomic migration run by the servers. */
 export type JobState =
@@ -31,9 +31,6 @@ export function stateOf(state: string | undefined, message: string | undefined):
       return { state: 'running' };
   }
 }
-
-export const records = (reply: unknown) =>
-  Array.isArray(reply) ? reply.flatMap((entry) => fieldsOf(entry) ?? []) : [];
 
 /**
  * Parses Valkey's CLUSTER GETSLOTMIGRATIONS (valkey.io/commands/cluster-getslotmigrations). A job has the same name on

@@ -3,7 +3,7 @@
 import { isAddress, isHostAlias, isLocalhost, isPublic } from '../addresses/addresses';
 import { hostOf } from '../addresses/node-address';
 import { isInSubnet } from '../addresses/subnets';
-import { peerReportsIn } from '../answers/peer-reports';
+import { allPeerReports } from '../answers/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { oncePer } from '../util/cache';
 
@@ -36,7 +36,7 @@ const knownHosts = oncePer(({ nodes, hostAddresses = [] }: TopologySnapshot) => 
 /** The hosts of the servers that are not ours to ask, and to which some node is connected. */
 const reachedOutside = oncePer(({ nodes }: TopologySnapshot): ReadonlySet<string> => {
   const outside = nodes.filter(({ answer }) => answer.kind === 'notAsked' && answer.reason === 'elsewhere');
-  const reports = outside.length > 0 ? nodes.flatMap(({ answer }) => peerReportsIn(answer)) : [];
+  const reports = outside.length > 0 ? allPeerReports(nodes) : [];
   return new Set(
     reports.flatMap(({ ip, port, isUp }) =>
       isUp && outside.some((node) => node.host === ip && node.port === port) ? ip : [],
@@ -59,9 +59,9 @@ export function placeOf(host: string, snapshot: TopologySnapshot): AddressPlace 
 const placesInUse = oncePer(
   (snapshot: TopologySnapshot): ReadonlySet<AddressPlace> =>
     new Set(
-      snapshot.nodes
-        .flatMap(({ answer }) => peerReportsIn(answer))
-        .flatMap(({ ip, isUp, role }) => (isUp && role !== 'sentinel' ? placeOf(ip, snapshot) : [])),
+      allPeerReports(snapshot.nodes).flatMap(({ ip, isUp, role }) =>
+        isUp && role !== 'sentinel' ? placeOf(ip, snapshot) : [],
+      ),
     ),
 );
 

@@ -1,4 +1,5 @@
 import type { NodeSnapshot } from '../snapshot';
+import { mostCommon } from '../util/group-by';
 
 /** A server on the host network can reach containers on all networks and vice versa. */
 export const HOST = 'host';
@@ -19,9 +20,7 @@ export function areApart(a: NodeSnapshot, b: NodeSnapshot): boolean {
 
 /** The network that most of these nodes are on; undefined if none is on any. */
 export function commonNetwork(nodes: readonly NodeSnapshot[]): string | undefined {
-  const counts = new Map<string, number>();
-  for (const name of nodes.flatMap((n) => networksOf(n) ?? [])) counts.set(name, (counts.get(name) ?? 0) + 1);
-  return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0];
+  return mostCommon(nodes.flatMap((n) => networksOf(n) ?? []));
 }
 
 /** Whether the container is known to keep its address across restarts. */

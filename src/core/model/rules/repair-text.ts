@@ -1,3 +1,4 @@
+import { namesOf } from '../node-names';
 import { formatSlots, rangesOf } from '../slot-ranges';
 import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
@@ -108,9 +109,9 @@ export function repairText(repair: Repair, nodes: readonly NodeSnapshot[]): Text
     case 'settleAddition':
       return text('Remove the partly added nodes, or finish adding them.');
     case 'startNodes':
-      return text('Start {0}.', namesOf(repair.nodes, nodes));
+      return text('Start {0}.', namesAmong(repair.nodes, nodes));
     case 'unpauseNodes':
-      return text('Unpause {0}.', namesOf(repair.nodes, nodes));
+      return text('Unpause {0}.', namesAmong(repair.nodes, nodes));
   }
 }
 
@@ -220,8 +221,5 @@ const settingsText = (settings: Readonly<Record<string, string>>): string =>
 /** More nodes are only counted. */
 const MAX_NAMES = 4;
 
-const namesOf = (ids: readonly string[], nodes: readonly NodeSnapshot[]): string =>
-  nodes
-    .filter(({ id }) => ids.includes(id))
-    .map(({ name }) => name)
-    .join(', ');
+const namesAmong = (ids: readonly string[], nodes: readonly NodeSnapshot[]): string =>
+  namesOf(nodes.filter(({ id }) => ids.includes(id)));

@@ -72,16 +72,12 @@ export interface MigrationResult {
 
 /** Sums up a running migration in one line. */
 export function migrationLine(progress: MigrationProgress): Text {
-  const { slotsDone, slotsTotal, keysPerSecond, remainingMs, state } = progress;
+  const { slotsDone, slotsTotal } = progress;
   const done = text('{0} of {1} slots', formatCount(slotsDone), formatCount(slotsTotal));
-  return joinTexts([done, ...pace(state, keysPerSecond, remainingMs)], ', ') ?? done;
+  return joinTexts([done, ...pace(progress)], ', ') ?? done;
 }
 
-function pace(
-  state: MigrationProgress['state'],
-  keysPerSecond: number,
-  remainingMs: number | undefined,
-): Text[] {
+function pace({ state, keysPerSecond, remainingMs }: MigrationProgress): Text[] {
   if (state === 'paused') return [text('paused')];
   if (state === 'cancelling') return [text('closing open slots')];
   const speed = text('{0} keys/s', formatCount(Math.round(keysPerSecond)));

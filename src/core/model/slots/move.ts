@@ -1,4 +1,5 @@
 import { SLOT_COUNT, type SlotRange } from '../slot-ranges';
+import { isString, listOf, objectWith } from '../util/guards';
 
 /** Slots to be moved from one master to another. */
 export interface Move {
@@ -15,11 +16,7 @@ const isSlot = (v: unknown): v is number => Number.isInteger(v) && Number(v) >= 
 const isRange = (v: unknown): v is SlotRange =>
   Array.isArray(v) && v.length === 2 && isSlot(v[0]) && isSlot(v[1]) && v[0] <= v[1];
 
-function isMove(v: unknown): v is Move {
-  if (typeof v !== 'object' || v === null || !('from' in v && 'to' in v && 'slots' in v)) return false;
-  const { from, to, slots } = v;
-  return typeof from === 'string' && typeof to === 'string' && Array.isArray(slots) && slots.every(isRange);
-}
+const isMove = objectWith<Move>({ from: isString, to: isString, slots: listOf(isRange) });
 
 /** Whether an untrusted value has the form of moves. */
 export function areMoves(v: unknown): v is Move[] {

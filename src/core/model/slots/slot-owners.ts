@@ -1,6 +1,14 @@
-import { rangesWhere, SLOT_COUNT, type SlotRange, slotsWithout, uniteSlots } from '../slot-ranges';
+import {
+  countSlots,
+  rangesWhere,
+  SLOT_COUNT,
+  type SlotRange,
+  slotsWithout,
+  uniteSlots,
+} from '../slot-ranges';
 import type { TopologySnapshot } from '../snapshot';
 import { observedRole, ownSlots, slotsElsewhere } from '../topology';
+import { deepEqual } from '../util/deep-equal';
 
 interface SlotOwners {
   /** By slot: the id of the responding master that claims it; undefined if there is none. */
@@ -59,7 +67,7 @@ function find(snapshot: TopologySnapshot): SlotOwners {
   return {
     owner,
     unserved,
-    unservedCount: unserved.reduce((sum, [first, last]) => sum + last - first + 1, 0),
+    unservedCount: countSlots(unserved),
     disputed: rangesWhere((s) => disputed[s] === 1),
   };
 }
@@ -75,7 +83,7 @@ function markDisagreements(
     for (const peer of n.answer.cluster.peers) {
       const claim = peer.slots.length > 0 ? claims.get(peer.id) : undefined;
       // The node lists the same slots as that master itself, so there can be no disagreement.
-      if (!claim || sameRanges(claim.own, peer.slots)) continue;
+      if (!claim || deepEqual(claim.own, peer.slots)) continue;
       for (const [first, last] of peer.slots) {
         for (let s = first; s <= last; s++) {
           if (owner[s] !== undefined && owner[s] !== claim.id) disputed[s] = 1;
@@ -94,10 +102,6 @@ function claimsByClusterId(snapshot: TopologySnapshot) {
     claims.set(n.answer.cluster.myId, { id: n.id, own });
   }
   return claims;
-}
-
-function sameRanges(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
-  return a === b || (a.length === b.length && a.every((r, i) => r[0] === b[i]?.[0] && r[1] === b[i]?.[1]));
 }
 
 /**

@@ -2,6 +2,8 @@ import { fieldsOf } from '../parse/sentinel';
 import { SLOT_COUNT } from '../slot-ranges';
 import type { TopologySnapshot } from '../snapshot';
 import { observedRole } from '../topology';
+import { isNumber, isString, listOf, objectWith } from '../util/guards';
+import { isRecord } from '../util/json';
 
 /**
  * Per-slot statistics of servers. `keys`: current number of keys. `cpu`: microseconds spent on commands; `network`:
@@ -36,18 +38,11 @@ export function countsPerSlot({ shape, nodes }: TopologySnapshot): boolean {
 }
 
 /** Whether a value received in a message is a {@link SlotStats}. */
-export function isSlotHeat(v: unknown): v is SlotStats {
-  if (typeof v !== 'object' || v === null) return false;
-  const { at, metrics, silent } = v as Record<string, unknown>;
-  return (
-    typeof at === 'number' &&
-    typeof metrics === 'object' &&
-    metrics !== null &&
-    Object.entries(metrics).every(([name, numbers]) => isMetric(name) && areNumbers(numbers)) &&
-    Array.isArray(silent) &&
-    silent.every((s) => typeof s?.node === 'string' && typeof s?.why === 'string')
-  );
-}
+export const isSlotHeat = objectWith<SlotStats>({
+  at: isNumber,
+  metrics: (v) => isRecord(v) && Object.entries(v).every(([name, all]) => isMetric(name) && areNumbers(all)),
+  silent: listOf(objectWith({ node: isString, why: isString })),
+});
 
 const isMetric = (name: string): name is SlotMetric => SLOT_METRICS.some((metric) => metric === name);
 

@@ -16,3 +16,7 @@ export const distinctBy = <T>(items: readonly T[], keyOf: (item: T) => unknown):
 ];
 
 export const only = <T>(items: readonly T[]): T | undefined => (items.length === 1 ? items[0] : undefined);
+
+/** Of items that occur equally often, the first. */
+export const mostCommon = <T>(items: readonly T[]): T | undefined =>
+  groupBy(items, (item) => item).sort((a, b) => b.length - a.length)[0]?.[0];

@@ -236,15 +236,12 @@ function script(program: Word, call: Call): Outcome {
   const path = isPath ? run.path(state, program) : containerPath('/usr/local/bin', program.value);
   // Any other program may be a large binary, which is not worth fetching.
   if (!path.endsWith('.sh') && run.kindOf(state, path) !== 'text') throw unlistedCommand(span);
-  const firstLine = scriptContent(path, call)[0]?.text ?? '';
-  if (/^#!\S+(?: \w+)?\r\n/.test(firstLine))
-    throw new Unknown(
-      text('its script has Windows line ends'),
-      spanOf(scriptContent(path, call)[0]?.chars.slice(0, -2) ?? []),
-      {
-        kind: 'carriageReturn',
-      },
-    );
+  const [line] = scriptContent(path, call);
+  const firstLine = line?.text ?? '';
+  if (line && /^#!\S+(?: \w+)?\r\n/.test(firstLine))
+    throw new Unknown(text('its script has Windows line ends'), spanOf(line.chars.slice(0, -2)), {
+      kind: 'carriageReturn',
+    });
   const written = firstLine.startsWith('#!')
     ? firstLine
         .slice(2)

@@ -1,10 +1,11 @@
 /** What all commands of one start share: the container's files, the budget, and the programs that were launched. */
+
 import { text } from '../../model/text';
 import { type Container, containerPath, type Environment, type FileState } from '../container';
 import { type Content, contentOf, joined } from '../content';
 import { isKnown, type Span, type Traced, unknownText, type Word } from '../traced';
 import { type Budget, Unknown, wouldFail } from '../unknown';
-import { type Known, Merger, type Outcome, type State } from './state';
+import { type Known, Merger, type Outcome, outcomeOf, type State } from './state';
 import type { Command, Dialect } from './syntax';
 
 /** A server that is started, or the client that creates a cluster. */
@@ -168,8 +169,7 @@ export class Run {
 /** Ends a command that has printed something. */
 export function printing({ run, state, context }: Call, printed: Traced, succeeds: Known): Outcome {
   run.budget.spend(printed.length);
-  const after = run.print(state, context.output, contentOf(printed));
-  return { ok: succeeds === false ? undefined : after, failed: succeeds === true ? undefined : after };
+  return outcomeOf(run.print(state, context.output, contentOf(printed)), succeeds);
 }
 
 /** The context of a program that a shell starts without `exec`. */

@@ -1,4 +1,5 @@
-import { records, type SlotJob, stateOf } from '../../../core/model/parse/slot-jobs';
+import { records } from '../../../core/model/parse/sentinel';
+import { type SlotJob, stateOf } from '../../../core/model/parse/slot-jobs';
 import type { MoveMethod } from '../../../core/model/slots/migration-progress';
 import type { Move } from '../../../core/model/slots/move';
 import type { NodeSnapshot, ServerFacts, TopologySnapshot } from '../../../core/model/snapshot';

@@ -5,8 +5,8 @@ type Tests = readonly [engine: string, journeys?: string];
 
 /** Features, by words in the path of a source file, in whichever folder it is. A file may belong to several. */
 const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
-  ['addresses|verify-by-address', 'diagnosis/addresses/', 'addresses'],
-  ['apply|update-file', 'topologies/apply/ cli/apply cli/dry-run', 'apply update-file'],
+  ['addresses|cli/diagnosis/repair', 'diagnosis/addresses/', 'addresses'],
+  ['apply', 'topologies/apply/ cli/apply cli/dry-run', 'apply update-file'],
   [
     'backup|restore|lockout|seed|rdb',
     'topologies/backup/ cli/seed topologies/data-safety/standing-still',

@@ -5,7 +5,7 @@ import type { Shape, Spec } from './spec';
 export interface BackupShard {
   /** The master it was taken from. */
   readonly node: string;
-  /** File name within the shard's folder (see {@link shardFolder}). */
+  /** File name within the shard's folder. */
   readonly file: string;
   readonly keys: number;
   /** Size of the file. */

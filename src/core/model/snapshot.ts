@@ -201,7 +201,7 @@ export type Answer =
     }
   /** The container is stopped or paused, so the node was not asked. */
   | { readonly kind: 'notRunning'; readonly since: number }
-  /** We have no way to ask it, which is no fault of the node. What others say about it is in grouping/peer-reports.ts. */
+  /** We have no way to ask it, which is no fault of the node. What others say about it is in answers/peer-reports.ts. */
   | {
       readonly kind: 'notAsked';
       readonly reason: NotAskedReason;

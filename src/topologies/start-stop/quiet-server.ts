@@ -94,7 +94,7 @@ export class QuietServer {
   }
 
   /**
-   * Rewrites its append-only file if it would skip the transactions in it at its next start (create/acl.ts).
+   * Rewrites its append-only file if it would skip the transactions in it at its next start (core/model/config/acl.ts).
    * @throws Failure, NoRoute, NoReply, ServerError
    */
   async makeLoadable(): Promise<void> {

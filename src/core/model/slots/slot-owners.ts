@@ -106,7 +106,7 @@ function claimsByClusterId(snapshot: TopologySnapshot) {
 
 /**
  * All slots that any node reports as open, in ascending order. For the nodes involved and how to close them, see
- * migration/open-migration.ts.
+ * topologies/slots/plans/open-migration.ts.
  */
 export function openSlots({ nodes }: TopologySnapshot): number[] {
   const open = nodes.flatMap((n) => (n.answer.kind === 'data' ? (n.answer.cluster?.open ?? []) : []));

@@ -40,7 +40,7 @@ export const denyingRules = (commands: readonly KnownCommand[] | undefined): str
 
 /**
  * The rules that keep a user from saving the lockout into a file. A server that starts with a restricted default user may
- * skip parts of its append-only file (create/acl.ts).
+ * skip parts of its append-only file (core/model/config/acl.ts).
  * @param hasSentinels they send CONFIG REWRITE in one transaction with each change of role, so it has to stay allowed
  */
 export const unsavableRules = (commands: readonly KnownCommand[], hasSentinels: boolean): string[] =>

@@ -1,4 +1,4 @@
-/** What is settled before the first of some nodes stops. take-down/master-guard.ts decides again when writes are paused. */
+/** What is settled before the first of some nodes stops. master-guard.ts decides again when writes are paused. */
 
 import { Failure } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';

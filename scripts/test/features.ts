@@ -82,7 +82,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['temporary|run-guard|library|keeper|wanted-ports', 'cli/run cli/reuse cli/library cli/package'],
   ['scaling', 'topologies/scaling/ topologies/data-safety/standing-still', 'size'],
   [
-    'start-stop|take-down|newest-copy|holds|copies|left-behind|resume-sentinels|sentinel-pauses?',
+    'start-stop|take-down|newest-copy|holds|copies|left-behind|sentinel-pauses?',
     'topologies/start-stop/newest-copy/ topologies/data-safety/ diagnosis/repair/recreate diagnosis/repair/set-aside topologies/apply/rolling-restart/ core/stored/stored',
     'node-states whole-topology',
   ],

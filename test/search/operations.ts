@@ -9,7 +9,7 @@ import { render, text } from '../../src/core/model/text';
 import { observedRole, topologyStructure } from '../../src/core/model/topology';
 import { runDrill } from '../../src/drills/drill/drill';
 import { possibleFaults } from '../../src/drills/drill/plan-drill';
-import { planPossibleDrill } from '../../src/drills/drill/run-drill';
+import { planPossibleDrill } from '../../src/drills/drill/prepare-drill';
 import { backUpTopology, restoreTopology } from '../../src/topologies/backup/backup';
 import { failOver, failoverOutcome, promoteReplica } from '../../src/topologies/failover/failover';
 import { promotions } from '../../src/topologies/failover/plan-failover';

@@ -9,7 +9,7 @@ import { openSlots, slotOwners } from '../../src/core/model/slots/slot-owners';
 import type { JoiningNode, TopologySnapshot } from '../../src/core/model/snapshot';
 import { render } from '../../src/core/model/text';
 import { nodeAt, observedRole, topologyStructure } from '../../src/core/model/topology';
-import { prepareRepair } from '../../src/diagnosis/repair/run-repair';
+import { prepareRepair } from '../../src/diagnosis/repair/prepare-repair';
 import { undoInterruptedDrill } from '../../src/drills/drill/interrupted-drills';
 import { discardAddition, resumeAddition } from '../../src/topologies/scaling/scaling';
 import { actOnNodes } from '../../src/topologies/start-stop/node-actions';

@@ -22,8 +22,8 @@ import { type LastingEdit, lastingEdits, withoutOverruled } from './plans/lastin
 import { type RepairPlan, type Strategy, shownStep } from './plans/repair-plan';
 import { findingsToRepair } from './plans/rounds';
 import { chooseStrategy, type StrategyChoice, StrategyNeeded, strategiesOf } from './plans/strategy';
+import { prepareRepair } from './prepare-repair';
 import { presentNetwork } from './present-network';
-import { prepareRepair } from './run-repair';
 
 /** A plan's steps, as shown before anything is sent. */
 export const shownSteps = ({ steps }: RepairPlan): FailoverStep[] =>

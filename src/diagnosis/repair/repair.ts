@@ -20,6 +20,7 @@ import { findingName } from './plans/finding-name';
 import type { RepairPlan, ResolveConflict } from './plans/repair-plan';
 import { findingsToRepair, isCoveredBy, joinKey, joinRepairs, newRisk, stateOf } from './plans/rounds';
 import { type StrategyChoice, StrategyNeeded } from './plans/strategy';
+import { prepareRepair } from './prepare-repair';
 import {
   choiceRemarks,
   examine,
@@ -32,7 +33,7 @@ import {
   withMoreAdvice,
 } from './preview-repairs';
 import { recordRepair } from './repair-record';
-import { prepareRepair, runRepair } from './run-repair';
+import { runRepair } from './run-repair';
 
 export interface RepairResult extends Recheck {
   readonly summary: Text;

@@ -1,5 +1,3 @@
-import { allowsFixedAddress } from '../../core/docker/containers/helper-container';
-import type { Engine } from '../../core/docker/engine';
 import { connectNetwork } from '../../core/docker/networks/networks';
 import { startableNodes } from '../../core/model/capabilities';
 import { unsavedRemarks } from '../../core/model/config/saving';
@@ -7,10 +5,9 @@ import { Cancelled, existing, Failure, throwIfCancelled } from '../../core/model
 import { refuseLoss } from '../../core/model/loss';
 import type { OperationContext } from '../../core/model/operation-context';
 import { afterChanges, nothingChanged } from '../../core/model/partly-done';
-import type { Repair } from '../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, findNodeByName, isAbsent, mastersOf } from '../../core/model/topology';
+import { containerOf, findNodeByName, isAbsent } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { NodeControl } from '../../core/monitor/roles';
@@ -22,17 +19,12 @@ import { runFailover } from '../../topologies/failover/run-failover';
 import { explained } from '../../topologies/nodes/node-handle';
 import { finishAddition, removeAddition } from '../../topologies/scaling/add-nodes';
 import { finishMigration, undoMigration } from '../../topologies/slots/close-migration';
-import { countKeys, MigrationNodes } from '../../topologies/slots/migration-node';
 import { finishCreation } from '../../topologies/start-stop/bring-up';
 import { reconnectNode, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
 import { resumeSentinels } from '../../topologies/start-stop/misled-sentinels';
-import { outdatedMasters } from '../../topologies/start-stop/newest-copy/prepare-starts';
 import { releaseHolds } from '../../topologies/start-stop/release-holds';
 import { confirmStarted } from '../../topologies/verify/node-states';
 import { seen, waitForCondition } from './await-effect';
-import { fitToSetup } from './fit-to-servers';
-import { commandsOf } from './plans/by-hand';
-import { planRepair } from './plans/plan-repair';
 import {
   type JoinStep,
   type Planned,
@@ -43,7 +35,7 @@ import {
   shownStep,
   writesFile,
 } from './plans/repair-plan';
-import { type KeyCounts, slotsToCount } from './plans/settle-slots';
+import { prepareRepair } from './prepare-repair';
 import { recreateNode } from './recreate-node';
 import { renewCertificate } from './renew-certificate';
 import { renewSentinelId } from './renew-sentinel-id';
@@ -51,7 +43,6 @@ import type { RepairContext } from './repair-context';
 import { returnKeys } from './return-keys';
 import { sendCommands } from './send-commands';
 import { settleNode } from './settle-node';
-import { refusalForUnasked } from './unasked-nodes';
 
 /**
  * Executes the repair plan that the user agreed to, step by step, waiting for each. After every step the topology is in
@@ -232,77 +223,6 @@ async function doStep(
       remarks.push(...[...resumed, ...said].filter(({ isAboutData }) => isAboutData).map(({ what }) => what));
     }
   }
-}
-
-/** Slots counted per pipeline. A server answers this many within a few milliseconds. */
-const AT_ONCE = 2000;
-
-/** Plans a repair from the current state of a topology. Changes nothing. @throws Failure */
-export async function prepareRepair(
-  means: Pick<RepairContext, 'monitor' | 'diagnostics'>,
-  topologyId: string,
-  repair: Repair,
-): Promise<Planned> {
-  const { monitor, diagnostics } = means;
-  const engine = await monitor.connect();
-  await monitor.askAll(topologyId);
-  await diagnostics.examine(topologyId);
-  const topology = existing(diagnostics.examined(topologyId));
-  const nodes = new MigrationNodes(monitor, topology);
-  try {
-    const planned = planRepair(
-      repair,
-      topology,
-      await keyCounts(nodes, topology, slotsToCount(repair, topology)),
-      repair.kind === 'fixAddress' ? await unfixableNetworks(engine, topology, repair.nodes) : [],
-      repair.kind === 'startNodes' ? await outdatedMasters(monitor, topology, repair.nodes) : [],
-    );
-    const refusal = await refusalForUnasked(monitor, topology, repair);
-    const fitted = refusal ?? (await fitToSetup(monitor, topology, planned));
-    return fitted.kind === 'cannot' ? { ...fitted, commands: commandsOf(fitted, topology) } : fitted;
-  } catch (error) {
-    throw explained(text('{0} could not be checked', topology.name), error);
-  } finally {
-    nodes.close();
-  }
-}
-
-/** The networks of these nodes in which the engine allows no fixed addresses. @throws Failure */
-async function unfixableNetworks(
-  engine: Engine,
-  { nodes }: TopologySnapshot,
-  ids: readonly string[],
-): Promise<readonly string[]> {
-  const containers = nodes.flatMap(({ id, evidence }) =>
-    ids.includes(id) ? (evidence?.container ?? []) : [],
-  );
-  const places = new Map(
-    containers.flatMap(({ imageId, networks }) =>
-      networks.filter(({ address }) => address !== '').map((network) => [network.name, { imageId, network }]),
-    ),
-  );
-  const asked = [...places.values()].map(async ({ imageId, network }) =>
-    (await allowsFixedAddress(engine, imageId, network)) ? [] : [network.name],
-  );
-  return (await Promise.all(asked)).flat();
-}
-
-async function keyCounts(
-  nodes: MigrationNodes,
-  topology: TopologySnapshot,
-  slots: readonly number[],
-): Promise<KeyCounts> {
-  const masters = slots.length > 0 ? mastersOf(topology) : [];
-  const counted = masters.map(async ({ id }) => {
-    const held = new Map<number, number>();
-    for (let i = 0; i < slots.length; i += AT_ONCE) {
-      const some = slots.slice(i, i + AT_ONCE);
-      const counts = await countKeys(nodes.of(id), some);
-      for (const [n, slot] of some.entries()) if (counts[n]) held.set(slot, counts[n]);
-    }
-    return [id, held] as const;
-  });
-  return new Map(await Promise.all(counted));
 }
 
 /**

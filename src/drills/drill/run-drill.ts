@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assertOutlivesStop, inspectContainer } from '../../core/docker/containers/containers';
 import { attachContainer, type HelperContainer } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';
@@ -9,20 +8,20 @@ import { topologyHealth } from '../../core/model/health/topology-health';
 import type { DrillReport, Fault, Occurrence } from '../../core/model/observed/drill-report';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, observedRole } from '../../core/model/topology';
+import { containerOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { Provisioner } from '../../core/monitor/roles';
 import { explained } from '../../topologies/nodes/node-handle';
-import { persistenceOf } from '../../topologies/nodes/persistence';
 import { FaultWitness } from '../faults/fault-witness';
 import { FAULT_KINDS, faultWords } from '../faults/faults';
 import { beginFault, continueFault, endFault, recordOf } from '../faults/inject-fault';
 import type { ProgramPosition } from '../programs/forwarded/program-positions';
 import { DrillClients } from './drill-clients';
 import { EarlyDemotion } from './early-demotion';
-import { type DrillPlan, planDrill, whyClientsCannotWrite } from './plan-drill';
+import type { DrillPlan } from './plan-drill';
+import { isSingleServer, planPossibleDrill, TRY_A_FAILOVER } from './prepare-drill';
 import { restoreSettings, settingsOf, settingsToCompare } from './read-drill-settings';
 import type { DrillStage } from './running-drill';
 import type { DrillPrograms, DrillTimes } from './with-programs/drill-programs';
@@ -46,35 +45,6 @@ const CALM_MS = 2000;
 
 /** A killed master takes about 12 s to become a replica; a sentinel that was paused stays in TILT for 30 s. In ms. */
 const WELL_AGAIN_MS = 60_000;
-
-/** Plans a drill, after asking the node how it keeps its data. @throws Failure saying why it is not possible; Cancelled */
-export async function planPossibleDrill(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-  fault: Fault,
-  holdMs?: number,
-): Promise<DrillPlan> {
-  const persistence = await persistenceOf(monitor, { node, topology });
-  const isInCluster = topology.shape === 'cluster' && observedRole(node) !== undefined;
-  const timeout = isInCluster
-    ? (await settingsOf(monitor, node)).config?.get('cluster-node-timeout')
-    : undefined;
-  const plan = planDrill(topology, node, fault, persistence, Number(timeout) || undefined, holdMs);
-  if (!('steps' in plan))
-    throw new Failure(text('A failure drill on {0} is not possible: {1}', node.name, plan), {
-      next: adviceAfterRefusal(topology),
-    });
-  if (FAULT_KINDS[fault].stopsServer)
-    assertOutlivesStop(await inspectContainer(await monitor.connect(), containerOf(node).id));
-  return plan;
-}
-
-function adviceAfterRefusal(topology: TopologySnapshot): Text | undefined {
-  if (isSingleServer(topology)) return TRY_A_FAILOVER;
-  if (whyClientsCannotWrite(topology)) return text('Use {0} to see what is wrong.', userAction('showStatus'));
-  return undefined;
-}
 
 /**
  * Breaks a node on purpose while clients write, restores it, and measures what the clients noticed. However it ends,
@@ -334,14 +304,6 @@ const leaseRecord = (
     script: 'exec cat > /dev/null',
     labels: { [LABEL.topology]: topologyId, [LABEL.drill]: JSON.stringify(record) },
   });
-
-const isSingleServer = ({ shape, nodes }: TopologySnapshot): boolean =>
-  shape === 'replication' && nodes.length === 1;
-
-const TRY_A_FAILOVER: Text = text(
-  'To test a failover with a program that knows only one address, put an endpoint in front of a Sentinel topology: use {0}.',
-  userAction('openEndpoint'),
-);
 
 /** Without it, a program that passes would seem ready for a managed service, where the server is replaced. */
 const noFailoverTried = ({ name }: TopologySnapshot): Text =>

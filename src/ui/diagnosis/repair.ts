@@ -17,10 +17,10 @@ import { type Diagnosis, diagnoseTopology } from '../../diagnosis/findings/diagn
 import { verifyAndDiagnose } from '../../diagnosis/findings/verify';
 import { adviceOf } from '../../diagnosis/repair/plans/by-hand';
 import type { Conflict, ConflictChoice, Planned, RepairPlan } from '../../diagnosis/repair/plans/repair-plan';
+import { prepareRepair } from '../../diagnosis/repair/prepare-repair';
 import { planRepairs, previewOf, type RepairRequest } from '../../diagnosis/repair/preview-repairs';
 import { proposeRepair } from '../../diagnosis/repair/propose-repair';
 import type { RepairResult } from '../../diagnosis/repair/repair';
-import { prepareRepair } from '../../diagnosis/repair/run-repair';
 import { reportOf } from '../../diagnosis/reports/diagnostics-report';
 import { verifyDocument } from '../../diagnosis/reports/verify-report';
 import { fixFilesCommand, offerPatch, warnOfNextStart } from '../compose/fix-files';

@@ -13,7 +13,7 @@ import { bystanderWarnings, proposeDrill } from '../../drills/drill/drill';
 import { drillDocument, programsDocument } from '../../drills/drill/drill-reports';
 import { undoInterruptedDrill } from '../../drills/drill/interrupted-drills';
 import type { DrillPlan } from '../../drills/drill/plan-drill';
-import { planPossibleDrill } from '../../drills/drill/run-drill';
+import { planPossibleDrill } from '../../drills/drill/prepare-drill';
 import type { Command, CommandContext } from '../core/command-context';
 import { chooseFileToSave, placeOf, writeChosenFile } from '../core/dialogs/chosen-files';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';

@@ -9,7 +9,7 @@ import { render, type Text, text } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { runDrill } from '../../../../src/drills/drill/drill';
 import { drillOutcome } from '../../../../src/drills/drill/drill-result';
-import { planPossibleDrill } from '../../../../src/drills/drill/run-drill';
+import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
 import { applicationOn } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { planPossibleDrill } from '../../../../src/drills/drill/run-drill';
+import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
 import { deletedByStopping, restartNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { ByHand } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';

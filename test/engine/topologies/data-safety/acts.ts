@@ -5,9 +5,10 @@ import type { OperationContext } from '../../../../src/core/model/operation-cont
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Text } from '../../../../src/core/model/text';
-import { prepareRepair, runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import { prepareRepair } from '../../../../src/diagnosis/repair/prepare-repair';
+import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
 import { runDrill } from '../../../../src/drills/drill/drill';
-import { planPossibleDrill } from '../../../../src/drills/drill/run-drill';
+import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
 import { backUpTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { failOver, promoteReplica } from '../../../../src/topologies/failover/failover';
 import { promotions, shardFor } from '../../../../src/topologies/failover/plan-failover';

@@ -114,11 +114,5 @@ test('a front end changes a topology only through a use case, which locks it and
   const ofFrontEnds = importsWhere(
     (file, imported) => /^src\/(ui|cli|api)\//.test(file) && isBareOperation(imported),
   );
-  // These take only the function that plans, and changes nothing.
-  expect(ofFrontEnds).toEqual([
-    'src/ui/diagnosis/repair.ts imports src/diagnosis/repair/run-repair.ts',
-    'src/ui/drills/drill.ts imports src/drills/drill/run-drill.ts',
-  ]);
-  expect(readText('src/ui/diagnosis/repair.ts')).not.toMatch(/\brunRepair\b/);
-  expect(readText('src/ui/drills/drill.ts')).toMatch(/^import \{ planPossibleDrill \} from '.*run-drill';$/m);
+  expect(ofFrontEnds).toEqual([]);
 });

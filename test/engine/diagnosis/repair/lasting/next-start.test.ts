@@ -9,13 +9,14 @@ import type { Repair } from '../../../../../src/core/model/rules/remedy';
 import { render } from '../../../../../src/core/model/text';
 import { nameMembers } from '../../../../../src/diagnosis/discovery/name-members';
 import { plannedSettings } from '../../../../../src/diagnosis/repair/plans/planned-settings';
+import { prepareRepair } from '../../../../../src/diagnosis/repair/prepare-repair';
 import {
   editsFor,
   examine,
   type FindingPlan,
   guessedEdits,
 } from '../../../../../src/diagnosis/repair/preview-repairs';
-import { prepareRepair, runRepair } from '../../../../../src/diagnosis/repair/run-repair';
+import { runRepair } from '../../../../../src/diagnosis/repair/run-repair';
 import type { ByHand } from '../../../../fixtures/by-hand';
 import { ComposeProject } from '../../../../fixtures/compose-project';
 import { work } from '../../../../fixtures/fixture';

@@ -1,0 +1,49 @@
+import { assertOutlivesStop, inspectContainer } from '../../core/docker/containers/containers';
+import { Failure } from '../../core/model/failure';
+import type { Fault } from '../../core/model/observed/drill-report';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { containerOf, observedRole } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import type { NodeControl } from '../../core/monitor/roles';
+import { persistenceOf } from '../../topologies/nodes/persistence';
+import { FAULT_KINDS } from '../faults/faults';
+import { type DrillPlan, planDrill, whyClientsCannotWrite } from './plan-drill';
+import { settingsOf } from './read-drill-settings';
+
+/** Plans a drill, after asking the node how it keeps its data. @throws Failure saying why it is not possible; Cancelled */
+export async function planPossibleDrill(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  fault: Fault,
+  holdMs?: number,
+): Promise<DrillPlan> {
+  const persistence = await persistenceOf(monitor, { node, topology });
+  const isInCluster = topology.shape === 'cluster' && observedRole(node) !== undefined;
+  const timeout = isInCluster
+    ? (await settingsOf(monitor, node)).config?.get('cluster-node-timeout')
+    : undefined;
+  const plan = planDrill(topology, node, fault, persistence, Number(timeout) || undefined, holdMs);
+  if (!('steps' in plan))
+    throw new Failure(text('A failure drill on {0} is not possible: {1}', node.name, plan), {
+      next: adviceAfterRefusal(topology),
+    });
+  if (FAULT_KINDS[fault].stopsServer)
+    assertOutlivesStop(await inspectContainer(await monitor.connect(), containerOf(node).id));
+  return plan;
+}
+
+function adviceAfterRefusal(topology: TopologySnapshot): Text | undefined {
+  if (isSingleServer(topology)) return TRY_A_FAILOVER;
+  if (whyClientsCannotWrite(topology)) return text('Use {0} to see what is wrong.', userAction('showStatus'));
+  return undefined;
+}
+
+export const isSingleServer = ({ shape, nodes }: TopologySnapshot): boolean =>
+  shape === 'replication' && nodes.length === 1;
+
+export const TRY_A_FAILOVER: Text = text(
+  'To test a failover with a program that knows only one address, put an endpoint in front of a Sentinel topology: use {0}.',
+  userAction('openEndpoint'),
+);

@@ -6,6 +6,7 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { containerOf } from '../../../../src/core/model/topology';
+import { createMonitor } from '../../../../src/features';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes, pauseNodes, unpauseNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -283,11 +284,11 @@ test('a topology that lacks its first container is shown as such, and can be rem
   if (!first) throw new Error('a node');
   await engine.docker.getContainer(containerOf(first).id).remove({ force: true });
   const late = new Fixture();
-  const later = new (Object.getPrototypeOf(late.monitor).constructor)({
+  const later = createMonitor({
     endpoint: async () => (await fixture.engine()).endpoint,
     log: fixture.monitor.log,
     now: () => Date.now() + 10 * 60_000,
-  }) as typeof late.monitor;
+  });
   await later.refresh();
   const seen = later.store.get(t.id);
   expect(seen?.missing?.nodes.map(({ name }) => name)).toEqual([first.name]);

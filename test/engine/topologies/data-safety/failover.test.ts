@@ -259,14 +259,14 @@ onServers('redis:8.8', (image) => {
     const { id, container } = headOf(t);
     const { monitor } = fixture;
     const relist = monitor.relist.bind(monitor);
-    const now = Date.now;
+    const now = performance.now.bind(performance);
     let isAway = false;
     monitor.relist = async () => {
       await relist();
       const current = monitor.store.findNode(id)?.node.container;
       if (isAway || current?.state !== 'running' || current.id === container?.id) return;
       isAway = true;
-      Date.now = () => now() + ms;
+      performance.now = () => now() + ms;
       throw new Error('the engine is away');
     };
     try {
@@ -275,7 +275,7 @@ onServers('redis:8.8', (image) => {
       else await expect(recreated).rejects.toThrow('has not responded yet');
     } finally {
       monitor.relist = relist;
-      Date.now = now;
+      performance.now = now;
     }
     expect(isAway).toBe(true);
     expect(fixture.get(t.id).nodes.find((n) => n.id === id)?.container?.id).not.toBe(container?.id);

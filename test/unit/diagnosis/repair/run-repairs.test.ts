@@ -9,6 +9,7 @@ import { render, text } from '../../../../src/core/model/text';
 import { recheck } from '../../../../src/diagnosis/findings/repairs/remaining';
 import * as checks from '../../../../src/diagnosis/repair/check-repair';
 import { plan, type RepairStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import * as preparation from '../../../../src/diagnosis/repair/prepare-repair';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
 import * as repairs from '../../../../src/diagnosis/repair/run-repair';
 import { applicationOn } from '../../../../src/features';
@@ -48,7 +49,7 @@ async function repair(
   vi.spyOn(app.diagnostics, 'diagnose').mockImplementation(async () => ({ topology: t, findings }));
   vi.spyOn(operations, 'runOperation').mockImplementation((_app, _topology, _shown, own, act) => act(own));
   vi.spyOn(checks, 'checkRepair').mockImplementation(async () => recheck(t, t, findings, []));
-  vi.spyOn(repairs, 'prepareRepair').mockImplementation(async (_means, _id, wanted) =>
+  vi.spyOn(preparation, 'prepareRepair').mockImplementation(async (_means, _id, wanted) =>
     aboutOf(wanted) === 'open'
       ? {
           kind: 'choose',
@@ -164,7 +165,7 @@ function repairBoth(second: readonly RepairStep[] | Error) {
   vi.spyOn(app.diagnostics, 'diagnose').mockImplementation(async () => ({ topology: t, findings }));
   vi.spyOn(operations, 'runOperation').mockImplementation((_app, _topology, _shown, own, act) => act(own));
   vi.spyOn(checks, 'checkRepair').mockImplementation(async () => recheck(t, t, findings, []));
-  vi.spyOn(repairs, 'prepareRepair').mockImplementation(async (_means, _id, wanted) =>
+  vi.spyOn(preparation, 'prepareRepair').mockImplementation(async (_means, _id, wanted) =>
     plan(wanted, ran.length > 0 && !(second instanceof Error) ? second : [START]),
   );
   vi.spyOn(repairs, 'runRepair').mockImplementation(async (_context, _id, { repair: done, steps }) => {

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 // Node's own spawn cannot start npm and other .cmd files on Windows.
-import spawn from 'cross-spawn';
+import { spawn } from 'cross-spawn';
 
 export interface RunOptions {
   /** After this time the command is killed and the run fails. */

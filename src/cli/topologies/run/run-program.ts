@@ -1,4 +1,4 @@
-import spawn from 'cross-spawn';
+import { spawn } from 'cross-spawn';
 import { Failure } from '../../../core/model/failure';
 import { type Text, text } from '../../../core/model/text';
 import {

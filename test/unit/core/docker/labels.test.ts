@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LABEL, type NodeLabels, readNodeLabels, writeNodeLabels } from '../../../../src/core/docker/labels';
 import { defaultSpec } from '../../../../src/core/model/spec';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sshArguments } from '../../../../src/core/docker/connection/ssh-stream';
 import { readContainerRow } from '../../../../src/core/docker/containers/container-row';

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Demultiplexer } from '../../../../src/core/docker/exec/demux';
 import { beginningOfFile, packFiles, unpackFiles } from '../../../../src/core/docker/files/tar';

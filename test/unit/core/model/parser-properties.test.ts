@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
 import { parseInfo, replicationFacts, serverFacts } from '../../../../src/core/model/parse/info';

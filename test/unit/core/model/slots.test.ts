@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { rangesWhere } from '../../../../src/core/model/slot-ranges';
 import { keyInSlots, keySlot } from '../../../../src/core/model/slots/key-slot';

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 // Whatever a script or a configuration says, reading it throws nothing, and ends within a fixed number of steps.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { guessFromCommand, guessFromScript } from '../../../../src/core/startup/guess';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { failureMessage } from '../../../../src/cli/core/advice';
 import { parseAccepted } from '../../../../src/cli/diagnosis/accepted-findings';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
 import { formOf, hasForm } from '../../../../src/drills/programs/forwarded/pattern-trackers';

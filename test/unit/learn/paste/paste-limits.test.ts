@@ -1,5 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hasPromptOrProgram } from '../../../../src/learn/paste/line-patterns';
 import { PASTE_LIMITS } from '../../../../src/learn/paste/lines';

@@ -1,5 +1,5 @@
 // What pasting promises, on generated tutorials.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { withSentinels } from '../console/surroundings';
 import { plan } from './pasted';

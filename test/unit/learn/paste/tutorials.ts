@@ -1,5 +1,5 @@
 /** Generates tutorials for which it is known which server each command is meant for. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** How a tutorial's servers differ, and how its author gets to one. */
 const LAYOUTS = ['ports', 'addresses', 'machines', 'containers', 'sentences'] as const;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import { eachSlot, rangesOf } from '../../../../src/core/model/slot-ranges';
 import type { Move } from '../../../../src/core/model/slots/move';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import { planDrain, planMoveSlot, planReshard } from '../../../../src/topologies/slots/plans/plan-migration';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { countSlots, rangesOf } from '../../../../src/core/model/slot-ranges';
 import { planRebalance } from '../../../../src/topologies/slots/plans/plan-migration';

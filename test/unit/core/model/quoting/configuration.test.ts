@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { passwordIn } from '../../../../../src/core/model/config/directives';
 import { configString, configWord, configWords } from '../../../../../src/core/model/quoting';

@@ -1,6 +1,6 @@
 // @module-tag posix
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ConnectionInfo } from '../../../../../src/core/model/connection-info';
 import { CLIENTS } from '../../../../../src/topologies/connection-code/clients';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { addressesOf } from '../../../../../src/diagnosis/discovery/grouping/addressed-topology';
 import { doubtAbout } from '../../../../../src/diagnosis/discovery/grouping/doubts';

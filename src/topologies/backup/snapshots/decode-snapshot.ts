@@ -1,5 +1,6 @@
 /** Reads the fields at the beginning of a node's snapshot, whether or not the file is compressed as a whole. */
 
+import { constants, createZstdDecompress } from 'node:zlib';
 import type { Engine } from '../../../core/docker/engine';
 import { readBeginning } from '../../../core/docker/files/files';
 import { errorMessage } from '../../../core/model/failure';
@@ -38,9 +39,9 @@ export async function decodeBeginning(file: Buffer): Promise<SnapshotBeginning> 
   if (!hasEnvelope(file)) return { bytes: file.subarray(0, WANTED_BYTES) };
   const frame = frameOf(file);
   if (!frame) return { unknown: `its compression is unknown (${file.toString('hex', 0, ENVELOPE_BYTES)})` };
-  const decode = frame.codec === 'lz4' ? decodeLz4 : await zstdDecoder();
+  const decode = frame.codec === 'lz4' ? decodeLz4 : decodeZstd;
   try {
-    const bytes = decode(file, frame);
+    const bytes = await decode(file, frame);
     if (/^(REDIS|VALKEY)\d/.test(bytes.toString('latin1', 0, 7))) return { bytes };
     return { unknown: `its ${frame.codec} frame contains no snapshot` };
   } catch (error) {
@@ -48,24 +49,21 @@ export async function decodeBeginning(file: Buffer): Promise<SnapshotBeginning> 
   }
 }
 
-/** Node has zstd only since 22.15. */
-async function zstdDecoder(): Promise<(file: Buffer, frame: Frame) => Buffer> {
-  const { Decompress } = await import('fzstd');
-  return (file, frame) => {
-    let decoded = Buffer.alloc(0);
-    const decoder = new Decompress((block) => {
-      decoded = Buffer.concat([decoded, block]);
-    });
-    // Block by block, because commands may follow the frame.
-    for (let from = ENVELOPE_BYTES, at = frame.blocksAt; decoded.length < WANTED_BYTES; from = at) {
-      const { bytes, isLast } = frame.block(file.readUIntLE(at, frame.blockHeaderBytes));
-      at += frame.blockHeaderBytes + bytes;
-      if (at > file.length) throw new Error('a block is incomplete');
-      decoder.push(file.subarray(from, at), isLast);
-      if (isLast) break;
-    }
-    return decoded.subarray(0, WANTED_BYTES);
-  };
+/** Takes only the decoder's first chunk: a few blocks may stand for gigabytes. @throws if the file ends before that, or is damaged */
+async function decodeZstd(file: Buffer, frame: Frame): Promise<Buffer> {
+  // Commands may follow the frame.
+  let end = frame.blocksAt;
+  let isWhole = false;
+  while (!isWhole && end + frame.blockHeaderBytes <= file.length) {
+    const { bytes, isLast } = frame.block(file.readUIntLE(end, frame.blockHeaderBytes));
+    end += frame.blockHeaderBytes + bytes;
+    isWhole = isLast && end <= file.length;
+  }
+  const decoder = createZstdDecompress({ chunkSize: WANTED_BYTES, finishFlush: constants.ZSTD_e_flush });
+  decoder.end(file.subarray(ENVELOPE_BYTES, isWhole && frame.hasChecksum ? end - 4 : end));
+  const [decoded = Buffer.alloc(0)]: Buffer[] = await decoder.take(1).toArray();
+  if (decoded.length < WANTED_BYTES && !isWhole) throw new Error('a block is incomplete');
+  return decoded.subarray(0, WANTED_BYTES);
 }
 
 /**

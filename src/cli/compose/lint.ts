@@ -134,7 +134,6 @@ function interruption({ timeout = Number.POSITIVE_INFINITY }: Options): AbortSig
   const interrupted = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.on(name, () => interrupted.abort(name));
-  // Not AbortSignal.any with AbortSignal.timeout: Node may collect the latter as garbage before it fires.
   if (timeout <= MAX_TIMER_MS) setTimeout(() => interrupted.abort(), timeout).unref();
   return interrupted.signal;
 }

@@ -4,9 +4,9 @@ import Module from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Applies to the files that are loaded afterwards. Before Node 22.8, or without a usable folder, it does nothing. */
+/** Applies to the files that are loaded afterwards. Without a usable folder, it does nothing. */
 export function enableCompileCache(): void {
-  if (process.env.NODE_DISABLE_COMPILE_CACHE || !Module.enableCompileCache) return;
+  if (process.env.NODE_DISABLE_COMPILE_CACHE) return;
   try {
     // Node does not check who owns its default folder.
     const folder = privateFolder();

@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import { Agent, type AgentOptions, type ClientRequestArgs, get, type IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { inspect } from 'node:util';
@@ -250,17 +249,13 @@ export async function within<T>(
 ): Promise<T> {
   throwIfCancelled(signal);
   const controller = new AbortController();
-  let giveUp: (reason: Error) => void = () => {};
-  const givenUp = new Promise<never>((_, reject) => {
-    giveUp = (reason) => {
-      reject(reason);
-      controller.abort(reason);
-    };
-  });
+  const { promise: givenUp, reject } = Promise.withResolvers<never>();
+  const giveUp = (reason: Error): void => {
+    reject(reason);
+    controller.abort(reason);
+  };
   const stopTimeout = startTimeout(milliseconds, () => giveUp(new TimedOut(milliseconds)));
   const onAbort = (): void => giveUp(new Cancelled());
-  // The requests of an operation share its signal. Older versions of Node.js take more than ten listeners for a leak.
-  if (signal) setMaxListeners(0, signal);
   signal?.addEventListener('abort', onAbort, { once: true });
   try {
     return await Promise.race([run(controller.signal), givenUp]);

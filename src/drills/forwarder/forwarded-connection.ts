@@ -7,13 +7,10 @@ import type { Translation } from './translate-addresses';
 
 const LARGE_CHUNK_BYTES = 16 * 1024;
 
-/**
- * What frees a large chunk once it has been written. The garbage collector would let some 70 MB of them pile up first. Node 20
- * cannot do this.
- */
+/** What frees a large chunk once it has been written. The garbage collector would let some 70 MB of them pile up first. */
 function releaseOf({ buffer, length }: Buffer): (() => void) | undefined {
   if (length < LARGE_CHUNK_BYTES || length !== buffer.byteLength) return undefined;
-  return () => void (buffer as { transfer?(length: number): unknown }).transfer?.(0);
+  return () => void (buffer as ArrayBuffer).transfer(0);
 }
 
 /**

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 
-/** A program with one part. By default its Node lacks a cache of its own, as those before 22.8 do. */
-function program({ hasOwnCache = false } = {}) {
+/** A program with one part. */
+function program() {
   const root = mkdtempSync(join(tmpdir(), 'compile-cache-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const temporary = join(root, 'tmp');
@@ -15,8 +15,7 @@ function program({ hasOwnCache = false } = {}) {
   buildSync({ entryPoints: ['src/cli/core/compile-cache.ts'], outfile, platform: 'node', format: 'cjs' });
   writeFileSync(
     join(root, 'main.js'),
-    `if (!${hasOwnCache}) delete require('node:module').enableCompileCache;
-    require('./cache.js').enableCompileCache();
+    `require('./cache.js').enableCompileCache();
     console.log(require('./part.js')());`,
   );
   const folder = () => join(temporary, readdirSync(temporary)[0] ?? '');
@@ -35,13 +34,8 @@ function program({ hasOwnCache = false } = {}) {
   };
 }
 
-test('a Node without a cache of its own runs the program, and leaves nothing', () => {
-  const { run, temporary } = program();
-  expect([run('one'), readdirSync(temporary)]).toEqual(['one', []]);
-});
-
 test('Node’s own cache is private, and not in its shared default folder', { tags: ['posix'] }, () => {
-  const { run, temporary, folder, files } = program({ hasOwnCache: true });
+  const { run, temporary, folder, files } = program();
   run('one');
   expect(readdirSync(temporary)).toEqual([expect.stringMatching(/^redis-topology-lab/)]);
   expect([statSync(folder()).mode & 0o077, files().length]).toEqual([0, 1]);
@@ -51,7 +45,7 @@ test('Node’s own cache is private, and not in its shared default folder', { ta
 });
 
 test('there is no cache where others could replace its folder', { tags: ['posix'] }, () => {
-  const { run, temporary } = program({ hasOwnCache: true });
+  const { run, temporary } = program();
   chmodSync(temporary, 0o777);
   expect([run('one'), readdirSync(temporary)]).toEqual(['one', []]);
 });

@@ -1,12 +1,9 @@
-import { setMaxListeners } from 'node:events';
 import { setImmediate as tick } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { within } from '../../../../src/core/docker/engine';
 
 test('many requests share the signal of their operation without a warning', async () => {
   const { signal } = new AbortController();
-  // The default of Node.js 20.
-  setMaxListeners(10, signal);
   const warned = vi.fn();
   process.on('warning', warned);
   onTestFinished(() => void process.off('warning', warned));

@@ -4,7 +4,7 @@ import type { Application } from '../../core/application';
 import { useRegistryPrefix } from '../../core/docker/images/registry-prefix';
 import { withLogFile } from '../../core/log-file';
 import type { Activity } from '../../core/model/conditions';
-import { Cancelled, Failure } from '../../core/model/failure';
+import { Cancelled, Failure, unlessCancelled } from '../../core/model/failure';
 import { silentLog } from '../../core/model/log';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
@@ -156,15 +156,6 @@ export async function perform(
     out.clear();
     await app.close();
   }
-}
-
-/** Stops waiting when the signal is aborted. @throws Cancelled */
-export function unlessCancelled<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    work.then(resolve, reject);
-    if (signal.aborted) reject(new Cancelled());
-    signal.addEventListener('abort', () => reject(new Cancelled()));
-  });
 }
 
 /** What commands do with their topology. The others show its state, or are possible in any. */

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { Failure } from '../../core/model/failure';
+import { Failure, unlessCancelled } from '../../core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isServerCommand } from '../../core/redis/open-client';
@@ -10,7 +10,7 @@ import { CliSession } from '../../learn/redis-cli/session';
 import { hasTopology } from '../../topologies/find-topologies';
 import { partsOf } from '../core/arguments/typed-line';
 import { FAILED } from '../core/exit-codes';
-import { type Invocation, perform, unlessCancelled } from '../core/invocation';
+import { type Invocation, perform } from '../core/invocation';
 import { orNode, readingCommand } from '../core/options';
 import { workOnNodes } from '../topologies/arguments/node-arguments';
 
@@ -87,10 +87,7 @@ async function onTerminal(
   const { stdin, stdout } = process;
   const engine = await monitor.connect();
   const entrance = await cliLoginOf(monitor, topology, node);
-  let onEnd: (code: number | undefined) => void = () => {};
-  const ended = new Promise<number | undefined>((resolve) => {
-    onEnd = resolve;
-  });
+  const { promise: ended, resolve: onEnd } = Promise.withResolvers<number | undefined>();
   const session = new CliSession({
     engine,
     topology,

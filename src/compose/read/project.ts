@@ -1,6 +1,5 @@
 /** A Compose project as its files define it (compose-spec, "Services" and "Merge and override"). */
 
-import { getOrCreate } from '../../core/model/util/cache';
 import { textOf } from '../../core/startup/traced';
 import { SECTIONS } from './file-layout';
 import { MAX_SERVICES, tooManyServices } from './limits';
@@ -9,7 +8,7 @@ import type { Machine, Network, Project, ProjectLabels } from './model';
 import { type ProjectContext, resourceOf, withInheritedMounts } from './mounts';
 import { profilesOf, readService } from './service';
 import { fieldAt, fieldsOf, itemsOf, kindOf, plainValue, stringAt, stringsOf, type Value } from './values';
-import { entriesOf, valueAt, type YamlEntry } from './yaml-tree';
+import { entriesOf, valueAt } from './yaml-tree';
 
 /** @throws Failure if one of its files cannot be read; UnreadableFile if that is due to a place in it */
 export function readProject(labels: ProjectLabels, machine: Machine): Project {
@@ -34,9 +33,8 @@ export function readProject(labels: ProjectLabels, machine: Machine): Project {
     labels.chosenProfiles ?? defaultProfiles,
     new Set(labels.existing),
   );
-  const entries = new Map<string, YamlEntry[]>();
-  for (const entry of loader.roots.flatMap((root) => entriesOf(valueAt(root, 'services'))))
-    getOrCreate(entries, entry.key, () => []).push(entry);
+  const services = loader.roots.flatMap((root) => entriesOf(valueAt(root, 'services')));
+  const entries = Map.groupBy(services, ({ key }) => key);
   const own = merged.flatMap(([name, value]) => {
     const [first, ...later] = entries.get(name) ?? [];
     const isActive = isEnabled(profilesOf(value), profiles);

@@ -1,5 +1,5 @@
 import { type Check, failedCheck } from '../../core/model/checks';
-import { Cancelled, Failure, throwIfCancelled } from '../../core/model/failure';
+import { Failure, throwIfCancelled, unlessCancelled } from '../../core/model/failure';
 import { seriousIn } from '../../core/model/health/topology-health';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Answer } from '../../core/model/snapshot';
@@ -40,10 +40,7 @@ export async function findByAddress(
   operation.step(text('Checking {0}', survey.name));
   try {
     throwIfCancelled(operation.signal);
-    await new Promise((resolve, reject) => {
-      survey.ask().then(resolve, reject);
-      operation.signal.addEventListener('abort', () => reject(new Cancelled()), { once: true });
-    });
+    await unlessCancelled(survey.ask(), operation.signal);
     const seeds = survey.routes.filter(({ isSeed }) => isSeed);
     const failures = seeds.flatMap(({ name, answer }) =>
       answer.kind === 'unreachable' ? seedFailure(name, answer, access) : [],

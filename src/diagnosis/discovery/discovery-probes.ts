@@ -90,10 +90,7 @@ export class DiscoveryProbes {
     const tell = () => {
       if (this.#engine === engine) this.#options.onChange();
     };
-    let give = () => {};
-    const hope = new Promise<void>((resolve) => {
-      give = resolve;
-    });
+    const { promise: hope, resolve: give } = Promise.withResolvers<void>();
     if (holdsViews) this.#hopeful.add(hope);
     const giveUp = () => {
       give();
@@ -113,10 +110,8 @@ export class DiscoveryProbes {
   async settle(mostMs: number, which: 'likely' | 'all'): Promise<boolean> {
     const awaited = which === 'all' ? this.#running : this.#hopeful;
     if (awaited.size === 0) return false;
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, mostMs);
-    });
+    const { promise: late, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, mostMs);
     const finished = async (): Promise<void> => {
       do await Promise.all(awaited);
       while (which === 'all' && this.#reading > 0);

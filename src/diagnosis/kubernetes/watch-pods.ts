@@ -1,5 +1,5 @@
 import type { Application } from '../../core/application';
-import { Cancelled, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { existing, Failure, throwIfCancelled, unlessCancelled } from '../../core/model/failure';
 import { maskSecrets } from '../../core/model/mask';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -43,10 +43,7 @@ export async function findPods(
   }, LOGIN_NOTICE_MS);
   try {
     throwIfCancelled(signal);
-    await new Promise((resolve, reject) => {
-      survey.ask().then(resolve, reject);
-      signal.addEventListener('abort', () => reject(new Cancelled()), { once: true });
-    });
+    await unlessCancelled(survey.ask(), signal);
     if (survey.problem) throw survey.problem;
     return survey;
   } catch (error) {

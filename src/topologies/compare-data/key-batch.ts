@@ -36,13 +36,7 @@ export class KeyBatch {
   }
 
   groupBy<T>(groupOf: (key: Buffer) => T): [T, KeyBatch][] {
-    const groups = new Map<T, number[]>();
-    for (const at of this.starts) {
-      const group = groupOf(this.#key(at));
-      const starts = groups.get(group);
-      if (starts) starts.push(at);
-      else groups.set(group, [at]);
-    }
+    const groups = Map.groupBy(this.starts, (at) => groupOf(this.#key(at)));
     return [...groups].map(([group, starts]) => [group, new KeyBatch(this.db, this.records, starts)]);
   }
 

@@ -25,11 +25,9 @@ export class ProgramTerminal implements Pseudoterminal {
   readonly #closed = new AbortController();
   /** Aborted when the user closes the terminal or presses Ctrl+C in it. */
   readonly closed: AbortSignal = this.#closed.signal;
-  #noteUrl: (url: URL) => void = () => {};
+  readonly #url = Promise.withResolvers<URL>();
   /** The first local URL that the program prints. It stays pending if there is none. */
-  readonly printedUrl = new Promise<URL>((resolve) => {
-    this.#noteUrl = resolve;
-  });
+  readonly printedUrl = this.#url.promise;
   readonly #label: string;
   #terminal: Terminal | undefined;
   /** VS Code drops what is written before it has opened the terminal. */
@@ -75,7 +73,7 @@ export class ProgramTerminal implements Pseudoterminal {
       output
         .setEncoding('utf8')
         .on('data', (words: string) => this.#print(words))
-        .on('data', printedUrlReader(this.#noteUrl));
+        .on('data', printedUrlReader(this.#url.resolve));
     const { exited, stop } = await superviseProgram(
       child,
       this.#label,

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import type { Route } from '../engine';
 import { isHangUp } from '../engine-errors';
 import { SshError, SshStream, sshArguments } from './ssh-stream';
@@ -36,9 +37,7 @@ export class SshRoute implements Route {
   /** Resolves to undefined if a login cannot be shared. */
   #login: Promise<SharedLogin | undefined> | undefined;
   #last: SharedLogin | undefined;
-  /** How many more individual logins may start now, and the connections waiting for one. */
-  #free = LOGINS_AT_ONCE;
-  readonly #waiting: (() => void)[] = [];
+  readonly #inTurn = pLimit(LOGINS_AT_ONCE);
 
   constructor(host: string) {
     this.#host = host;
@@ -98,18 +97,10 @@ export class SshRoute implements Route {
     return undefined;
   }
 
-  async #connectAlone(): Promise<Duplex> {
-    if (this.#free > 0) this.#free--;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+  #connectAlone(): Promise<Duplex> {
     const socket = socketIn(this.#host);
     const command = ['docker', ...(socket ? ['--host', `unix://${socket}`] : []), 'system', 'dial-stdio'];
-    try {
-      return await greeted(new SshStream(sshArguments(this.#host, command)));
-    } finally {
-      const next = this.#waiting.shift();
-      if (next) next();
-      else this.#free++;
-    }
+    return this.#inTurn(() => greeted(new SshStream(sshArguments(this.#host, command))));
   }
 }
 

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { addAbortSignal, type Duplex } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
 import { isError } from '../../model/failure';
@@ -219,11 +220,7 @@ export async function execCommands(
 ): Promise<string> {
   const stream = await openExec(engine, id, cmd, { timeoutMs });
   stream.write(commands.map((line) => `${line}\n`).join(''));
-  const said: Buffer[] = [];
-  await withTimeout(timeoutMs, async (timeout) => {
-    for await (const piece of addAbortSignal(timeout, stream)) said.push(piece);
-  });
-  return Buffer.concat(said).toString();
+  return String(await withTimeout(timeoutMs, (timeout) => buffer(addAbortSignal(timeout, stream))));
 }
 
 /**

@@ -1,14 +1,6 @@
 /** Groups the items that have the same key, in order of appearance. */
-export function groupBy<T>(items: readonly T[], keyOf: (item: T) => unknown): [T, ...T[]][] {
-  const groups = new Map<unknown, [T, ...T[]]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group) group.push(item);
-    else groups.set(key, [item]);
-  }
-  return [...groups.values()];
-}
+export const groupBy = <T>(items: readonly T[], keyOf: (item: T) => unknown): [T, ...T[]][] =>
+  [...Map.groupBy(items, (item) => keyOf(item)).values()] as [T, ...T[]][];
 
 /** One item for each key, in order of appearance. Of items with the same key, the last one stays. */
 export const distinctBy = <T>(items: readonly T[], keyOf: (item: T) => unknown): T[] => [

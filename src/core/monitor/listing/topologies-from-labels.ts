@@ -51,13 +51,8 @@ interface ListingContext {
  * running; a stopped node has none.
  */
 export function topologiesOf(rows: readonly ContainerRow[], context: ListingContext): TopologySnapshot[] {
-  const families = new Map<string, LabeledRow[]>();
-  for (const row of rows) {
-    if (!row.labels) continue;
-    const family = families.get(row.labels.topology) ?? [];
-    family.push({ ...row, labels: row.labels });
-    families.set(row.labels.topology, family);
-  }
+  const labeled = rows.flatMap((row): LabeledRow[] => (row.labels ? [{ ...row, labels: row.labels }] : []));
+  const families = Map.groupBy(labeled, ({ labels }) => labels.topology);
   // Not every volume of a topology names its file.
   const remains = new Map(
     [...context.remains, ...context.remains.filter((r) => r.file)].map((r) => [r.topology, r]),

@@ -97,9 +97,8 @@ export function distinctEntries(members: readonly ClusterMember[]): Entries {
   const known = knownEntries.get(first);
   if (known?.views.length === views.length && known.views.every((view, i) => view === views[i]))
     return known.entries;
-  const entries = new Map<string, ClusterPeer[]>();
-  for (const peer of new Set(views.flatMap(({ myId, peers }) => peers.filter(({ id }) => id !== myId))))
-    entries.set(peer.id, [...(entries.get(peer.id) ?? []), peer]);
+  const others = new Set(views.flatMap(({ myId, peers }) => peers.filter(({ id }) => id !== myId)));
+  const entries = Map.groupBy(others, ({ id }) => id);
   knownEntries.set(first, { views, entries });
   return entries;
 }

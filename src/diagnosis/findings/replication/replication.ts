@@ -77,14 +77,10 @@ export const differingImages: Rule = {
   repairs: [],
   afterMs: 0,
   find: ({ nodes }) => {
-    const byName = new Map<string, NodeSnapshot[]>();
-    for (const n of nodes) {
-      const name = n.evidence?.container?.image;
-      if (name !== undefined) byName.set(name, [...(byName.get(name) ?? []), n]);
-    }
+    const byName = Map.groupBy(nodes, (n) => n.evidence?.container?.image);
     return [...byName].flatMap(([image, same]) => {
       const ids = new Set(same.map((n) => n.evidence?.container?.imageId));
-      if (ids.size < 2) return [];
+      if (image === undefined || ids.size < 2) return [];
       return [
         {
           about: image,

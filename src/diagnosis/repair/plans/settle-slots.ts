@@ -87,7 +87,7 @@ function giveUps(masters: readonly Clustered[], owner: Clustered, slots: Readonl
 /** The owner claims the slots it lacks. The new epoch makes nodes that list another owner accept it. */
 function claim(snapshot: TopologySnapshot, owner: Clustered, slots: ReadonlySet<number>): RepairStep[] {
   const own = new Set(eachSlot(within(slots, owner.self.slots)));
-  const missing = new Set([...slots].filter((s) => !own.has(s)));
+  const missing = slots.difference(own);
   const elsewhere = owner.view.peers
     .filter((p) => p.id !== owner.self.id)
     .flatMap((p) => within(missing, p.slots));

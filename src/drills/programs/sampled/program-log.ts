@@ -193,14 +193,9 @@ export class ProgramLog {
 
   /** Updates who is connected to a node. @returns the connections of each program */
   #connected({ node, at, clients }: NodeSample): Map<Tracked, ListedClient[]> {
-    const found = new Map<Tracked, ListedClient[]>();
-    for (const client of clients.filter(isProgram)) {
-      const program = this.#tracked(identityOf(client));
-      if (client.isLibraryUnknown) program.oldNodes.add(node);
-      const own = found.get(program) ?? [];
-      own.push(client);
-      found.set(program, own);
-    }
+    const found = Map.groupBy(clients.filter(isProgram), (client) => this.#tracked(identityOf(client)));
+    for (const [program, own] of found)
+      if (own.some((client) => client.isLibraryUnknown)) program.oldNodes.add(node);
     for (const program of this.#programs.values()) {
       const count = found.get(program)?.length;
       if (count !== undefined) {

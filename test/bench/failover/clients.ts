@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ConnectionOptions } from 'node:tls';
 import Redis, { Cluster, type RedisOptions } from 'ioredis';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import type { Client } from './writer';
@@ -18,7 +19,7 @@ function natMap(topology: TopologySnapshot): Record<string, { host: string; port
   );
 }
 
-export type Access = Pick<RedisOptions, 'username' | 'password' | 'tls'>;
+export type Access = Pick<RedisOptions, 'username' | 'password'> & { readonly tls?: ConnectionOptions };
 
 /** A client of the topology's shape. */
 export function clientFor(topology: TopologySnapshot, login: Access | string | undefined): Client {

@@ -141,9 +141,9 @@ const RANDOM_FILES: [string, fc.Arbitrary<Files>][] = [
   ['text as an env file', envText.map((text) => ({ 'compose.yaml': USES_ENV, '.env': text }))],
 ];
 
-function expectNoCrash(files: fc.Arbitrary<Files>, numRuns: number): void {
+async function expectNoCrash(files: fc.Arbitrary<Files>, numRuns: number): Promise<void> {
   const wereRead = new Set<boolean>();
-  fc.assert(
+  await fc.assert(
     fc.property(files, (one) => void wereRead.add(failureOf(one) === undefined)),
     { numRuns, seed: 1 },
   );

@@ -105,10 +105,10 @@ test('what version 1.0.0 has written is read, with its spec and without a file',
   for (const one of labels) expect(one).toMatchObject({ spec: { name: one?.name }, file: undefined });
 });
 
-test('garbage gives undefined or sound labels, never an error', () => {
+test('garbage gives undefined or sound labels, never an error', async () => {
   const keys = fc.oneof(fc.constantFrom(...Object.values(LABEL)), fc.string());
   const values = fc.oneof(fc.string(), fc.constantFrom('cluster', 'master', '7000', '1'), fc.json());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(keys, values), fc.boolean(), (labels, mixed) => {
       const read = readNodeLabels(mixed ? { ...writeNodeLabels(node), ...labels } : labels);
       if (!read) return;

@@ -46,7 +46,7 @@ test('a tunnel goes to a port, and nothing else gets into its script', () => {
   expect(() => tunnelScript(6379, '10.0.0.2; id')).toThrow(RangeError);
 });
 
-test('events are read, garbage is not', () => {
+test('events are read, garbage is not', async () => {
   const attributes = { name: 'a', exitCode: '137', [LABEL.topology]: 't', [LABEL.node]: 'n' };
   const die = {
     Type: 'container',
@@ -75,7 +75,7 @@ test('events are read, garbage is not', () => {
     containerName: '',
     at: 5000,
   });
-  fc.assert(fc.property(fc.anything(), (line) => readEngineEvent(line) === undefined));
+  await fc.assert(fc.property(fc.anything(), (line) => readEngineEvent(line) === undefined));
   // Podman's words.
   for (const [said, means] of [
     ['died', 'die'],

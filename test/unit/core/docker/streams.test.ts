@@ -53,11 +53,11 @@ function demux(chunks: Buffer[]): Record<string, string> {
   );
 }
 
-test('frames are taken apart whatever the borders of the pieces', () => {
+test('frames are taken apart whatever the borders of the pieces', async () => {
   const frames = fc.array(fc.tuple(fc.constantFrom(1, 2), fc.uint8Array({ maxLength: 40 })), {
     maxLength: 8,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(frames, fc.integer({ min: 1, max: 20 }), (list, step) => {
       const all = Buffer.concat(list.map(([kind, content]) => frame(kind, Buffer.from(content))));
       const chunks = [];

@@ -17,10 +17,10 @@ const port = fc.integer({ min: 1, max: 65_535 });
 const newline = fc.constantFrom('\n', '\r\n');
 const nodeId = fc.string({ unit: fc.constantFrom(...'0123456789abcdef'), minLength: 40, maxLength: 40 });
 
-test('INFO gives the replicas and the keys of all databases, whatever other fields it has', () => {
+test('INFO gives the replicas and the keys of all databases, whatever other fields it has', async () => {
   const replica = fc.record({ ip: host, port, offset: fc.maxSafeNat(), lagSeconds: fc.nat() });
   const reply = fc.tuple(fc.array(replica), fc.array(fc.nat()), fc.array(fc.string()), newline);
-  forAll(reply, ([replicas, databases, others, end]) => {
+  await forAll(reply, ([replicas, databases, others, end]) => {
     const lines = [
       '# Replication',
       'role:master',
@@ -72,26 +72,26 @@ const clusterNodes = fc
     return { peers, reply: lines.join(end) + end };
   });
 
-test('CLUSTER NODES gives every peer as it was listed', () => {
-  forAll(clusterNodes, ({ peers, reply }) => expect(parseClusterNodes(reply).peers).toEqual(peers));
+test('CLUSTER NODES gives every peer as it was listed', async () => {
+  await forAll(clusterNodes, ({ peers, reply }) => expect(parseClusterNodes(reply).peers).toEqual(peers));
 });
 
-test('a truncated nodes.conf gives the peers of its complete lines', () => {
-  forAll(fc.tuple(clusterNodes, fc.nat(600)), ([{ peers, reply }, length]) => {
+test('a truncated nodes.conf gives the peers of its complete lines', async () => {
+  await forAll(fc.tuple(clusterNodes, fc.nat(600)), ([{ peers, reply }, length]) => {
     const truncated = reply.slice(0, length);
     const complete = truncated.split('\n').length - 1;
     expect(parseClusterNodes(truncated).peers.slice(0, complete)).toEqual(peers.slice(0, complete));
   });
 });
 
-test('a configuration reads the same in any case and spacing, and the last of repeated lines counts', () => {
+test('a configuration reads the same in any case and spacing, and the last of repeated lines counts', async () => {
   const values = fc.record({ port, host, password: fc.string({ unit: 'grapheme', minLength: 1 }) });
   const style = fc.tuple(
     fc.mixedCase(fc.constant('port replicaof requirepass cluster-enabled yes sentinel monitor')),
     fc.constantFrom(' ', '\t', '   '),
     newline,
   );
-  forAll(fc.tuple(values, style), ([given, [words, gap, end]]) => {
+  await forAll(fc.tuple(values, style), ([given, [words, gap, end]]) => {
     const [port, replicaof, requirepass, clusterEnabled, yes, sentinel, monitor] = words.split(' ');
     const lines = [
       [port, 1],

@@ -12,8 +12,8 @@ describe('allotSlots', () => {
       [10923, 16383],
     ]);
   });
-  test('every number of masters covers all slots, without overlap, as evenly as can be', () => {
-    fc.assert(
+  test('every number of masters covers all slots, without overlap, as evenly as can be', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 1000 }), (masters) => {
         const ranges = allotSlots(masters);
         expect(ranges[0]?.[0]).toBe(0);
@@ -48,8 +48,8 @@ describe('keySlot', () => {
   });
 });
 
-test('rangesWhere gives just the slots for which the test holds', () => {
-  fc.assert(
+test('rangesWhere gives just the slots for which the test holds', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.integer({ min: 0, max: 16383 }), { maxLength: 50 }), (slots) => {
       const wanted = new Set(slots);
       const found = rangesWhere((s) => wanted.has(s)).flatMap(([a, b]) =>

@@ -32,7 +32,7 @@ const SHELL = [
     .map((word) => `${word} `),
 ];
 
-test('any text is read as a script', () => {
+test('any text is read as a script', async () => {
   const damaged = fc
     .tuple(fc.nat(), fc.nat(), fc.nat(8), fc.constantFrom('', ...SHELL))
     .map(([seed, place, length, piece]) => {
@@ -40,7 +40,7 @@ test('any text is read as a script', () => {
       const at = place % script.length;
       return script.slice(0, at) + piece + script.slice(at + length);
     });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(textOf(SHELL), damaged), fc.constantFrom('sh', 'bash'), (script, shell) => {
       const container = containerWith([shell, '-c', script]);
       guessFromCommand(container);
@@ -51,9 +51,9 @@ test('any text is read as a script', () => {
   );
 });
 
-test('any text is read as a configuration, in steps that are proportional to its length', () => {
+test('any text is read as a configuration, in steps that are proportional to its length', async () => {
   const pieces = [...' \n\r\t"\'\\#-'.split(''), '\\x4', '\\xe4', 'port ', 'dir ', 'sentinel ', 'save', '--'];
-  fc.assert(
+  await fc.assert(
     fc.property(textOf(pieces), fc.array(textOf(pieces), { maxLength: 3 }), (content, args) => {
       expect(read(['redis-server', 'r.conf', ...args], { 'r.conf': content }).steps).toBeLessThan(
         content.length + 10,

@@ -16,8 +16,8 @@ const range = fc
 /** What each of three masters is said to own, by each of two who say it. */
 const said = fc.array(fc.array(range, { maxLength: 3 }), { minLength: 6, maxLength: 6 });
 
-test('who claims a slot is told in pieces as it would be slot by slot', () => {
-  fc.assert(
+test('who claims a slot is told in pieces as it would be slot by slot', async () => {
+  await fc.assert(
     fc.property(said, fc.array(fc.integer({ min: 0, max: LAST }), { maxLength: 30 }), (lists, asked) => {
       const snapshot = cluster({
         slots: (id, by) => lists['abc'.indexOf(id) + (by === 'a' ? 0 : 3)] ?? [],

@@ -56,16 +56,16 @@ test('an id that never changes, such as that of a test run, gets the warning', (
   expect(findingsOf(uses)[0]?.hashTag?.spreads).toBe(false);
 });
 
-test('the suggested keys always share a slot', () => {
-  fc.assert(
+test('the suggested keys always share a slot', async () => {
+  await fc.assert(
     fc.property(anyUses, (uses) =>
       findingsOf(uses).every((one) => new Set(taggedKeys(one).map(keySlot)).size <= 1),
     ),
   );
 });
 
-test('accepting the ids of a report accepts all of its findings', () => {
-  fc.assert(
+test('accepting the ids of a report accepts all of its findings', async () => {
+  await fc.assert(
     fc.property(anyUses, (uses) =>
       findingsOf(uses, findingsOf(uses).map(findingId)).every(({ accepted }) => accepted),
     ),

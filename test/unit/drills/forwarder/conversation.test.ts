@@ -21,7 +21,7 @@ function follow(client: string, server: string, sizes: readonly number[] = [Infi
   });
   const chunks = (stream: string): Buffer[] => {
     const found: Buffer[] = [];
-    for (let rest = Buffer.from(stream, 'latin1'); rest.length > 0; ) {
+    for (let rest = Buffer.from(stream, 'latin1'); rest.length > 0;) {
       const size = sizes[found.length % sizes.length];
       found.push(rest.subarray(0, size));
       rest = rest.subarray(size);
@@ -106,10 +106,10 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
 
 const chunkSizes = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 });
 
-test.each(Object.entries(SCRIPTS))('reports %s alike wherever the streams are split', (_, script) => {
+test.each(Object.entries(SCRIPTS))('reports %s alike wherever the streams are split', async (_, script) => {
   const [client, server, heard] = script;
   for (const sizes of [[Infinity], [1]]) expect(follow(client, server, sizes).heard).toEqual(heard);
-  fc.assert(
+  await fc.assert(
     fc.property(chunkSizes, (sizes) => void expect(follow(client, server, sizes).heard).toEqual(heard)),
   );
 });
@@ -126,9 +126,9 @@ const { reply } = fc.letrec<{ reply: string }>((tie) => ({
   ),
 }));
 
-test('matches any replies with any commands, wherever the streams are split', () => {
+test('matches any replies with any commands, wherever the streams are split', async () => {
   const exchanges = fc.array(fc.record({ key: bytes.map((key) => `k${key}`), value: bytes, reply }));
-  fc.assert(
+  await fc.assert(
     fc.property(exchanges, chunkSizes, (all, sizes) => {
       const client = all.map(({ key, value }) => array('SET', key, value)).join('');
       const { heard } = follow(client, all.map((one) => one.reply).join(''), sizes);
@@ -137,8 +137,8 @@ test('matches any replies with any commands, wherever the streams are split', ()
   );
 });
 
-test('reports arbitrary bytes alike wherever they are split, and does not throw', () => {
-  fc.assert(
+test('reports arbitrary bytes alike wherever they are split, and does not throw', async () => {
+  await fc.assert(
     fc.property(bytes, bytes, chunkSizes, (client, server, sizes) => {
       expect(follow(client, server, sizes).heard).toEqual(follow(client, server).heard);
     }),

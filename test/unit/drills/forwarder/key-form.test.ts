@@ -5,8 +5,8 @@ import { formOf, hasForm } from '../../../../src/drills/programs/forwarded/patte
 
 const key = fc.string({ unit: fc.constantFrom(...'/09:'), maxLength: 5 });
 
-test('the quick comparison of keys agrees with their forms', () => {
-  fc.assert(
+test('the quick comparison of keys agrees with their forms', async () => {
+  await fc.assert(
     fc.property(key, key, (one, other) => {
       expect(hasForm(one, formOf(one))).toBe(true);
       expect(hasForm(one, formOf(other))).toBe(formOf(one) === formOf(other));

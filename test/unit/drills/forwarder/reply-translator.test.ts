@@ -36,16 +36,18 @@ function translated(
   return result;
 }
 
-function expectWhereverSplit(
+async function expectWhereverSplit(
   commands: readonly string[],
   server: string,
   client: string,
   isSentinel = false,
-): void {
+): Promise<void> {
   const check = (sizes: number[]): void =>
     void expect(translated(commands, server, isSentinel, sizes)).toBe(client);
   for (const sizes of [[server.length], [1]]) check(sizes);
-  fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1 }), check), { numRuns: 30 });
+  await fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1 }), check), {
+    numRuns: 30,
+  });
 }
 
 type Row = readonly [command: string, reply: (host: string, port: number) => string];
@@ -75,16 +77,16 @@ test.each<Row>([
         `master_host:${host}\r\nmaster_port:${port}\r\nslave0:ip=${host},port=${port},offset=7000\r\nkeys:7000`,
       ),
   ],
-])('translates the reply to %s, and not the data around it', (command, reply) => {
+])('translates the reply to %s, and not the data around it', async (command, reply) => {
   const data = encode(NODE.join(':'));
   const commands = ['GET a', command, 'GET a'];
-  expectWhereverSplit(commands, data + reply(...NODE) + data, data + reply(...FORWARDER) + data);
+  await expectWhereverSplit(commands, data + reply(...NODE) + data, data + reply(...FORWARDER) + data);
 });
 
-test('translates a redirection and a slot map of a node that does not know its host', () => {
+test('translates a redirection and a slot map of a node that does not know its host', async () => {
   const slots = (port: number): string => `*2\r\n$-1\r\n:${port}\r\n`;
   const commands = ['GET a', 'CLUSTER SLOTS'];
-  expectWhereverSplit(
+  await expectWhereverSplit(
     commands,
     `-MOVED 1 :7000\r\n${slots(7000)}`,
     `-MOVED 1 127.0.0.1:41000\r\n${slots(41_000)}`,
@@ -104,8 +106,8 @@ test.each<Row>([
       encode(['subscribe', '+switch-master', 1]) +
       encode(['message', '+switch-master', `m 172.18.0.9 7009 ${host} ${port}`]),
   ],
-])('translates what a sentinel sends after %s', (command, reply) => {
-  expectWhereverSplit([command], reply(...NODE), reply(...FORWARDER), true);
+])('translates what a sentinel sends after %s', async (command, reply) => {
+  await expectWhereverSplit([command], reply(...NODE), reply(...FORWARDER), true);
 });
 
 test.each<readonly [what: string, commands: string[], server: string]>([
@@ -119,6 +121,6 @@ test.each<readonly [what: string, commands: string[], server: string]>([
     `>${encode(['message', 'c', NODE.join(':')]).slice(1)}+OK\r\n`,
   ],
   ['a reply that cannot be followed', ['INFO'], '*2\r\n$?\r\n172.18.0.2:7000\r\n'],
-])('leaves %s unchanged', (_, commands, server) => {
-  expectWhereverSplit(commands, server, server);
+])('leaves %s unchanged', async (_, commands, server) => {
+  await expectWhereverSplit(commands, server, server);
 });

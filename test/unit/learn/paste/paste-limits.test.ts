@@ -21,7 +21,7 @@ test('a line with an escape that may stand for any byte is left out', () => {
   expect(reasons(String.raw`redis-cli SET a $'\xff\0'`)).toEqual(['variable']);
 });
 
-test('any text is read without an exception', () => {
+test('any text is read without an exception', async () => {
   const piece = fc.constantFrom(
     ...' \n\r"\'`\\$#{}()<>|;:.-“中\0\ud83d\u20281a'.split(''),
     ...[
@@ -47,7 +47,7 @@ test('any text is read without an exception', () => {
   const texts = fc.array(fc.oneof({ weight: 9, arbitrary: piece }, fc.string({ maxLength: 3 })), {
     size: 'medium',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (pieces) => {
       expect(plan(pieces.join(''), topology).isTooLarge).toBeUndefined();
     }),

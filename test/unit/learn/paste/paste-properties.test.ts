@@ -22,8 +22,8 @@ function proposals({ text, servers }: Tutorial): { server: number; node: string 
   });
 }
 
-test('every command goes to the server that the text meant, or is asked about', () => {
-  fc.assert(
+test('every command goes to the server that the text meant, or is asked about', async () => {
+  await fc.assert(
     fc.property(tutorials, (tutorial) => {
       const all = proposals(tutorial);
       // The replicas are alike, so each is the node that its REPLICAOF goes to.
@@ -36,8 +36,8 @@ test('every command goes to the server that the text meant, or is asked about', 
   );
 });
 
-test('two servers never become one node, wherever the paste begins', () => {
-  fc.assert(
+test('two servers never become one node, wherever the paste begins', async () => {
+  await fc.assert(
     fc.property(tutorials, fc.nat(2), ({ text, servers }, skipped) => {
       const lines = text.split('\n');
       const joins = lines.flatMap((line, i) => (line.includes('replicaof') ? i + 1 : []));
@@ -57,8 +57,8 @@ test('two servers never become one node, wherever the paste begins', () => {
   );
 });
 
-test('correcting one match leaves every other as it was, or asks about it', () => {
-  fc.assert(
+test('correcting one match leaves every other as it was, or asks about it', async () => {
+  await fc.assert(
     fc.property(tutorials, fc.nat(), fc.constantFrom('n0', 'n1', 'n2'), ({ text }, pick, name) => {
       const before = plan(text, topology).servers;
       const corrected = pick % before.length;
@@ -73,8 +73,8 @@ test('correcting one match leaves every other as it was, or asks about it', () =
   );
 });
 
-test('nine of ten tutorials that name their servers need no question', () => {
-  const sample = fc.sample(
+test('nine of ten tutorials that name their servers need no question', async () => {
+  const sample = await fc.sample(
     tutorials.filter(({ text }) => !/Now run|然后在/.test(text)),
     { numRuns: 200, seed: 1 },
   );

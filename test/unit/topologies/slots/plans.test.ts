@@ -60,8 +60,8 @@ describe('reshard', () => {
 
   test(
     'moves exactly the number asked for, each source as much as redis-cli or one more',
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(anyCluster, fc.nat(16384), (held, asked) => {
           const sources = held.slice(1).map((h) => countSlots(h.slots));
           const total = sources.reduce((a, b) => a + b, 0);
@@ -109,8 +109,8 @@ describe('drain', () => {
 
   test(
     'moves all of one master and nothing else; nobody is topped up above the lowest',
-    () => {
-      fc.assert(
+    async () => {
+      await fc.assert(
         fc.property(anyCluster, fc.boolean(), (held, includeEmpty) => {
           const plan = planDrain(held, { kind: 'drain', from: 'm0', includeEmpty });
           const after = countsAfter(held, plan);

@@ -52,9 +52,9 @@ test.each([
 
 test(
   'beyond the threshold every master gets its share, and no plan that moves fewer slots could do that',
-  () => {
+  async () => {
     const weight = fc.constantFrom<number[]>(0, 0.25, 1, 1, 1, 2.5);
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyCluster,
         fc.array(weight, { minLength: 9, maxLength: 9 }),

@@ -110,8 +110,8 @@ test('values are encoded as X.690 has them', () => {
   expect(octets(Buffer.alloc(256)).subarray(0, 4).toString('hex')).toBe('04820100');
 });
 
-test('whatever is put together has the length that it says', () => {
-  fc.assert(
+test('whatever is put together has the length that it says', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 400 }), { maxLength: 6 }), (parts) => {
       const der = sequence(...parts.map((p) => octets(p)));
       const first = der[1] ?? 0;

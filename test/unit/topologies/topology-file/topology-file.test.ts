@@ -128,9 +128,9 @@ test('files with different Chinese names do not share a topology', () => {
 
 const SEEDED = { seed: 6379, numRuns: 300 };
 
-test('any file name gives a valid topology name', () => {
+test('any file name gives a valid topology name', async () => {
   const names = fc.oneof(fc.string({ unit: 'grapheme' }), fc.string({ maxLength: 80, size: 'max' }));
-  fc.assert(
+  await fc.assert(
     fc.property(names, (name) => {
       expect(nameProblem(nameFromFile(`/${name}.redis-topology.json`), [])).toBeUndefined();
     }),
@@ -138,7 +138,7 @@ test('any file name gives a valid topology name', () => {
   );
 });
 
-test('any content gives a valid spec that survives saving, or an error with line and column', () => {
+test('any content gives a valid spec that survives saving, or an error with line and column', async () => {
   const value = fc.oneof(fc.jsonValue({ maxDepth: 1 }), fc.nat(5), fc.nat(9000).map(String));
   const fields = fc.dictionary(fc.constantFrom(...Object.keys(topologySchema.shape)), value, { maxKeys: 2 });
   const wellFormed = fc
@@ -148,7 +148,7 @@ test('any content gives a valid spec that survives saving, or an error with line
     .tuple(fc.nat(written().length), fc.nat(5), fc.string({ maxLength: 3 }))
     .map(([at, removed, added]) => written().slice(0, at) + added + written().slice(at + removed));
   let accepted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(wellFormed, damaged), (content) => {
       try {
         read(content);

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { passwordIn } from '../../../../../src/core/model/config/directives';
 import { configString, configWord, configWords } from '../../../../../src/core/model/quoting';
 
-test('what is written as a word of a configuration file is one word in one line, and read back', () => {
-  fc.assert(
+test('what is written as a word of a configuration file is one word in one line, and read back', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.boolean(), (value, bare) => {
       const line = `masterauth ${bare && value !== '' ? configWord(value) : configString(value)} end`;
       expect(line).not.toMatch(/[\n\r\0]/);

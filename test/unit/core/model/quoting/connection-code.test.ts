@@ -55,9 +55,9 @@ test.each([
   ['java', JAVA],
   ['go', DOUBLE],
   ['csharp', DOUBLE],
-])('the code around its strings is the same in %s, whatever they say', (language, strings) => {
+])('the code around its strings is the same in %s, whatever they say', async (language, strings) => {
   const around = (code: string) => (language === 'java' ? asJavaReads(code) : code).replace(strings, '…');
-  fc.assert(
+  await fc.assert(
     fc.property(names, fc.constantFrom(...SHAPES), (name, shape) => {
       for (const [client, code] of codeOf(language)) {
         const written = code(info(shape, name));

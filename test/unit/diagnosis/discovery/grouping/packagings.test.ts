@@ -76,7 +76,7 @@ function expectEachServerOnce(groups: readonly Group<Sighting>[], { services }: 
   expect(groups[0]?.missing).toEqual([]);
 }
 
-test('however containers package a working setup, it is one topology with each server in its own container', () => {
+test('however containers package a working setup, it is one topology with each server in its own container', async () => {
   const property = fc.property(
     shapes,
     fc.constantFrom(...CONTAINER_PACKAGINGS),
@@ -104,7 +104,7 @@ test('however containers package a working setup, it is one topology with each s
       expect(groups.map((group) => doubtAbout(group, groups))).toEqual([undefined]);
     },
   );
-  fc.assert(property, { numRuns: 150 });
+  await fc.assert(property, { numRuns: 150 });
 });
 
 function dialed(
@@ -134,7 +134,7 @@ function dialed(
   };
 }
 
-test('whichever server a named address leads to, each server is there once, and by its own address if that is shared', () => {
+test('whichever server a named address leads to, each server is there once, and by its own address if that is shared', async () => {
   const property = fc.property(shapes, fc.boolean(), chance, (shape, isShared, keys) => {
     const setup = onLoopbackAliases(shape, SITE);
     const answer = (service: Service) => answerOf(service, setup, pick(serversOf(setup), keys[0]));
@@ -144,7 +144,7 @@ test('whichever server a named address leads to, each server is there once, and 
     expectEachServerOnce(groups, setup);
     expect(groups[0]?.members.includes(seed)).toBe(!isShared);
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });
 
 test('a peer is never taken for a server with another id that answers at its address', () => {

@@ -33,7 +33,7 @@ export async function sendLog(
   // An open file stays readable even if the container is removed when it exits.
   const file = await open(path);
   try {
-    for (let at = from; !to.destroyed; ) {
+    for (let at = from; !to.destroyed;) {
       // Checked before reading, so that output written between the two is still sent.
       const last = over;
       const { bytesRead, buffer } = await file.read({ position: at });

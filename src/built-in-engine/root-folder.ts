@@ -43,7 +43,7 @@ export function pathIn(root: string, path: string, followLast = true): string {
   const words = (text: string): string[] => text.split('/').filter((word) => word !== '' && word !== '.');
   let reached: string[] = [];
   const ahead = words(path);
-  for (let links = 0; ahead.length > 0; ) {
+  for (let links = 0; ahead.length > 0;) {
     const name = ahead.shift() ?? '';
     if (name === '..') {
       reached.pop();

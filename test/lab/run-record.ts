@@ -3,8 +3,7 @@ import { appendFileSync } from 'node:fs';
 
 /** A line in the file that LAB_RUN names: something to remove if the test that created it cannot (leftovers.ts). */
 export type RunEntry =
-  | { readonly name: string }
-  | { readonly undo: readonly [program: string, ...args: string[]] };
+  { readonly name: string } | { readonly undo: readonly [program: string, ...args: string[]] };
 
 function record(entry: RunEntry): void {
   if (process.env.LAB_RUN) appendFileSync(process.env.LAB_RUN, `${JSON.stringify(entry)}\n`);

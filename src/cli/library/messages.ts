@@ -19,8 +19,7 @@ export interface PlainError {
 }
 
 export type Reply =
-  | { readonly id: number; readonly result: unknown }
-  | { readonly id: number; readonly error: PlainError };
+  { readonly id: number; readonly result: unknown } | { readonly id: number; readonly error: PlainError };
 
 export type KeeperMessage = Reply | { readonly step: string };
 

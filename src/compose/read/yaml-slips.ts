@@ -86,7 +86,7 @@ export function offsetsBefore(slips: readonly Slip[]): (offset: number) => numbe
   const gaps = slips.filter(({ text }) => text === '').map(({ start }, i) => start - i);
   return (offset) => {
     let low = 0;
-    for (let high = gaps.length; low < high; ) {
+    for (let high = gaps.length; low < high;) {
       const middle = (low + high) >> 1;
       if ((gaps[middle] ?? 0) <= offset) low = middle + 1;
       else high = middle;

@@ -35,14 +35,7 @@ export const ROUND_MS = 2000;
 
 /** What can happen to a container. */
 export type EngineAction =
-  | 'making'
-  | 'removal'
-  | 'start'
-  | 'end'
-  | 'pause'
-  | 'unpause'
-  | 'cut'
-  | 'connection';
+  'making' | 'removal' | 'start' | 'end' | 'pause' | 'unpause' | 'cut' | 'connection';
 
 /** One observation from one source, before it is merged with equal ones. */
 export interface TimelineEvent

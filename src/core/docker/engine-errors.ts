@@ -178,7 +178,7 @@ function socketOf(error: unknown): string | undefined {
 /** The error and its chain of causes. Limited to eight, which is plenty and guards against circular chains. */
 function causes(error: unknown): unknown[] {
   const found: unknown[] = [];
-  for (let at = error; at !== undefined && at !== null && found.length < 8; ) {
+  for (let at = error; at !== undefined && at !== null && found.length < 8;) {
     found.push(at);
     at = isAggregate(at) && at.errors.length > 0 ? at.errors[0] : isError(at) ? at.cause : undefined;
   }

@@ -225,14 +225,7 @@ export type NotAskedReason = 'elsewhere' | 'noPod' | 'outOfReach' | 'noConsent' 
  * network. It would still answer through the engine, but nobody else can reach it.
  */
 export type UnreachableReason =
-  | 'timeout'
-  | 'refused'
-  | 'auth'
-  | 'loading'
-  | 'protocol'
-  | 'route'
-  | 'trust'
-  | 'cutOff';
+  'timeout' | 'refused' | 'auth' | 'loading' | 'protocol' | 'route' | 'trust' | 'cutOff';
 
 export interface NodeSnapshot {
   /** `<topology id>/<node name>`. Stays the same when the container is re-created. */

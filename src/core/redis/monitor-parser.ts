@@ -37,7 +37,7 @@ export class MonitorParser {
 
   push(chunk: Buffer): MonitorEvent[] {
     const events: MonitorEvent[] = [];
-    for (let start = 0; start < chunk.length; ) {
+    for (let start = 0; start < chunk.length;) {
       const lineFeed = chunk.indexOf(LINE_FEED, start);
       const end = lineFeed < 0 ? chunk.length : lineFeed;
       const limit = this.#listing ? Number.POSITIVE_INFINITY : this.#maxCommandBytes;

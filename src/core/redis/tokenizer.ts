@@ -50,7 +50,7 @@ export abstract class Tokenizer {
 
   /** @throws ProtocolError */
   push(chunk: Buffer): void {
-    for (let at = 0; at < chunk.length && !this.#isStopped; )
+    for (let at = 0; at < chunk.length && !this.#isStopped;)
       at = this.#bulkLeft > 0 ? this.#readBulk(chunk, at) : this.#readLine(chunk, at);
   }
 

@@ -5,8 +5,7 @@ import { type Traced, untraced, type Word } from './traced';
 
 /** `unseen`: it may be a file, a folder or nothing. A file that cannot be read is never taken for absent. */
 export type FileState =
-  | { readonly kind: 'text'; readonly content: Content }
-  | { readonly kind: 'absent' | 'folder' | 'unseen' };
+  { readonly kind: 'text'; readonly content: Content } | { readonly kind: 'absent' | 'folder' | 'unseen' };
 
 export type Environment = ReadonlyMap<string, Traced>;
 

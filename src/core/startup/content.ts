@@ -67,7 +67,7 @@ export function fileContent(file: string, text: string): Content {
 
 function linesInFile(file: string, text: string): Content {
   const lines: Line[] = [];
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const end = text.indexOf('\n', start) + 1 || text.length;
     lines.push(Line.inFile(file, text.slice(start, end), start));
     start = end;

@@ -109,7 +109,7 @@ export class PodSurvey implements Survey {
       this.#listRound = undefined;
     });
     await this.#listRound;
-    for (let next = this.problem ? [] : this.routes; next.length > 0 && !this.#isDisposed; ) {
+    for (let next = this.problem ? [] : this.routes; next.length > 0 && !this.#isDisposed;) {
       await Promise.all(next.map((route) => this.#ask(route)));
       this.#hasAsked = true;
       await this.#listen();

@@ -82,8 +82,7 @@ function serverSections(server: ServerFound, nameOf: NameOf): Section[] {
 
 /** The result of a query, or the reason why there is none. */
 type ReadResult<T> =
-  | { readonly kind: 'known'; readonly value: T }
-  | { readonly kind: 'unknown'; readonly why: Text };
+  { readonly kind: 'known'; readonly value: T } | { readonly kind: 'unknown'; readonly why: Text };
 
 export type ServerFound =
   | {

@@ -6,9 +6,7 @@ import { itemsIn } from '../../core/model/util/json';
 export type KeyPositions = ReadonlyMap<string, Positions>;
 
 type Positions =
-  | { readonly first: number; readonly last: number; readonly step: number }
-  | 'movable'
-  | 'container';
+  { readonly first: number; readonly last: number; readonly step: number } | 'movable' | 'container';
 
 /** Reads the reply to COMMAND. */
 export function keyPositions(reply: unknown): KeyPositions {

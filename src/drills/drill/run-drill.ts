@@ -185,7 +185,7 @@ async function breakNode(
     work.onStage?.('fault', () => programs.positions(), at);
     if (plan.rescue.kind === 'failover') work.step(text('Waiting for a replica to take over'));
     let rescuedAt: number | undefined;
-    for (let beforeMs = 0; ; ) {
+    for (let beforeMs = 0; ;) {
       throwIfCancelled(work.signal);
       witness.assertLasting();
       const lastedMs = performance.now() - begun;

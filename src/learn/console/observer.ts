@@ -105,7 +105,7 @@ export class Observer {
   /** Takes the time that a person would take between two commands, where a cluster needs it. @throws Failure */
   async awaitGossip(typed: Typed, signal: AbortSignal): Promise<void> {
     const until = this.#monitor.now() + GOSSIP_MS;
-    for (let now = typed; awaitsGossip(now) && !signal.aborted && this.#monitor.now() < until; ) {
+    for (let now = typed; awaitsGossip(now) && !signal.aborted && this.#monitor.now() < until;) {
       await sleep(200);
       const topology = await this.#monitor.query(typed.topology.id);
       now = { ...typed, topology, node: existing(topology.nodes.find(({ id }) => id === typed.node.id)) };

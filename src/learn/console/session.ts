@@ -339,7 +339,7 @@ export class ConsoleSession {
     const { command, words, topology, redirections, signal } = attempt;
     const own = this.#connection(attempt.node);
     await own.open(this.#target(attempt.node));
-    for (let { node } = attempt, connection = own; ; ) {
+    for (let { node } = attempt, connection = own; ;) {
       if (redirections.at(-1)?.kind === 'ASK') await connection.send([Buffer.from('ASKING')], signal);
       await proveLock?.();
       throwIfCancelled(signal);

@@ -103,7 +103,7 @@ export async function createTopology(
   options: CreationOptions = {},
 ): Promise<{ id: string }> {
   let chosen = options.exercise || options.unconnected ? spec : await withReachableClients(monitor, spec);
-  for (let hasStartedOver = false; ; ) {
+  for (let hasStartedOver = false; ;) {
     try {
       return await createOnce(monitor, chosen, secrets, operation, options);
     } catch (error) {

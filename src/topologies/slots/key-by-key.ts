@@ -313,7 +313,7 @@ async function carryListed(
   const count = (n: number) => () => {
     counter.keysDone += n;
   };
-  for (let from = 0; from < keys.length; ) {
+  for (let from = 0; from < keys.length;) {
     const some = keys.slice(from, from + size.keys(averageBytes));
     from += some.length;
     carried.push(move(some).then(count(some.length)));

@@ -22,8 +22,7 @@ export interface FieldProblem {
 }
 
 export type CheckedFields =
-  | { readonly spec: Spec; readonly fields: TopologyFields }
-  | { readonly problems: readonly FieldProblem[] };
+  { readonly spec: Spec; readonly fields: TopologyFields } | { readonly problems: readonly FieldProblem[] };
 
 const TYPES = new Map(
   Object.entries(topologySchema.shape).map(([name, schema]) => [

@@ -45,7 +45,7 @@ export async function chooseDrill(around: DrillSurroundings, first: DrillChoice)
   const title = t('Failure drill on {0}', topology.name);
   const steps = fieldSteps(around);
   const summary: Step<DrillChoice> = async (ask, start) => {
-    for (let now = start; ; ) {
+    for (let now = start; ;) {
       const { setback } = now;
       const rows = fieldRows(around, now);
       const chosen = await ask.pick({

@@ -38,7 +38,7 @@ async function downloaded(root: AptRoot, choose: () => Promise<Package[]>): Prom
 
 async function withLibraries(root: AptRoot, programs: readonly string[]): Promise<Package[]> {
   const found = new Map<string, Package>();
-  for (let next = [...programs]; next.length > 0; ) {
+  for (let next = [...programs]; next.length > 0;) {
     const described = await describe(root, next);
     for (const pkg of described) found.set(pkg.name, pkg);
     next = [...new Set(described.flatMap((pkg) => pkg.libraries))].filter((name) => !found.has(name));

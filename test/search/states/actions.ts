@@ -104,5 +104,5 @@ async function stopAndStart({ run, random, plan, servers }: Turn, names: readonl
   await run('start', ...names);
   // A user waits a little for a node to be back, but not for the damage to go away.
   await servers.look();
-  for (const end = Date.now() + 2500; !servers.areSettled && Date.now() < end; ) await sleep(100);
+  for (const end = Date.now() + 2500; !servers.areSettled && Date.now() < end;) await sleep(100);
 }

@@ -37,12 +37,7 @@ export const BUILT_IN = 'built-in';
 export const SWARM = 'swarm:';
 
 type EndpointSource =
-  | typeof BUILT_IN
-  | 'setting'
-  | 'DOCKER_HOST'
-  | 'DOCKER_CONTEXT'
-  | 'currentContext'
-  | 'default';
+  typeof BUILT_IN | 'setting' | 'DOCKER_HOST' | 'DOCKER_CONTEXT' | 'currentContext' | 'default';
 
 export interface EndpointInput {
   /** From the extension's setting: a context name, a host URL or {@link BUILT_IN}; empty means unset. */

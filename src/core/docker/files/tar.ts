@@ -41,7 +41,7 @@ export function packFiles(files: readonly TarFile[], folders: readonly TarFolder
  */
 export function unpackFiles(archive: Buffer): UnpackedFile[] {
   const files: UnpackedFile[] = [];
-  for (let at = 0; at !== archive.length; ) {
+  for (let at = 0; at !== archive.length;) {
     const head = archive.subarray(at, at + BLOCK);
     if (head.length < BLOCK) throw new Error('the archive is truncated');
     if (head.every((byte) => byte === 0)) break;
@@ -61,7 +61,7 @@ export function unpackFiles(archive: Buffer): UnpackedFile[] {
 
 /** The content of the first regular file in an archive of which only the beginning was read. */
 export function beginningOfFile(archive: Buffer): Buffer | undefined {
-  for (let at = 0; at + BLOCK < archive.length; ) {
+  for (let at = 0; at + BLOCK < archive.length;) {
     const head = archive.subarray(at, at + BLOCK);
     const size = octal(head, 124, 12);
     if (head[156] === 0 || head[156] === 0x30) return archive.subarray(at + BLOCK, at + BLOCK + size);
@@ -72,7 +72,7 @@ export function beginningOfFile(archive: Buffer): Buffer | undefined {
 
 /** When an archive's first file or folder was last written, in ms since 1970. Undefined if it has none. */
 export function timeInHeader(archive: Buffer): number | undefined {
-  for (let at = 0; at + BLOCK <= archive.length; ) {
+  for (let at = 0; at + BLOCK <= archive.length;) {
     const head = archive.subarray(at, at + BLOCK);
     // An extended header, which has a time of its own, may come first.
     if (head[156] !== 0x78) return octal(head, 136, 12) * 1000;

@@ -2,8 +2,7 @@ import { records } from './sentinel';
 
 /** State of an atomic migration run by the servers. */
 export type JobState =
-  | { readonly state: 'running' | 'done' | 'cancelled' }
-  | { readonly state: 'failed'; readonly why: string };
+  { readonly state: 'running' | 'done' | 'cancelled' } | { readonly state: 'failed'; readonly why: string };
 
 /** An atomic migration as a server lists it. */
 export interface SlotJob {

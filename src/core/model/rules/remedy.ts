@@ -89,8 +89,7 @@ export type RepairKind = Repair['kind'];
 
 /** What to do about a finding: a repair by this extension, or advice if only the user can act. */
 export type Remedy =
-  | { readonly kind: 'action'; readonly repair: Repair }
-  | { readonly kind: 'advice'; readonly text: Text };
+  { readonly kind: 'action'; readonly repair: Repair } | { readonly kind: 'advice'; readonly text: Text };
 
 export const repairWith = (repair: Repair): Remedy => ({ kind: 'action', repair });
 

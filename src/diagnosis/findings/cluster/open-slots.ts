@@ -74,13 +74,7 @@ interface OpenedSlot {
 
 /** How a slot is open. Each way needs a different repair; redis-cli gives up on `severalWithKeys` and `notOwner`. */
 type WayOpen =
-  | 'moving'
-  | 'elsewhere'
-  | 'onlyMigrating'
-  | 'onlyImporting'
-  | 'several'
-  | 'severalWithKeys'
-  | 'notOwner';
+  'moving' | 'elsewhere' | 'onlyMigrating' | 'onlyImporting' | 'several' | 'severalWithKeys' | 'notOwner';
 
 function opened(snapshot: TopologySnapshot): OpenedSlot[] {
   const members = membersIn(snapshot);

@@ -285,7 +285,7 @@ const isDigitAt = (key: string, at: number): boolean =>
 /** The same as `formOf(key) === form`, without creating a string. */
 export function hasForm(key: string, form: string): boolean {
   let inForm = 0;
-  for (let at = 0; at < key.length; ) {
+  for (let at = 0; at < key.length;) {
     if (isDigitAt(key, at) && isDigitAt(key, at + 1)) {
       if (!form.startsWith('00', inForm)) return false;
       inForm += 2;

@@ -99,7 +99,7 @@ export async function isSameSeries(
   db: number,
   key: Buffer,
 ): Promise<boolean> {
-  for (let start = 0; ; ) {
+  for (let start = 0; ;) {
     const [one, other] = await Promise.all(
       servers.map(async (server) => {
         const [info, samples] = await runIn(server, db, [

@@ -36,7 +36,7 @@ export function pairUp(change: ReadonlyMap<string, number>): PlannedTransfer[] {
   const givers = ordered.filter(({ by }) => by < 0).sort((a, b) => a.by - b.by);
   const takers = ordered.filter(({ by }) => by > 0).sort((a, b) => b.by - a.by);
   const flows: PlannedTransfer[] = [];
-  for (let g = 0, t = 0; ; ) {
+  for (let g = 0, t = 0; ;) {
     const giver = givers[g];
     const taker = takers[t];
     if (!giver || !taker) return flows;
@@ -171,7 +171,7 @@ interface Piece {
 function takeSlots(from: readonly SlotRange[], wanted: number, target: readonly SlotRange[]) {
   let left = [...from];
   const taken: SlotRange[] = [];
-  for (let missing = wanted; missing > 0 && left.length > 0; ) {
+  for (let missing = wanted; missing > 0 && left.length > 0;) {
     const { range, touches } = best(left, missing, target);
     const count = Math.min(size(range), missing);
     const [first, last] = range;

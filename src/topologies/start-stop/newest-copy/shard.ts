@@ -67,7 +67,7 @@ export const electsReplicas = ({ shape }: Pick<Shard, 'shape'>): boolean => shap
 /** A node, its master, that node's master and so on, as far as they are among `members`. */
 export function chainOf(member: Member, members: readonly Member[]): Member[] {
   const chain: Member[] = [];
-  for (let next: Member | undefined = member; next && !chain.includes(next); ) {
+  for (let next: Member | undefined = member; next && !chain.includes(next);) {
     chain.push(next);
     const follows: string | undefined = next.follows;
     next = members.find(({ id }) => id === follows);

@@ -173,7 +173,7 @@ async function askSteps<S>(
   const keep = (state: S) => {
     known = state;
   };
-  for (let at = first; at < steps.length; ) {
+  for (let at = first; at < steps.length;) {
     const step = steps[at];
     if (!step) break;
     const position: StepPosition = {

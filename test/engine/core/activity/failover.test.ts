@@ -42,7 +42,7 @@ function expectOrder(steps: readonly string[], patterns: readonly RegExp[]): voi
 }
 
 async function eventually<T>(look: () => T | undefined | false, withinMs: number, what: string): Promise<T> {
-  for (const end = Date.now() + withinMs; ; ) {
+  for (const end = Date.now() + withinMs; ;) {
     const found = look();
     if (found) return found;
     if (Date.now() > end) throw new Error(`not within ${withinMs} ms: ${what}`);

@@ -163,7 +163,7 @@ async function replay(you: Student, solution: readonly string[][], master: numbe
       const isAwaited = (reply: string): boolean =>
         /Unknown node|only replicate a|CLUSTERDOWN|busy/.test(reply);
       let entry = await you.make(move);
-      for (const end = Date.now() + 60_000; isAwaited(`${entry?.reply}`) && Date.now() < end; ) {
+      for (const end = Date.now() + 60_000; isAwaited(`${entry?.reply}`) && Date.now() < end;) {
         you.diary.pop();
         await sleep(500);
         entry = await you.make(move);

@@ -41,7 +41,7 @@ test('a cluster that is saved while a client writes has all shards at one moment
       await other.run(['SET', 'c', String(last)]);
     }
   })();
-  for (const end = Date.now() + 5000; last < 20 && Date.now() < end; )
+  for (const end = Date.now() + 5000; last < 20 && Date.now() < end;)
     await new Promise((r) => setTimeout(r, 10));
   const backup = await createBackup(fixture.monitor, topology.id, `${topology.name} at work`, work());
   writing = false;

@@ -1,3 +1,4 @@
+import type { WriteFileOptions } from 'node:fs';
 import { chmod, type FileHandle, mkdir, open, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorMessage, Failure } from '../../core/model/failure';
@@ -7,29 +8,22 @@ import type { ExportedFile } from '../../topologies/export/blueprint';
 const notWritten = (path: string, error: unknown): Failure =>
   new Failure(text('{0} could not be written', path), { why: errorMessage(error) });
 
-/** Writes a file, and creates its folder if necessary. @throws Failure */
-export async function writeText(
-  file: string,
-  content: string,
-  options: { readonly mode?: number; readonly flag?: 'wx' } = {},
-): Promise<void> {
+/** Creates the folder of a file if necessary, and then the file. @throws Failure */
+async function createFile<T>(file: string, create: () => Promise<T>): Promise<T> {
   try {
     await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, content, options);
+    return await create();
   } catch (error) {
     throw notWritten(file, error);
   }
 }
 
+/** Writes a file, and creates its folder if necessary. @throws Failure */
+export const writeText = (file: string, content: string, options?: WriteFileOptions): Promise<void> =>
+  createFile(file, () => writeFile(file, content, options));
+
 /** Opens a new or emptied file, and creates its folder if necessary. @throws Failure */
-export async function openForWriting(file: string): Promise<FileHandle> {
-  try {
-    await mkdir(dirname(file), { recursive: true });
-    return await open(file, 'w');
-  } catch (error) {
-    throw notWritten(file, error);
-  }
-}
+export const openForWriting = (file: string): Promise<FileHandle> => createFile(file, () => open(file, 'w'));
 
 /** Writes all files into a new folder, or none. @throws Failure, also if the folder exists */
 export async function writeNewFolder(folder: string, files: readonly ExportedFile[]): Promise<void> {

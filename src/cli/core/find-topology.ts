@@ -154,10 +154,10 @@ export function withUrl(command: Command): Command {
 
 /** Like {@link topologyFor}. A command that does no harm also takes a node for its topology. @returns its name, too */
 async function topologyOrHome(
-  command: Command,
   invocation: Invocation,
   wanted: string | undefined,
 ): Promise<[TopologySnapshot, string | undefined]> {
+  const { command } = invocation;
   try {
     return [await topologyFor(invocation, wanted), wanted];
   } catch (error) {
@@ -189,9 +189,18 @@ export function performOn(
           work({ ...invocation, app: found.app }, await found.one(wanted, invocation.login), wanted),
         );
       return isUrl(wanted) && takesUrl.has(command)
-        ? workByAddress(command, wanted, invocation, (...found) => work(...found, wanted))
-        : work(invocation, ...(await topologyOrHome(command, invocation, wanted)));
+        ? workByAddress(wanted, invocation, (...found) => work(...found, wanted))
+        : work(invocation, ...(await topologyOrHome(invocation, wanted)));
     },
     traits,
   );
 }
+
+/** The action of a command whose only argument is a topology. */
+export const onTopology =
+  <Options>(
+    work: (invocation: Invocation, topology: TopologySnapshot, options: Options) => Promise<unknown>,
+    traits?: Traits,
+  ) =>
+  (name: string | undefined, options: Options, command: Command): Promise<void> =>
+    performOn(command, name, (invocation, topology) => work(invocation, topology, options), traits);

@@ -35,6 +35,7 @@ export interface CommonOptions extends PasswordOptions, IgnoreOptions {
 
 /** What every command works with. */
 export interface Invocation {
+  readonly command: Command;
   readonly app: Application;
   readonly out: Output;
   readonly operation: OperationContext;
@@ -127,6 +128,7 @@ export async function perform(
     if (onInterrupt !== 'wait') out.breakSilence();
     const operation = { signal, step, acceptLoss: options.acceptLoss };
     const working = work({
+      command,
       app,
       out,
       operation,

@@ -56,12 +56,11 @@ function explainNeed(
 
 /** Does a command's work on the servers at a URL. No engine is contacted. @throws Failure, Cancelled */
 export async function workByAddress(
-  command: Command,
   url: string,
   invocation: Invocation,
   work: (invocation: Invocation, topology: TopologySnapshot) => Promise<unknown>,
 ): Promise<unknown> {
-  const { out, operation, login } = invocation;
+  const { command, out, operation, login } = invocation;
   if (invocation.options.complete)
     throw new Failure(text('{0} is only for topologies in containers', '--complete'));
   const access = accessOf(url, command.opts<AddressOptions>(), login);

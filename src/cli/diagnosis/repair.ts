@@ -21,7 +21,7 @@ import { stepLines } from '../../topologies/failover/failover-plan';
 import { fileOutcome, hasSucceeded } from '../compose/file-outcome';
 import { type IgnoreOptions, ignoreOption } from '../compose/rule-option';
 import { failureLines, inCommands } from '../core/advice';
-import { performOn, withUrl } from '../core/find-topology';
+import { onTopology, performOn, withUrl } from '../core/find-topology';
 import { type Invocation, isAgreed } from '../core/invocation';
 import {
   ACCEPT_LOSS,
@@ -45,15 +45,7 @@ export function addCommands(program: Command): void {
   )
     .option('--write', 'write and delete test keys (default, unless the topology was created elsewhere)')
     .option('--no-write', 'only read')
-    .action((name: string | undefined, { write }: { write?: boolean }, command: Command) =>
-      performOn(command, name, (invocation, topology) =>
-        (isReadOnly(topology) ? verifyByAddress : verify)(
-          invocation,
-          topology,
-          write ?? topology.origin === 'created',
-        ),
-      ),
-    );
+    .action(onTopology(verify));
 
   withStrategy(
     changingCommand(
@@ -86,30 +78,42 @@ export function addCommands(program: Command): void {
     );
 }
 
+/** @returns whether all checks passed */
 async function verify(
   { app, out, operation }: Invocation,
   topology: TopologySnapshot,
-  writes: boolean,
+  { write: writes = topology.origin === 'created' }: { readonly write?: boolean },
 ): Promise<boolean> {
-  const { checks, conditions } = await verifyAndDiagnose(app, topology, writes, operation);
-  const passed = checks.every(({ outcome }) => outcome !== 'failed');
+  const isWatched = isReadOnly(topology);
+  if (isWatched && writes)
+    throw new Failure(
+      text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
+      { next: text('Use {0}.', '--no-write') },
+    );
+  const diagnosis = isWatched ? await diagnoseTopology(app, topology.id, operation.signal) : undefined;
+  const { checks, conditions = [] } = diagnosis
+    ? { checks: checksOf(diagnosis), conditions: diagnosis.conditions }
+    : await verifyAndDiagnose(app, topology, writes, operation);
+  const gaps = diagnosis?.gaps ?? [];
+  const passed = checks.every(({ outcome }) => outcome === 'passed');
   const lines = checks.flatMap(({ what, outcome, evidence }) =>
     outcome === 'passed'
       ? [`${SIGNS.ok} ${say(what)}`]
       : [`${SIGNS.error} ${say(what)}`, ...evidence.map((line) => `    ${line}`)],
   );
+  const notChecked = [
+    ...(writes ? [] : [`Writes were not checked.${isWatched ? '' : ' To check them, add --write.'}`]),
+    ...[describeGaps(gaps) ?? []].flat().map(say),
+  ];
   out.result(
     {
       passed,
       writes,
       checks: checks.map(({ what, outcome, evidence }) => ({ what: say(what), outcome, evidence })),
+      notChecked: diagnosis && plainGaps(gaps, inCommands),
       failoverConditions: plainConditions(conditions, inCommands),
     },
-    [
-      ...lines,
-      ...(writes ? [] : [`${SIGNS.off} Writes were not checked. To check them, add --write.`]),
-      ...failoverLines(conditions),
-    ],
+    [...lines, ...notChecked.map((note) => `${SIGNS.off} ${note}`), ...failoverLines(conditions)],
   );
   return passed;
 }
@@ -167,42 +171,4 @@ async function repair(
     resultLines(result, files, call),
   );
   return hasSucceeded(result, files);
-}
-
-/** `verify` for a URL. @returns whether all checks passed */
-async function verifyByAddress(
-  { app, out, operation }: Invocation,
-  { id }: TopologySnapshot,
-  writes: boolean,
-): Promise<boolean> {
-  if (writes)
-    throw new Failure(
-      text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
-      {
-        next: text('Use {0}.', '--no-write'),
-      },
-    );
-  const diagnosis = await diagnoseTopology(app, id, operation.signal);
-  const { gaps = [], conditions = [] } = diagnosis;
-  const checks = checksOf(diagnosis).map((check) => ({ ...check, what: say(check.what) }));
-  const passed = checks.every(({ outcome }) => outcome === 'passed');
-  const notes = [text('Writes were not checked.'), describeGaps(gaps) ?? []].flat();
-  out.result(
-    {
-      passed,
-      writes,
-      checks,
-      notChecked: plainGaps(gaps, inCommands),
-      failoverConditions: plainConditions(conditions, inCommands),
-    },
-    [
-      ...checks.flatMap(({ what, evidence }) => [
-        `${passed ? SIGNS.ok : SIGNS.error} ${what}`,
-        ...evidence.map((line) => `    ${line}`),
-      ]),
-      ...notes.map((note) => `${SIGNS.off} ${say(note)}`),
-      ...failoverLines(conditions),
-    ],
-  );
-  return passed;
 }

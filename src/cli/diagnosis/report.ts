@@ -3,7 +3,7 @@ import { markdownText } from '../../core/document';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { explainTopology, reportTopology } from '../../diagnosis/reports/report';
 import { writeText } from '../core/files';
-import { performOn } from '../core/find-topology';
+import { onTopology } from '../core/find-topology';
 import { type Invocation, READS } from '../core/invocation';
 import { readingCommand } from '../core/options';
 import { say } from '../core/output';
@@ -18,7 +18,7 @@ export function addCommands(program: Command): void {
     program,
     'explain shop',
     'show how a topology was built: its configuration, and the commands that connect it',
-  ).action((name: string | undefined, _, command: Command) => performOn(command, name, explain, READS));
+  ).action(onTopology(explain, READS));
 
   readingCommand(
     program,
@@ -28,9 +28,7 @@ export function addCommands(program: Command): void {
     .option('-o, --output <file>', 'a new Markdown file (default: standard output)')
     .option('--write', 'write and delete test keys (default, unless the topology was created elsewhere)')
     .option('--no-write', 'only read')
-    .action((name: string | undefined, options: ReportOptions, command: Command) =>
-      performOn(command, name, (invocation, topology) => writeReport(invocation, topology, options)),
-    );
+    .action(onTopology(writeReport));
 }
 
 async function explain({ app, out, operation }: Invocation, { id }: TopologySnapshot): Promise<void> {

@@ -15,7 +15,7 @@ import { describeGaps } from '../../diagnosis/findings/inputs';
 import { reportOf } from '../../diagnosis/reports/diagnostics-report';
 import { inCommands } from '../core/advice';
 import { lineOf, partsOf } from '../core/arguments/typed-line';
-import { performOn, withUrl } from '../core/find-topology';
+import { onTopology, performOn, withUrl } from '../core/find-topology';
 import { type Invocation, READS } from '../core/invocation';
 import { readingCommand } from '../core/options';
 import { statusLines } from './status-lines';
@@ -32,14 +32,7 @@ export function addCommands(program: Command): void {
         'where your program runs, for the cure: this machine, a container beside the servers, or another machine (default: the first that fails)',
       ).choices(CLIENT_PLACES),
     ),
-  ).action((name: string | undefined, _, command: Command) =>
-    performOn(
-      command,
-      name,
-      (invocation, topology, wanted) => status(command, invocation, topology, wanted),
-      READS,
-    ),
-  );
+  ).action((name: string | undefined, _, command: Command) => performOn(command, name, status, READS));
 
   withUrl(
     readingCommand(
@@ -47,29 +40,24 @@ export function addCommands(program: Command): void {
       'diagnose shop',
       'print all that is known about a topology as Markdown, without secrets',
     ),
-  ).action((name: string | undefined, _, command: Command) => performOn(command, name, diagnose, READS));
+  ).action(onTopology(diagnose, READS));
 }
 
 /** @returns whether the topology is healthy */
 async function status(
-  command: Command,
-  { app, out, operation, options, login }: Invocation,
+  { command, app, out, operation, options, login }: Invocation,
   { id }: TopologySnapshot,
   wanted: string | undefined,
 ): Promise<boolean> {
-  const {
-    topology,
-    findings,
-    health,
-    gaps = [],
-    conditions = [],
-    access,
-  } = await diagnoseForClients(app, id, operation.signal);
+  const diagnosis = await diagnoseForClients(app, id, operation.signal);
+  const { topology, findings, health, gaps = [], conditions = [], access } = diagnosis;
   const notChecked = describeGaps(gaps);
   const next = await nextStartOf(app, { topology, findings });
   // The next command finds locked servers under the name that they had before the login.
   const name = (login && wanted) ?? topology.name;
   const typed = lineOf(command, partsOf(command));
+  const { client } = command.opts<{ client?: ClientPlace }>();
+  const hasLogin = login !== undefined;
   out.result(
     {
       ...plainTopology(topology, topology.engine, health, inCommands),
@@ -80,19 +68,7 @@ async function status(
       nextStart: next && plainNextStart(next, inCommands),
     },
     statusLines(
-      {
-        topology,
-        name,
-        health,
-        findings,
-        conditions,
-        access,
-        client: command.opts<{ client?: ClientPlace }>().client,
-        notChecked,
-        next,
-        hasLogin: login !== undefined,
-        typed,
-      },
+      { ...diagnosis, name, conditions, client, notChecked, next, hasLogin, typed },
       !options.verbose,
     ),
   );

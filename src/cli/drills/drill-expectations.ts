@@ -188,7 +188,6 @@ export function junitReport(
     // CI systems follow tests by their names.
     name: `Failure drill on ${isRandomName(topology) ? `${report.shape} (${report.fault})` : topology}`,
     at,
-    lastedMs: Date.now() - at,
     cases: [...expectations, ...others],
     output: [say(drillOutcome(report)), ...adviceLines(programs, report.shape)],
   });

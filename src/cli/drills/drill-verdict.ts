@@ -96,29 +96,23 @@ export async function giveVerdict(
 export async function giveFailoverVerdict(
   { out, options: common }: Invocation,
   topology: string,
-  report: ProgramsReport,
+  report: ProgramsReport & { readonly run: ProgramRun },
   options: TimedOptions & { readonly maxProgramOutage: number },
   more: readonly Expectation[],
-  run: ProgramRun,
 ): Promise<boolean> {
-  const { cause, programs, shape } = report;
+  const { cause, programs, shape, run } = report;
   const expectations = [...programExpectations(report, options.maxProgramOutage), ...more];
   const outcome = `${say(cause)}. ${say(programsOutcome(programs))}`;
   const verbose = common.verbose === true;
   const notes = requestNotes(run);
-  const advice = adviceLines(programs, shape);
   if (options.markdown) {
     const markdown = withFailedChecks(markdownText(programsDocument(topology, report), say), expectations);
     await writeText(options.markdown, [markdown, ...notes.map((note) => `${note}\n`)].join('\n'));
   }
   if (options.junit) {
-    const at = options.beganAt;
-    const suite = {
-      name: `Planned failover of ${isRandomName(topology) ? shape : topology}`,
-      at,
-      lastedMs: Date.now() - at,
-    };
-    await writeText(options.junit, junitXml({ ...suite, cases: expectations, output: [outcome, ...advice] }));
+    const name = `Planned failover of ${isRandomName(topology) ? shape : topology}`;
+    const output = [outcome, ...adviceLines(programs, shape)];
+    await writeText(options.junit, junitXml({ name, at: options.beganAt, cases: expectations, output }));
   }
   out.result(
     {
@@ -128,7 +122,7 @@ export async function giveFailoverVerdict(
       requests: run.requests?.summary,
     },
     programReportLines(
-      { ...report, run },
+      report,
       [withVerboseHint(verbose ? `${say(cause)}.` : 'A planned failover replaced the master.', verbose)],
       expectations,
       verbose,

@@ -8,16 +8,15 @@ export interface TestSuite {
   readonly name: string;
   /** When it began, ms since 1970. */
   readonly at: number;
-  readonly lastedMs: number;
   readonly cases: readonly TestCase[];
   readonly output: readonly string[];
 }
 
-/** A suite as JUnit XML, for the test reports of CI systems. */
-export function junitXml({ name, at, lastedMs, cases, output }: TestSuite): string {
+/** A suite that has just ended as JUnit XML, for the test reports of CI systems. */
+export function junitXml({ name, at, cases, output }: TestSuite): string {
   const failures = cases.filter(({ failure }) => failure !== undefined).length;
   const skips = cases.filter(({ skipped }) => skipped !== undefined).length;
-  const seconds = (lastedMs / 1000).toFixed(3);
+  const seconds = ((Date.now() - at) / 1000).toFixed(3);
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuites tests="${cases.length}" failures="${failures}">`,

@@ -164,8 +164,7 @@ async function writeReports(
 ): Promise<void> {
   const output = [...document.lead.map(say), ...sectionLines(document)];
   if (markdown) await writeText(markdown, markdownText(document, say));
-  if (junit)
-    await writeText(junit, junitXml({ name: SUITE_NAME, at, lastedMs: Date.now() - at, cases, output }));
+  if (junit) await writeText(junit, junitXml({ name: SUITE_NAME, at, cases, output }));
 }
 
 /** Without the escapes of Markdown, so that names can be copied. */

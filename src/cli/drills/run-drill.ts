@@ -69,7 +69,7 @@ export async function runWithDrill(
     const more = report.run ? runExpectations(file, report.run, limits.maxProgramOutage) : [];
     return giveVerdict(invocation, topology, report, limits, more);
   }
-  const { run, ...report } = await withWorkingProgram(
+  const report = await withWorkingProgram(
     app,
     topology,
     program,
@@ -86,6 +86,6 @@ export async function runWithDrill(
       return finish(found);
     },
   );
-  const more = runExpectations(file, run, limits.maxProgramOutage);
-  return giveFailoverVerdict(invocation, topology.name, report, limits, more, run);
+  const more = runExpectations(file, report.run, limits.maxProgramOutage);
+  return giveFailoverVerdict(invocation, topology.name, report, limits, more);
 }

@@ -27,9 +27,9 @@ export function addCommands(program: Command): void {
     .allowUnknownOption()
     .action((name: string | undefined, args: string[], { node }: { node?: string }, command: Command) =>
       perform(command, name, async (invocation) => {
-        const isCommand = name !== undefined && (await beginsCommand(command, invocation, name));
+        const isCommand = name !== undefined && (await beginsCommand(invocation, name));
         const operands = { name: isCommand ? undefined : name, nodes: [node ?? []].flat() };
-        return workOnNodes(command, invocation, operands, (_, topology, [wanted]) => {
+        return workOnNodes(invocation, operands, (_, topology, [wanted]) => {
           if (isCommand) invocation.adviseOn(topology.name);
           return redisCli(
             invocation,
@@ -46,7 +46,7 @@ export function addCommands(program: Command): void {
  * Whether the first operand is meant for redis-cli, as in `cli --node NAME ROLE`. A mistyped topology must fail
  * instead: redis-cli would send it to the server, and exit with 0.
  */
-async function beginsCommand(command: Command, { app }: Invocation, word: string): Promise<boolean> {
+async function beginsCommand({ app, command }: Invocation, word: string): Promise<boolean> {
   const first = partsOf(command).find(({ flag, option }) => flag === '--node' || !option);
   if (first?.flag !== '--node' || (await hasTopology(app, word))) return false;
   // The commands of modules are in no list.

@@ -8,7 +8,7 @@ import { CLIENTS_BY_ID } from '../../topologies/connection-code/clients';
 import { connectionCode } from '../../topologies/connection-code/connection-code';
 import { accessForPrograms } from '../../topologies/connection-code/program-access';
 import { certificateFolder } from '../core/application';
-import { performOn } from '../core/find-topology';
+import { onTopology } from '../core/find-topology';
 import { type Invocation, READS } from '../core/invocation';
 import { readingCommand } from '../core/options';
 import { ENV_FORMATS, type EnvFormat, envLines, unsetLines } from './run/env-formats';
@@ -28,9 +28,7 @@ export function addCommands(program: Command): void {
   readingCommand(program, 'env shop --format dotenv > .env', 'print how programs on this machine connect')
     .addOption(new Option('--format <format>', 'for which shell or file').choices(ENV_FORMATS).default('sh'))
     .option(...SPRING)
-    .action((name: string | undefined, options: EnvOptions, command: Command) =>
-      performOn(command, name, (invocation, topology) => env(invocation, topology, options), READS),
-    );
+    .action(onTopology(env, READS));
 
   readingCommand(
     program,
@@ -47,9 +45,7 @@ export function addCommands(program: Command): void {
         .choices(['host', 'containers'])
         .default('host'),
     )
-    .action((name: string | undefined, options: CodeOptions, command: Command) =>
-      performOn(command, name, (invocation, topology) => printCode(invocation, topology, options), READS),
-    );
+    .action(onTopology(printCode, READS));
 }
 
 async function env(

@@ -8,7 +8,7 @@ import { shellScript } from '../../topologies/export/shell-script';
 import { topologyFile } from '../../topologies/topology-file/topology-file';
 import { toTopologyName } from '../../topologies/topology-file/topology-file-name';
 import { writeNewFolder, writeText } from '../core/files';
-import { performOn } from '../core/find-topology';
+import { onTopology } from '../core/find-topology';
 import type { Invocation } from '../core/invocation';
 import { readingCommand } from '../core/options';
 import { say } from '../core/output';
@@ -35,8 +35,8 @@ export function addCommands(program: Command): void {
       'a new folder or file (default: a folder named like the topology, or standard output)',
     )
     .option('--with-password', 'put the passwords into the folder for Docker Compose')
-    .action((name: string | undefined, options: ExportOptions, command: Command) =>
-      performOn(command, name, (invocation, topology) =>
+    .action(
+      onTopology((invocation, topology, options: ExportOptions) =>
         (options.format === 'compose' ? exportFolder : exportFile)(invocation, topology, options),
       ),
     );

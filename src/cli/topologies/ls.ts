@@ -5,7 +5,6 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { surveyTopologies } from '../../diagnosis/findings/survey';
-import type { PodQuery } from '../../diagnosis/kubernetes/watch-pods';
 import { unfinishedDiscovery } from '../../topologies/find-topologies';
 import { temporaryLabel } from '../../topologies/temporary/temporary';
 import { inCommands } from '../core/advice';
@@ -20,13 +19,12 @@ export function addCommands(program: Command): void {
   withKubernetes(program.command('ls'))
     .description('list all topologies on the engine, or in a Kubernetes namespace')
     .addHelpText('after', example('ls --json'))
-    .action((_, command: Command) =>
-      perform(command, undefined, (invocation) => ls(invocation, podQueryOf(command)), READS),
-    );
+    .action((_, command: Command) => perform(command, undefined, ls, READS));
 }
 
-async function ls(invocation: Invocation, query: PodQuery | undefined): Promise<void> {
-  const { app, out, operation, login } = invocation;
+async function ls(invocation: Invocation): Promise<void> {
+  const { command, app, out, operation, login } = invocation;
+  const query = podQueryOf(command);
   if (login)
     out.warn(
       text(

@@ -11,7 +11,7 @@ import {
   removeTraffic,
 } from '../../topologies/traffic/traffic';
 import { exitCodeAfter, FAILED, OK } from '../core/exit-codes';
-import { performOn } from '../core/find-topology';
+import { onTopology } from '../core/find-topology';
 import { type Invocation, isAgreed } from '../core/invocation';
 import { changingCommand, duration, MAX_TIMER_MS } from '../core/options';
 import { say } from '../core/output';
@@ -59,8 +59,8 @@ export function addCommands(program: Command): void {
       ]),
     )
     .option('--yes', 'needed to write to a topology that was created elsewhere')
-    .action((name: string, options: TrafficOptions, command: Command) =>
-      performOn(command, name, (invocation, topology) =>
+    .action(
+      onTopology((invocation, topology, options: TrafficOptions) =>
         options.remove ? remove(invocation, topology) : send(invocation, topology, options),
       ),
     );

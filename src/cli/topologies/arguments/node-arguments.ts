@@ -23,20 +23,15 @@ type Work = (
 ) => Promise<unknown>;
 
 /** The topology of a node. @throws UsageError if several have one of that name */
-function topologyOf(
-  node: NodeInsteadOfTopology,
-  command: Command,
-  invocation: Invocation,
-): Promise<TopologySnapshot> {
+function topologyOf(node: NodeInsteadOfTopology, invocation: Invocation): Promise<TopologySnapshot> {
   const [{ topology, name }, another] = node.homes;
-  if (another) throw topologyNeeded(node, command, 'before');
+  if (another) throw topologyNeeded(node, invocation.command, 'before');
   invocation.adviseOn(name);
   return topologyFor(invocation, topology.id);
 }
 
 /** A topology comes first: its name has always meant it, also if a node has the same. */
 async function resolve(
-  command: Command,
   invocation: Invocation,
   { name, nodes }: Operands,
 ): Promise<[TopologySnapshot, readonly string[]]> {
@@ -44,29 +39,26 @@ async function resolve(
   if (name === undefined) {
     const node =
       first === undefined || isRoleName(first) ? undefined : await locateNode(invocation.app, first);
-    return [await (node ? topologyOf(node, command, invocation) : topologyFor(invocation, undefined)), nodes];
+    return [await (node ? topologyOf(node, invocation) : topologyFor(invocation, undefined)), nodes];
   }
   try {
     return [await topologyFor(invocation, name), nodes];
   } catch (error) {
-    const takesSeveral = command.registeredArguments.some((one) => one.name() === 'node' && one.variadic);
+    const takesSeveral = invocation.command.registeredArguments.some(
+      (one) => one.name() === 'node' && one.variadic,
+    );
     if (!(error instanceof NodeInsteadOfTopology) || (first !== undefined && !takesSeveral)) throw error;
-    return [await topologyOf(error, command, invocation), [name, ...nodes]];
+    return [await topologyOf(error, invocation), [name, ...nodes]];
   }
 }
 
 /** Finds the topology of the operands, and does the work on it. @throws Failure, Cancelled */
-export async function workOnNodes(
-  command: Command,
-  invocation: Invocation,
-  operands: Operands,
-  work: Work,
-): Promise<unknown> {
-  const [topology, nodes] = await resolve(command, invocation, operands);
+export async function workOnNodes(invocation: Invocation, operands: Operands, work: Work): Promise<unknown> {
+  const [topology, nodes] = await resolve(invocation, operands);
   try {
     return await work(invocation, topology, nodes);
   } catch (error) {
-    throw explainUnclearNode(error, command, topology);
+    throw explainUnclearNode(error, invocation.command, topology);
   }
 }
 
@@ -77,7 +69,7 @@ export const performOnNodes = (
   work: Work,
   traits?: Traits,
 ): Promise<void> =>
-  perform(command, operands.name, (invocation) => workOnNodes(command, invocation, operands, work), traits);
+  perform(command, operands.name, (invocation) => workOnNodes(invocation, operands, work), traits);
 
 /** Like {@link performOnNodes}, for a command that does nothing without a node. */
 export async function performOnSomeNodes(

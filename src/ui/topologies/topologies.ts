@@ -31,8 +31,7 @@ export const createTopologyHere: Command = async (context) => {
 };
 
 async function askAndCreate(context: CommandContext, correction?: Correction): Promise<void> {
-  const draft = await runWizard(context.monitor, context.log, correction);
-  if (draft) await create(context, draft);
+  await create(context, await runWizard(context.monitor, context.log, correction));
 }
 
 async function create(context: CommandContext, draft: Draft): Promise<void> {

@@ -108,32 +108,25 @@ async function takenNames(monitor: EngineMonitor, engine: Engine): Promise<reado
     listTopologyNetworks(engine),
     listTopologyVolumes(engine),
   ]);
-  return namesInUse({
-    topologies: monitor.store.topologies.map((t) => t.name),
-    // Includes the networks of containers created by others. An unused network with the same name is noticed when ours
-    // is created.
-    networks: [...networks.map((n) => n.name), ...containers.flatMap((c) => c.facts.networkName ?? [])],
-    containers: containers.map((c) => c.facts.name),
-    volumes: volumes.map((v) => v.name),
-  });
-}
-
-/** Existing names on an engine that a new topology must not clash with. */
-interface InUse {
-  readonly topologies: readonly string[];
-  readonly networks: readonly string[];
-  readonly containers: readonly string[];
-  readonly volumes: readonly string[];
+  // Includes the networks of containers created by others. An unused network with the same name is noticed when ours
+  // is created.
+  const joined = containers.flatMap((c) => c.facts.networkName ?? []);
+  const taken = [...monitor.store.topologies, ...networks].map(({ name }) => name);
+  const ofNodes = [...containers.map((c) => c.facts.name), ...volumes.map((v) => v.name)];
+  return namesInUse([...taken, ...joined], ofNodes);
 }
 
 /**
  * Topology names that are not available: those of topologies and networks, and those whose nodes would have the name of
  * an existing container or volume (`orders-7000` and `orders-sentinel-1` rule out `orders`).
  */
-export function namesInUse({ topologies, networks, containers, volumes }: InUse): string[] {
-  const owners = [...containers, ...volumes].flatMap((name) => {
+export function namesInUse(
+  topologiesAndNetworks: readonly string[],
+  containersAndVolumes: readonly string[],
+): string[] {
+  const owners = containersAndVolumes.flatMap((name) => {
     const owner = /^(.+?)-(?:sentinel-\d+|\d{4,5})$/.exec(name)?.[1];
     return owner === undefined ? [name] : [name, owner];
   });
-  return [...new Set([...topologies, ...networks, ...owners])];
+  return [...new Set([...topologiesAndNetworks, ...owners])];
 }

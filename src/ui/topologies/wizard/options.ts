@@ -70,19 +70,7 @@ function optionItems(draft: Draft): Choice<OptionId>[] {
 }
 
 export type OptionId =
-  | 'firstPort'
-  | 'firstSentinelPort'
-  | 'password'
-  | 'tls'
-  | 'persistence'
-  | 'maxmemoryMb'
-  | 'nodeTimeoutMs'
-  | 'clients'
-  | 'masterName'
-  | 'downAfterMs'
-  | 'failoverTimeoutMs'
-  | 'parallelSyncs'
-  | 'extraConfig';
+  NumberOption | 'password' | 'tls' | 'persistence' | 'clients' | 'masterName' | 'extraConfig';
 
 interface OptionRow {
   readonly id: OptionId;
@@ -155,9 +143,6 @@ function said(words: string): Text {
 
 export function optionStep(id: OptionId, context: WizardContext): Step<Draft> {
   switch (id) {
-    case 'firstPort':
-    case 'firstSentinelPort':
-      return portStep(id, context);
     case 'password':
       return passwordStep;
     case 'tls':
@@ -171,24 +156,26 @@ export function optionStep(id: OptionId, context: WizardContext): Step<Draft> {
     case 'extraConfig':
       return extraLinesStep;
     default:
-      return numberStep(id);
+      return numberStep(id, context);
   }
 }
 
-function numberStep(option: NumberOption): Step<Draft> {
+/** If a port is taken, the error suggests the next free range. */
+function numberStep(option: NumberOption, context: WizardContext): Step<Draft> {
   const optional = option === 'maxmemoryMb';
   return async (ask, draft) => {
     const present = numberIn(draft.spec, option);
     const typed = await ask.line({
       prompt: localize(prompts[option]),
       value: present === undefined ? '' : String(present),
-      validate: (input) => {
+      validate: async (input) => {
         if (optional && input.trim() === '') return undefined;
         const n = wholeNumber(input);
         if (n === undefined) return forbid(text('Enter a whole number.'));
-        return remarkOn(
-          specProblems(withNumber(draft.spec, option, n), []).filter((p) => p.field === option),
-        );
+        const spec = withNumber(draft.spec, option, n);
+        if (option === 'firstPort' || option === 'firstSentinelPort')
+          return forbid(portProblem(spec, option) ?? (await taken(spec, option, context)));
+        return remarkOn(specProblems(spec, []).filter((p) => p.field === option));
       },
     });
     if (typed === undefined) return undefined;
@@ -196,9 +183,13 @@ function numberStep(option: NumberOption): Step<Draft> {
   };
 }
 
-type NumberOption = 'maxmemoryMb' | 'nodeTimeoutMs' | 'downAfterMs' | 'failoverTimeoutMs' | 'parallelSyncs';
+type NumberOption = keyof typeof prompts;
 
-const prompts: Readonly<Record<NumberOption, Text>> = {
+const prompts = {
+  firstPort: text(
+    'Port of the first node. The other nodes use the next port numbers, both in their containers and on this machine.',
+  ),
+  firstSentinelPort: text('Port of the first sentinel. The other sentinels use the next port numbers.'),
   maxmemoryMb: text('Memory limit of each data node in MB (maxmemory); empty: no limit.'),
   nodeTimeoutMs: text(
     'Node timeout in ms: how long a node may be unreachable before the others consider it failed.',
@@ -236,30 +227,6 @@ const persistenceStep: Step<Draft> = async (ask, draft) => {
   });
   return persistence && { ...draft, spec: { ...draft.spec, persistence } };
 };
-
-/** Asks for the first port. If a port is taken, the error suggests the next free range. */
-function portStep(field: PortField, context: WizardContext): Step<Draft> {
-  return async (ask, draft) => {
-    const typed = await ask.line({
-      prompt:
-        field === 'firstPort'
-          ? t(
-              'Port of the first node. The other nodes use the next port numbers, both in their containers and on this machine.',
-            )
-          : t('Port of the first sentinel. The other sentinels use the next port numbers.'),
-      value: String(portOf(draft.spec, field)),
-      validate: async (input) => {
-        const port = wholeNumber(input);
-        if (port === undefined) return forbid(text('Enter a whole number.'));
-        const spec = withNumber(draft.spec, field, port);
-        return forbid(portProblem(spec, field) ?? (await taken(spec, field, context)));
-      },
-    });
-    if (typed === undefined) return undefined;
-    const port = wholeNumber(typed) ?? portOf(draft.spec, field);
-    return { ...draft, spec: withNumber(draft.spec, field, port) };
-  };
-}
 
 async function taken(spec: Draft['spec'], field: PortField, context: WizardContext) {
   try {

@@ -15,28 +15,18 @@ import { shapeStep, sizeStep } from './shape-size';
 /**
  * Asks for a new topology: the shape, then a summary in which everything else can be changed. Creates nothing itself.
  * With a correction, the wizard starts at the answer that was wrong.
- * @returns undefined if the user cancels
- * @throws Failure if the engine is not responding
+ * @throws Failure if the engine is not responding; Cancelled
  */
-export async function runWizard(
-  monitor: EngineMonitor,
-  log: Log,
-  correction?: Correction,
-): Promise<Draft | undefined> {
+export async function runWizard(monitor: EngineMonitor, log: Log, correction?: Correction): Promise<Draft> {
   const context = await surroundingsOf(monitor);
   const taken = await context.takenNames();
   const sequence = { title: t('Create Topology'), first: correction && SUMMARY_STEP };
   const steps = wizardSteps(context, correction);
-  try {
-    const draft = await askInTurn(sequence, steps, correction?.draft ?? firstDraft(taken));
-    if (!draft) return undefined;
-    const { spec } = draft;
-    log.info(`wizard: ${spec.shape} ${spec.name} of ${spec.image}, first port ${spec.firstPort}`);
-    return draft;
-  } catch (error) {
-    if (error instanceof Cancelled) return undefined;
-    throw error;
-  }
+  const draft = await askInTurn(sequence, steps, correction?.draft ?? firstDraft(taken));
+  if (!draft) throw new Cancelled();
+  const { spec } = draft;
+  log.info(`wizard: ${spec.shape} ${spec.name} of ${spec.image}, first port ${spec.firstPort}`);
+  return draft;
 }
 
 /** The previous answers, and which of them turned out to be unusable. */
@@ -48,42 +38,31 @@ export interface Correction {
 export const SUMMARY_STEP = 1;
 
 export function wizardSteps(context: WizardContext, correction?: Correction): Step<Draft>[] {
-  const unavailable = correction?.wrong === 'image' ? correction.draft.spec.image : undefined;
-  return [
-    shapeStep(context.needsHostClients),
-    summaryStep(context, unavailable, correction?.wrong === 'lines'),
-  ];
+  return [shapeStep(context.needsHostClients), summaryStep(context, correction)];
 }
 
 type Field = 'name' | 'size' | 'image';
 
 /**
  * Shows what will be created, on ports that are free now; Enter creates it.
- * @param unavailable an image that could not be pulled; the step then begins by asking for another
- * @param hasWrongLine whether it begins with the configuration lines, because a server has rejected one
+ * It begins by asking for another image if one could not be pulled, or with the configuration lines if a server has
+ * rejected one.
  */
-function summaryStep(
-  context: WizardContext,
-  unavailable: string | undefined,
-  hasWrongLine: boolean,
-): Step<Draft> {
+function summaryStep(context: WizardContext, correction: Correction | undefined): Step<Draft> {
+  let wrong = correction?.wrong;
   const questions: Record<Field | 'lines', Step<Draft>> = {
     lines: optionStep('extraConfig', context),
     name: nameStep(context),
     size: sizeStep,
-    image: imageStep(context, unavailable),
+    image: imageStep(context, wrong === 'image' ? correction?.draft.spec.image : undefined),
   };
-  let needsImage = unavailable !== undefined;
-  let needsLines = hasWrongLine;
   return async (ask, draft, keep) => {
     let now: Draft = { ...draft, spec: { ...draft.spec, image: draft.spec.image || context.defaultImage } };
     const edit = async (field: Field | 'lines'): Promise<void> => {
       now = (await askInTurn({ title: ask.title, within: true }, [questions[field]], now)) ?? now;
     };
-    if (needsImage) await edit('image');
-    if (needsLines) await edit('lines');
-    needsImage = false;
-    needsLines = false;
+    if (wrong === 'image' || wrong === 'lines') await edit(wrong);
+    wrong = undefined;
     for (;;) {
       const wanted = now;
       const items = context.withFreePorts(wanted.spec).then((spec) => {

@@ -184,12 +184,10 @@ describe('passwords', () => {
 
 describe('names', () => {
   test('containers and volumes take the name in front of their port', () => {
-    const taken = namesInUse({
-      topologies: ['orders'],
-      networks: ['bridge'],
-      containers: ['redis-6379', 'shop-sentinel-1', 'postgres'],
-      volumes: ['cache-7000'],
-    });
+    const taken = namesInUse(
+      ['orders', 'bridge'],
+      ['redis-6379', 'shop-sentinel-1', 'postgres', 'cache-7000'],
+    );
     expect(taken).toEqual(
       expect.arrayContaining(['orders', 'bridge', 'redis', 'shop', 'postgres', 'cache', 'redis-6379']),
     );

@@ -134,7 +134,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     new TopologyCodeLenses(sessions),
     registerSpecDocuments(),
     registerTasks(commandContext),
-    offerTools(commandContext, context.extensionPath),
+    offerTools(commandContext, context.extension),
     sessions.eachShown(({ monitor }) => ({ dispose: () => panels.closeOf(monitor) })),
     sessions.each((session) => cleanUpInterrupted(commandContext.at(session.id))),
     reportComposeProblems(nextStarts, log, rulesPage(context.extension.packageJSON)),

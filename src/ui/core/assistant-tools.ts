@@ -1,3 +1,4 @@
+import type { Extension } from 'vscode';
 import {
   Disposable,
   LanguageModelTextPart,
@@ -35,24 +36,16 @@ export async function contextForEngine(context: CommandContext, input: unknown):
  * Offers the tools to the assistant of the editor, in the one way that it understands, so that none appears twice. Those
  * that change something ask the user first.
  */
-export const offerTools = (context: CommandContext, extensionPath: string): Disposable =>
-  offerMcpServer(extensionPath) ?? registerTools(context);
+export const offerTools = (
+  context: CommandContext,
+  { extensionPath, packageJSON }: Extension<unknown>,
+): Disposable =>
+  offerMcpServer(extensionPath) ?? registerTools(context, packageJSON.contributes.languageModelTools);
 
-function registerTools(context: CommandContext): Disposable {
+function registerTools(context: CommandContext, declared: readonly { name: string }[]): Disposable {
   // Editors that are derived from VS Code may lack this part of its API.
   if (typeof lm?.registerTool !== 'function') return new Disposable(() => {});
-  const names: ToolName[] = [
-    'list',
-    'read',
-    'lint',
-    'create',
-    'apply',
-    'failOver',
-    'drill',
-    'reshard',
-    'repair',
-    'remove',
-  ];
+  const names = declared.map(({ name }) => name.replace('redisTopology_', '') as ToolName);
   return Disposable.from(
     ...names.map((name) =>
       lm.registerTool(

@@ -26,10 +26,6 @@ interface Shown extends Pick<DrilledEndpoint, 'endpoint'> {
 /** The endpoints of this window, by topology id. */
 const endpoints = new Map<string, Shown>();
 
-/** The address of a topology's endpoint, if this window has opened one. */
-export const endpointAddress = (topologyId: string): Address | undefined =>
-  endpoints.get(topologyId)?.address;
-
 /** Opens an address that follows a topology's master, or shows the one that is open. It has an item in the status bar. */
 export const openEndpointCommand: Command = async (from, args) => {
   // An endpoint can also be closed while its topology cannot be found.
@@ -94,5 +90,4 @@ export function endpointInUse(topologyId: string): Shown['endpoint'] | undefined
 }
 
 /** The endpoint that this window has opened for a topology, with the variables that lead a program to it. */
-export const openedEndpoint = (topologyId: string): Pick<Shown, 'endpoint' | 'variables'> | undefined =>
-  endpoints.get(topologyId);
+export const openedEndpoint = (topologyId: string): Shown | undefined => endpoints.get(topologyId);

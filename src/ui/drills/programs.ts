@@ -5,6 +5,7 @@ import { watchPrograms } from '../../drills/programs/programs';
 import { programsOutcome } from '../../drills/programs/programs-outcome';
 import type { CommandId } from '../command-ids';
 import type { Command } from '../core/command-context';
+import { inform } from '../core/dialogs/inform';
 import { pickTopology } from '../core/dialogs/pick';
 import { localize, t } from '../core/localize';
 
@@ -48,11 +49,8 @@ export const watchProgramsCommand: Command = async (from, args) => {
   item.show();
   try {
     const { at, programs } = await watchPrograms(context, topology, ending.signal);
-    const showReport = t('Show Report');
-    // Not awaited: the user may leave the notification open.
-    void window
-      .showInformationMessage(t('{0}: {1}', name, localize(programsOutcome(programs))), showReport)
-      .then((pick) => pick === showReport && context.openDashboard(id, { drill: at }));
+    const showReport = { title: t('Show Report'), run: () => context.openDashboard(id, { drill: at }) };
+    inform(context.log, t('{0}: {1}', name, localize(programsOutcome(programs))), showReport);
   } catch (error) {
     if (!(error instanceof Cancelled)) throw error;
     window.setStatusBarMessage(t('No longer watching the programs that use {0}', name), 3000);

@@ -9,27 +9,22 @@ import { isRemote } from '../core/remote-window';
  * Offers to show a saved report in the browser. The page is served, because a browser cannot read the files of a remote
  * machine, whereas `openExternal` forwards its ports.
  */
-export async function offerToOpen(
-  storageFolder: string,
-  file: Uri,
-  html: string,
-  platform: NodeJS.Platform = process.platform,
-): Promise<void> {
+export async function offerToOpen(storageFolder: string, file: Uri, html: string): Promise<void> {
   const hint = t(
     'To print the report or save it as a PDF, open {0} in a browser.',
     posix.basename(file.path),
   );
   if (!(await window.showInformationMessage(hint, t('Open')))) return;
   // On the local side of a remote window, our port would be taken for the remote machine's.
-  if ([file, firstFolder()].some(isRemote)) await openLocalCopy(storageFolder, html, platform);
+  if ([file, firstFolder()].some(isRemote)) await openLocalCopy(storageFolder, html);
   else await env.openExternal(Uri.parse(await servePage(html)));
 }
 
-async function openLocalCopy(folder: string, html: string, platform: NodeJS.Platform): Promise<void> {
+async function openLocalCopy(folder: string, html: string): Promise<void> {
   const page = Uri.joinPath(Uri.file(folder), 'report.html');
   await workspace.fs.writeFile(page, new TextEncoder().encode(html));
   // On Windows, `openExternal` fails unless the whole path is ASCII, and this one contains the user's name.
-  if (platform !== 'win32' || /^\p{ASCII}*$/u.test(page.fsPath)) {
+  if (process.platform !== 'win32' || /^\p{ASCII}*$/u.test(page.fsPath)) {
     await env.openExternal(page);
     return;
   }

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { commands, env, type QuickPickItem, type Uri, window, workspace } from 'vscode';
+import { commands, env, type QuickPickItem, window, workspace } from 'vscode';
 import { discoveredCapabilities } from '../../core/model/capabilities';
 import {
   type Address,
@@ -34,7 +34,7 @@ import { pickDiscoveredNodes, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
-import { endpointAddress } from '../drills/endpoint';
+import { openedEndpoint } from '../drills/endpoint';
 
 /**
  * Copies code that connects a client to a topology. The code reads the password from the environment instead of
@@ -72,7 +72,7 @@ interface Place {
 async function choosePlace(topology: TopologySnapshot, machine: string | undefined): Promise<Place> {
   const { sharedNetwork, networkName = '' } = topology.nodes[0]?.container ?? {};
   const here = machine === undefined ? t('On this machine') : t('On {0}', machine);
-  const endpoint = endpointAddress(topology.id);
+  const endpoint = openedEndpoint(topology.id)?.address;
   const items: (QuickPickItem & Place)[] = [
     { label: here, description: t('through published ports'), location: 'host' },
     {
@@ -244,12 +244,14 @@ export const chooseClientPlace: Command = async (from, args) => {
     t('Clients of {0} are now redirected to the addresses that you chose', topology.name),
     5000,
   );
-  if (forgetful.length > 0) {
-    const names = joinNames(forgetful);
-    void window.showInformationMessage(
-      t('These nodes have no configuration file and lose the setting when they restart: {0}', names),
+  if (forgetful.length > 0)
+    inform(
+      context.log,
+      t(
+        'These nodes have no configuration file and lose the setting when they restart: {0}',
+        joinNames(forgetful),
+      ),
     );
-  }
 };
 
 /** Before discovered servers are changed, the user sees what will be sent to them. */
@@ -325,15 +327,9 @@ export const exportCa: Command = async (from, args) => {
     filters: { [t('Certificates')]: ['crt', 'pem'] },
   });
   await writeChosenFile(target, certificate, 0o600);
-  void showExported(target, requiresClientCertificates(topology));
+  const name = posix.basename(target.path);
+  const note = requiresClientCertificates(topology)
+    ? t('Exported to {0}. Each client also needs a client certificate.', name)
+    : t('Exported to {0}. Clients only need to trust this certificate.', name);
+  inform(context.log, note, { title: t('Open'), run: () => commands.executeCommand('vscode.open', target) });
 };
-
-/** @param certificates whether servers require client certificates */
-async function showExported(file: Uri, certificates: boolean): Promise<void> {
-  const open = t('Open');
-  const note = certificates
-    ? t('Exported to {0}. Each client also needs a client certificate.', posix.basename(file.path))
-    : t('Exported to {0}. Clients only need to trust this certificate.', posix.basename(file.path));
-  if ((await window.showInformationMessage(note, open)) === open)
-    await commands.executeCommand('vscode.open', file);
-}

@@ -13,7 +13,7 @@ import { withNotificationProgress } from '../core/dialogs/progress';
 import { quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
 import { backupIdsOf } from '../core/tree/top-rows';
-import { pickBackup, replaceData, savedData } from './backup';
+import { pickBackup, replaceData } from './backup';
 import { queryLoaded } from './loaded';
 
 /** Replaces a topology's data with that of snapshots or append-only files. */
@@ -62,8 +62,7 @@ async function folderOrFile(path: string, folderLabel: string, placeHolder: stri
 export const exportBackupCommand: Command = async (from, args) => {
   const [id] = backupIdsOf(args.slice(0, 1));
   const { monitor, log } = id === undefined ? await chooseEngine(from, args) : from;
-  const backup =
-    id === undefined ? await pickBackup(monitor, t('Export a backup')) : await savedData(monitor, id);
+  const backup = await pickBackup(monitor, t('Export a backup'), id);
   const folder = pathOf(await unusedFolder(await chooseFolder(exportFolderName(backup))));
   const { what } = await withNotificationProgress(log, t('Exporting "{0}"', backup.name), true, (operation) =>
     exportBackup(monitor, backup, folder, operation),

@@ -65,7 +65,7 @@ export const restoreDataCommand: Command = async (from, args) => {
   const context = given || meant !== undefined ? from : await chooseEngine(from, args);
   const { monitor } = context;
   const title = given ? t('Restore a backup into {0}', given.name) : t('Restore a backup');
-  const backup = meant === undefined ? await pickBackup(monitor, title) : await savedData(monitor, meant);
+  const backup = await pickBackup(monitor, title, meant);
   const target = given ?? (await chooseRestoreTarget(monitor, backup));
   if (target === 'new') return intoNew(context, backup);
   const proposal = await proposeRestore(context, await queryLoaded(context, target.id, 'restore'), backup);
@@ -85,14 +85,6 @@ export async function replaceData(
     // The previous data may have been kept as a backup.
     await context.monitor.relistAfterwards();
   }
-}
-
-/** The backup of a row, if it still exists. */
-export async function savedData(monitor: EngineMonitor, id: string): Promise<Backup> {
-  const { saved: backups } = await listBackups(await monitor.connect());
-  const found = backups.find((backup) => backup.id === id);
-  if (!found) throw new Failure(text('This backup no longer exists.'));
-  return found;
 }
 
 async function intoNew(context: CommandContext, backup: Backup): Promise<void> {
@@ -173,11 +165,17 @@ interface BackupItem extends QuickPickItem {
   readonly saved: Backup;
 }
 
-/** Lets the user pick one of an engine's backups, and delete others from the same list. @throws Failure, Cancelled */
-export async function pickBackup(monitor: EngineMonitor, title: string): Promise<Backup> {
+/**
+ * The backup that is meant, or else one that the user picks from a list, in which others can be deleted.
+ * @throws Failure, Cancelled
+ */
+export async function pickBackup(monitor: EngineMonitor, title: string, meant?: string): Promise<Backup> {
   const engine = await monitor.connect();
   for (;;) {
     const { saved: backups } = await listBackups(engine);
+    const found = backups.find(({ id }) => id === meant);
+    if (found) return found;
+    if (meant !== undefined) throw new Failure(text('This backup no longer exists.'));
     if (backups.length === 0) {
       throw new Failure(text('There are no backups on {0}', engine.name), {
         next: text('Use Back Up Data… to create one.'),

@@ -1,6 +1,6 @@
 import { env, window } from 'vscode';
 import { type Published, publishedAt } from '../../core/model/addresses/addresses';
-import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { Cancelled, Failure } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
@@ -11,6 +11,7 @@ import { proposeActionOn } from '../../topologies/start-stop/propose-node-action
 import { keepTopology } from '../../topologies/temporary/keep-topology';
 import type { Command, CommandContext } from '../core/command-context';
 import { askingAboutLoss, confirm } from '../core/dialogs/confirm';
+import { inform } from '../core/dialogs/inform';
 import { pickDiscoveredNodes, pickNodes, pickShownNode } from '../core/dialogs/pick';
 import { withStatusProgress, withViewProgress } from '../core/dialogs/progress';
 import { joinNames, t } from '../core/localize';
@@ -127,11 +128,8 @@ export const ignoreContainer: Command = async (from, args) => {
   const { context, chosen } = await pickDiscoveredNodes(from, args, which, 'ignorable');
   const names = [...new Set(chosen.map(({ node }) => containerOf(node).name))];
   await settings.ignore(names);
-  const undo = t('Undo');
-  window
-    .showInformationMessage(t('{0} is now ignored.', joinNames(names)), undo)
-    .then((answer) => (answer === undo ? settings.ignoreNoMore(names) : undefined))
-    .then(undefined, (error: unknown) => context.log.error(`ignore: ${errorMessage(error)}`));
+  const undo = { title: t('Undo'), run: () => settings.ignoreNoMore(names) };
+  inform(context.log, t('{0} is now ignored.', joinNames(names)), undo);
 };
 
 /** Lists the ignored containers; those that the user unchecks are discovered again. */

@@ -7,7 +7,6 @@ import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { withAllowedSizes } from '../../core/model/validate-spec';
-import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { findForFile } from '../../core/monitor/known-topologies';
 import { readDifferences } from '../../topologies/apply/apply';
 import type { Difference } from '../../topologies/apply/apply-plan';
@@ -135,9 +134,11 @@ async function confirmCreation(
   await workspaceState.update(agreementKey(mark), whatRuns(spec, seed));
 }
 
-/** The context for the engine that a monitor watches. */
-const contextOf = (context: CommandContext, on: EngineMonitor): CommandContext =>
-  context.at(context.sessions.all.find(({ monitor }) => monitor === on)?.id);
+/** The topology of a file, if it exists, and the context for its engine. */
+async function locate(from: CommandContext, { spec, mark }: TopologyFile) {
+  const { topology, on } = await findForFile(from.sessions, spec.name, mark);
+  return { context: from.at(from.sessions.all.find(({ monitor }) => monitor === on)?.id), topology };
+}
 
 /**
  * Creates a file's topology once the user has agreed, finishes its creation, or starts it.
@@ -146,9 +147,8 @@ const contextOf = (context: CommandContext, on: EngineMonitor): CommandContext =
  * @throws Failure, Cancelled
  */
 async function bringUp(from: CommandContext, file: TopologyFile, task?: OperationContext): Promise<string> {
-  const { spec, mark } = file;
-  const { topology, on } = await findForFile(from.sessions, spec.name, mark);
-  const context = contextOf(from, on);
+  const { spec } = file;
+  const { context, topology } = await locate(from, file);
   if (!topology) await confirmCreation(context, file);
   const proposal = await proposeUp(context, file, context.notify);
   const run = async (operation: OperationContext): Promise<string> => {
@@ -180,25 +180,24 @@ export interface TaskDefinition {
  * @throws Failure if the file is invalid, if there is no topology to wait for, or from the operation; Cancelled
  */
 export async function performTask(
-  context: CommandContext,
+  from: CommandContext,
   { action, file: path, keepData = false }: TaskDefinition,
   folder: Uri | undefined,
   operation: OperationContext,
 ): Promise<void> {
   assertWorkspaceTrusted();
   const file = await readFile(fileOfTask(path, folder));
-  const { spec, mark } = file;
   if (action === 'up') {
-    await bringUp(context, file, operation);
+    await bringUp(from, file, operation);
     return;
   }
-  const { topology, on } = await findForFile(context.sessions, spec.name, mark);
+  const { context, topology } = await locate(from, file);
   if (action === 'down') {
-    if (topology) await takeDown(contextOf(context, on), topology, mark, keepData, operation);
+    if (topology) await takeDown(context, topology, file.mark, keepData, operation);
   } else {
-    if (!topology) throw new Failure(text('There is no topology {0} yet', spec.name));
-    await waitReady(contextOf(context, on), topology, operation);
-    await tellDifferences(contextOf(context, on), topology.id, file, operation);
+    if (!topology) throw new Failure(text('There is no topology {0} yet', file.spec.name));
+    await waitReady(context, topology, operation);
+    await tellDifferences(context, topology.id, file, operation);
   }
 }
 
@@ -266,11 +265,10 @@ async function tellDifferences(
 /** The topology of a file, as its nodes report it now, and the context for its engine. @throws Failure if there is none */
 async function topologyOf(
   from: CommandContext,
-  { spec, mark }: TopologyFile,
+  file: TopologyFile,
 ): Promise<{ context: CommandContext; topology: TopologySnapshot }> {
-  const { topology, on } = await findForFile(from.sessions, spec.name, mark);
-  if (!topology) throw new Failure(text('There is no topology {0} yet', spec.name));
-  const context = contextOf(from, on);
+  const { context, topology } = await locate(from, file);
+  if (!topology) throw new Failure(text('There is no topology {0} yet', file.spec.name));
   return { context, topology: await queryTopology(context, topology.id) };
 }
 

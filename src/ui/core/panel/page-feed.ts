@@ -96,7 +96,7 @@ export class PageFeed {
     const messages: ToPage[] = [];
     if (topology) {
       const present = forPage(topology);
-      const first = this.#hydration(present, usesTls(topology) || undefined, engine, now);
+      const first = this.#hydration(present, usesTls(topology), source);
       const update = this.#sent && diff(this.#sent, present);
       if (first) messages.push(first);
       else if (update) {
@@ -140,12 +140,7 @@ export class PageFeed {
     this.#findings = findings;
   }
 
-  #hydration(
-    snapshot: PageSnapshot,
-    tls: true | undefined,
-    engine: EngineStatus,
-    now: number,
-  ): ToPage | undefined {
+  #hydration(snapshot: PageSnapshot, tls: boolean, { engine, now }: PageSource): ToPage | undefined {
     // A discovered topology changes its shape when sentinels start to monitor it; the page is then rebuilt.
     if (this.#sent?.shape === snapshot.shape) return undefined;
     const engineName = engine.kind === 'idle' ? '' : engine.name;
@@ -169,26 +164,9 @@ export class PageFeed {
  * The part of a topology that the page receives. Fields are listed one by one, so that a field added to the snapshot
  * later, which may be a secret, is not sent by accident. The spec is never sent.
  */
-export function forPage({
-  id,
-  name,
-  origin,
-  shape,
-  engine,
-  state,
-  nodes,
-  joining,
-  exercise,
-  activities,
-  revision,
-}: TopologySnapshot): PageSnapshot {
-  const all = { id, name, origin, shape, engine, state, nodes, revision };
-  return {
-    ...all,
-    ...(joining && { joining }),
-    ...(exercise && { exercise }),
-    ...(activities && { activities }),
-  };
+export function forPage(topology: TopologySnapshot): PageSnapshot {
+  const { id, name, origin, shape, engine, state, nodes, joining, exercise, activities, revision } = topology;
+  return { id, name, origin, shape, engine, state, nodes, joining, exercise, activities, revision };
 }
 
 /**
@@ -209,13 +187,7 @@ export function diff(before: PageSnapshot, after: PageSnapshot): PageUpdate | un
     deepEqual(before.activities, after.activities);
   if (nodes.length === 0 && sameOrder && sameFrame) return undefined;
   const { revision, name, shape, state, joining, exercise, activities } = after;
-  const update = { revision, name, shape, state, nodes, order };
-  return {
-    ...update,
-    ...(joining && { joining }),
-    ...(exercise && { exercise }),
-    ...(activities && { activities }),
-  };
+  return { revision, name, shape, state, nodes, order, joining, exercise, activities };
 }
 
 /** Polling reuses the object of a view that did not change, so comparing identities is enough. */

@@ -117,10 +117,6 @@ export class Panel implements vscode.Disposable {
     this.#attend();
   }
 
-  reveal(preserveFocus: boolean): void {
-    this.#panel.reveal(undefined, preserveFocus);
-  }
-
   /** Opens a view in the page, now or as soon as the page has the topology. */
   show(wanted: WantedView): void {
     this.#wanted = wanted;

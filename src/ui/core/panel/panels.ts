@@ -84,7 +84,7 @@ export class Panels implements vscode.Disposable {
   #show(topologyId: string, preserveFocus: boolean): void {
     const present = this.#open.get(topologyId);
     if (present) {
-      present.work.reveal(preserveFocus);
+      present.panel.reveal(undefined, preserveFocus);
       return;
     }
     const home = this.#homes.of(topologyId);

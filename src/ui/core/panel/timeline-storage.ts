@@ -32,19 +32,17 @@ export class TimelineStorage {
   readonly #timelines: KeptTimelines;
   readonly #store: Store;
   readonly #log: Log;
-  readonly #now: () => number;
   readonly #restored = new Set<string>();
   readonly #changed = new Set<string>();
   readonly #unsubscribe: readonly (() => void)[];
   #swept = false;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(memento: Memento, timelines: KeptTimelines, store: Store, log: Log, now = Date.now) {
+  constructor(memento: Memento, timelines: KeptTimelines, store: Store, log: Log) {
     this.#memento = memento;
     this.#timelines = timelines;
     this.#store = store;
     this.#log = log;
-    this.#now = now;
     this.#unsubscribe = [
       store.subscribe((change) => {
         if (change.kind === 'list') this.#listed();
@@ -81,7 +79,7 @@ export class TimelineStorage {
     for (const key of this.#memento.keys()) {
       const id = key.slice(PREFIX.length);
       if (!key.startsWith(PREFIX) || this.#store.get(id)) continue;
-      const isKept = ({ at, drill }: TimelineEntry) => this.#now() - at <= (drill ? DRILLS_KEPT_MS : KEPT_MS);
+      const isKept = ({ at, drill }: TimelineEntry) => Date.now() - at <= (drill ? DRILLS_KEPT_MS : KEPT_MS);
       if (!this.#read(id).some(isKept)) void this.#update(id, undefined);
     }
   }

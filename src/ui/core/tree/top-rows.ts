@@ -12,7 +12,7 @@ import type { PodSurvey } from '../../../diagnosis/kubernetes/pod-survey';
 import { totalBytes, totalKeys } from '../../../topologies/backup/backup-layout';
 import type { CommandId } from '../../command-ids';
 import { failureSentence, localize, t } from '../localize';
-import { escapeMarkdown, healthWord, markdownTable, type Row, topologyRow } from './topology-rows';
+import { escapeMarkdown, groupRow, healthWord, markdownTable, type Row, topologyRow } from './topology-rows';
 
 /** The top-level rows: the topologies or, if several engines are shown, the engines with their topologies below. */
 export function topRows(sessions: EngineSessions): readonly Row[] {
@@ -88,10 +88,7 @@ const commandRow = (command: CommandId, title: string, icon: string): Row => ({
   id: `#${command}`,
   view: {
     label: title,
-    description: undefined,
-    level: undefined,
     icon,
-    tooltip: undefined,
     context: 'message',
     spoken: title,
     open: false,
@@ -198,24 +195,9 @@ function engineLostRow(engineName: string, failure: Failure, level: Level = 'err
 /** The backups on an engine, in a group that is initially collapsed; no row if there are none. */
 function savedDataRows(sessionId: string, backups: readonly Backup[]): readonly Row[] {
   if (backups.length === 0) return [];
-  const label = t('Backups');
-  const description = String(backups.length);
-  return [
-    {
-      id: `${sessionId}#saved`,
-      view: {
-        label,
-        description,
-        level: undefined,
-        icon: 'archive',
-        tooltip: undefined,
-        context: 'kept',
-        spoken: `${label}, ${description}`,
-        open: false,
-      },
-      children: backups.map((backup) => savedRow(sessionId, backup)),
-    },
-  ];
+  const view = { label: t('Backups'), description: String(backups.length), icon: 'archive', context: 'kept' };
+  const rows = backups.map((backup) => savedRow(sessionId, backup));
+  return [groupRow(`${sessionId}#saved`, view, rows)];
 }
 
 function savedRow(sessionId: string, backup: Backup): Row {
@@ -228,7 +210,6 @@ function savedRow(sessionId: string, backup: Backup): Row {
     view: {
       label: backup.name,
       description,
-      level: undefined,
       icon: 'database',
       tooltip: () =>
         markdownTable(backup.name, [

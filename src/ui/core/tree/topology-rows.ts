@@ -74,11 +74,11 @@ export function markdownTable(
 /** How a row looks, as plain data so that two states can be compared. */
 interface RowView {
   readonly label: string;
-  readonly description: string | undefined;
+  readonly description?: string;
   /** Undefined for groups, which have no health of their own. */
-  readonly level: Level | undefined;
+  readonly level?: Level;
   /** Markdown; text from servers and engines is escaped. It is worked out when the mouse rests on the row. */
-  readonly tooltip: (() => string) | undefined;
+  readonly tooltip?: () => string;
   /** The row's type and possible actions, as words that the manifest's when clauses match. */
   readonly context: string;
   /** The label for screen readers. */
@@ -170,7 +170,6 @@ function joiningRow(node: JoiningNode, topology: TopologySnapshot): Row {
       label: nameWithin(node, topology),
       description,
       level,
-      tooltip: undefined,
       context: abandoned ? 'joining abandoned leavable' : 'joining',
       spoken: [node.name, healthWord(level), description, topology.name].join(', '),
       open: true,
@@ -291,22 +290,17 @@ function agreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapsho
     : t('agreeing: {0}, not queried: {1}', agreeing, unasked);
 }
 
+/** A row that only holds others, and is initially collapsed. */
+export const groupRow = (
+  id: string,
+  view: Pick<RowView, 'label' | 'description' | 'context' | 'icon'>,
+  children: readonly Row[],
+): Row => ({ id, view: { ...view, spoken: `${view.label}, ${view.description}`, open: false }, children });
+
 function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): Row {
-  const label = t('sentinels');
-  const description = agreement(sentinels, topology);
-  return {
-    id: `${topology.id}#sentinels`,
-    view: {
-      label,
-      description,
-      level: undefined,
-      tooltip: undefined,
-      context: 'sentinels',
-      spoken: `${label}, ${description}`,
-      open: false,
-    },
-    children: sentinels.map((node) => nodeRow('sentinel', node, topology)),
-  };
+  const view = { label: t('sentinels'), description: agreement(sentinels, topology), context: 'sentinels' };
+  const rows = sentinels.map((node) => nodeRow('sentinel', node, topology));
+  return groupRow(`${topology.id}#sentinels`, view, rows);
 }
 
 /** None of its nodes was asked, so one of them may well be a master that responds. */
@@ -325,9 +319,7 @@ function shardRow(shard: Shard, topology: TopologySnapshot): Row {
     id: `${topology.id}#${shard.key}`,
     view: {
       label,
-      description: undefined,
       level: stopped ? 'off' : 'error',
-      tooltip: undefined,
       context: 'masterless',
       spoken: label,
       open: true,

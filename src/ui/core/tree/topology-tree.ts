@@ -190,19 +190,10 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   }
 
   #setTop(top: readonly Row[]): void {
-    const rows = new Map<string, Row>();
-    const parentOf = new Map<string, string>();
-    const add = (row: Row) => {
-      rows.set(row.id, row);
-      for (const child of row.children) {
-        parentOf.set(child.id, row.id);
-        add(child);
-      }
-    };
-    for (const row of top) add(row);
+    const rows = top.flatMap(flatten);
     this.#top = top;
-    this.#rows = rows;
-    this.#parentOf = parentOf;
+    this.#rows = new Map(rows.map((row) => [row.id, row]));
+    this.#parentOf = new Map(rows.flatMap(({ id, children }) => children.map((child) => [child.id, id])));
   }
 }
 

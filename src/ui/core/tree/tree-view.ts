@@ -84,13 +84,10 @@ export class TopologyView implements Disposable {
 
   /** Progress is shown in the view. Errors need no message here: the engine's row or the welcome text explains them. */
   #connect(monitor: EngineMonitor): void {
-    const connected = monitor.connect().then(
-      () => undefined,
-      (error: unknown) => {
-        if (error instanceof Failure) this.log.warn(error.message);
-        else this.log.error(`connecting: ${errorMessage(error)}`);
-      },
-    );
+    const connected = monitor.connect().catch((error: unknown) => {
+      if (error instanceof Failure) this.log.warn(error.message);
+      else this.log.error(`connecting: ${errorMessage(error)}`);
+    });
     void window.withProgress({ location: { viewId: VIEW_ID } }, () => connected);
   }
 

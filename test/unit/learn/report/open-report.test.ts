@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Uri } from 'vscode';
 import { offerToOpen } from '../../../../src/ui/learn/open-report';
 import { env, notices } from '../../../fixtures/offline/fake-vscode';
@@ -13,7 +13,9 @@ function pressOpen(user: string, platform: NodeJS.Platform) {
   notices.length = 0;
   env.openExternal.mockClear();
   const file = Uri.file('/home/report.html').with({ scheme: 'vscode-remote', authority: 'wsl+Ubuntu' });
-  const done = offerToOpen(folder, file, '<h1>报告</h1>', platform);
+  const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
+  onTestFinished(() => spy.mockRestore());
+  const done = offerToOpen(folder, file, '<h1>报告</h1>');
   notices[0]?.press('Open');
   return { done, page: Uri.joinPath(Uri.file(folder), 'report.html') };
 }

@@ -10,7 +10,7 @@ import { currentFinding, type Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { groupBy } from '../../core/model/util/group-by';
+import { distinctBy, groupBy } from '../../core/model/util/group-by';
 import { proposeApply } from '../../topologies/apply/apply';
 import { runOperation } from '../../topologies/run-operation';
 import { problemsIn, type Recheck, recheck } from '../findings/repairs/remaining';
@@ -465,8 +465,7 @@ function resultOf(applied: readonly FindingPlan[], check: Recheck, remarks: read
   return { ...result, summary };
 }
 
-const distinct = (texts: readonly Text[]): Text[] =>
-  groupBy(texts, (one) => JSON.stringify(one)).map(([one]) => one);
+const distinct = (texts: readonly Text[]): Text[] => distinctBy(texts, (one) => JSON.stringify(one));
 
 function doneText({ repair, steps }: RepairPlan): Text {
   const namesOf = (some: RepairPlan['steps']) => some.map(({ node }) => node.name);

@@ -38,10 +38,10 @@ export const hasFailover = ({ shape, isEndpoint }: ConnectionInfo): boolean =>
   isEndpoint || shape !== 'replication';
 
 /** For a client that no option makes leave an old connection to an endpoint: the code that does, as a comment. */
-export function handlerComment({ isEndpoint }: ConnectionInfo, handler: string, marker = '//'): string[] {
+export function handlerComment({ isEndpoint }: ConnectionInfo, handler: string): string[] {
   if (!isEndpoint) return [];
   return [
     'After a failover, connections can stay with the old master. Where you catch the errors of commands, add:',
     ...handler.split('\n'),
-  ].map((line) => `${marker} ${line}`);
+  ].map((line) => `// ${line}`);
 }

@@ -42,7 +42,7 @@ const options = (info: ConnectionInfo): (string | undefined)[] => [
   ...failoverLines(REDIS_PY, info, '#'),
 ];
 
-const importsOs = ({ password, tls }: ConnectionInfo) => password || tls;
+const importOs = ({ password, tls }: ConnectionInfo): string[] => (password || tls ? ['import os', ''] : []);
 
 /**
  * Code for redis-py (https://github.com/redis/redis-py). Address translation in a cluster needs version 5
@@ -57,8 +57,7 @@ export function redisPyCode(info: ConnectionInfo): string {
     case 'replication': {
       const [master = { host: '127.0.0.1', port: 6379 }] = info.nodes;
       return joined(
-        importsOs(info) && 'import os',
-        importsOs(info) && '',
+        ...importOs(info),
         'import redis',
         '',
         'client = redis.Redis(',
@@ -85,8 +84,7 @@ function remap(info: ConnectionInfo): string[] {
 function cluster(info: ConnectionInfo): string {
   const mapped = info.natMap.length > 0;
   return joined(
-    importsOs(info) && 'import os',
-    importsOs(info) && '',
+    ...importOs(info),
     'from redis.cluster import ClusterNode, RedisCluster',
     '',
     ...(mapped ? remap(info) : []),
@@ -110,8 +108,7 @@ function sentinel(info: ConnectionInfo): string {
   const mapped = info.natMap.length > 0;
   const kind = mapped ? 'MappedSentinel' : 'Sentinel';
   return joined(
-    importsOs(info) && 'import os',
-    importsOs(info) && '',
+    ...importOs(info),
     'from redis.sentinel import Sentinel',
     '',
     ...(mapped

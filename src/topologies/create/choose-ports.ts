@@ -112,16 +112,14 @@ const RELEASED_WITHIN_MS = 5000;
  * Removes containers whose ports are about to be used again, and waits until those are free. An engine in a virtual
  * machine closes a port some time after its container has gone. A port that stays in use is no failure here: whoever
  * needs it next reports it, or takes another.
- * @param isNeededAgain whether a port is worth the wait
  * @throws Failure, Cancelled
  */
 export async function releasePorts(
   engine: Engine,
   remove: () => Promise<unknown>,
   signal: AbortSignal,
-  isNeededAgain: (port: number) => boolean = () => true,
 ): Promise<void> {
-  const before = engine.local ? [...(await takenPorts(engine, signal))].filter(isNeededAgain) : [];
+  const before = engine.local ? [...(await takenPorts(engine, signal))] : [];
   await remove();
   if (before.length === 0) return;
   const kept = await takenPorts(engine, signal);

@@ -6,7 +6,7 @@ import { Failure } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { answeredIn, configSignature } from '../../core/model/parse/cluster-nodes';
-import type { SlotRange } from '../../core/model/slot-ranges';
+import { eachSlot } from '../../core/model/slot-ranges';
 import type { ClusterView } from '../../core/model/snapshot';
 import type { ClusterSpec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
@@ -194,10 +194,8 @@ export async function formWithClusterMeet(
   const masters = nodes.filter((m) => m.role === 'master');
   await Promise.all(
     masters.map(async (m, i) => {
-      await m.connection.run(
-        ['CLUSTER', 'ADDSLOTS', ...all(slots[m.shard ?? i] ?? [0, -1])],
-        timeLimits.slowReply,
-      );
+      const own = Array.from(eachSlot([slots[m.shard ?? i] ?? [0, -1]]), String);
+      await m.connection.run(['CLUSTER', 'ADDSLOTS', ...own], timeLimits.slowReply);
       // Distinct from the start, so that masters need not resolve a collision.
       await m.connection.run(['CLUSTER', 'SET-CONFIG-EPOCH', String(i + 1)]);
     }),
@@ -212,9 +210,6 @@ export async function formWithClusterMeet(
       }),
   );
 }
-
-const all = ([first, last]: SlotRange) =>
-  Array.from({ length: last - first + 1 }, (_, i) => String(first + i));
 
 async function startEmpty(engine: Engine, node: NodeHandle, signal: AbortSignal): Promise<void> {
   await stopContainer(engine, node.containerId, { timeoutSeconds: 5 }, signal);
@@ -232,15 +227,13 @@ async function meet(nodes: readonly NodeHandle[], signal: AbortSignal): Promise<
     text('waiting for the nodes to discover each other'),
     async () => {
       const views = await Promise.all(nodes.map(readClusterView));
-      const lonely = nodes.filter((_, i) => known(views[i]?.peers ?? []) < nodes.length);
+      const known = views.map(({ peers }) => peers.filter((p) => !p.flags.includes('handshake')).length);
+      const lonely = nodes.filter((_, i) => (known[i] ?? 0) < nodes.length);
       return lonely.length === 0 ? true : new NotYet(`${namesOf(lonely)} do not know all other nodes yet`);
     },
     { signal, timeoutMs: MEET_MS, everyMs: 50 },
   );
 }
-
-const known = (peers: readonly { readonly flags: readonly string[] }[]) =>
-  peers.filter((p) => !p.flags.includes('handshake')).length;
 
 /** How many neighbor addresses Linux caches for all containers together by default (gc_thresh3 in arp(7)). */
 const REMEMBERED = 1024;

@@ -2,7 +2,6 @@ import { USERS_FILE, usersFile } from '../../core/model/config/acl';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import type { Secrets } from '../../core/model/secrets';
-import type { SlotRange } from '../../core/model/slot-ranges';
 import type { IntendedRole } from '../../core/model/snapshot';
 import { nodeCount, type Spec } from '../../core/model/spec';
 import { allotSlots, nodesConf, type PlannedClusterNode } from './cluster-config';
@@ -17,10 +16,6 @@ interface PlannedFile {
 
 export interface PlannedNode extends AddressedNode {
   readonly volume: string;
-  /** The slots it serves once the topology is created; only for masters of a cluster. */
-  readonly slots: SlotRange | undefined;
-  /** Cluster node id (40 hex digits) that it starts with. */
-  readonly clusterId: string | undefined;
   readonly files: readonly PlannedFile[];
   readonly command: readonly string[];
 }
@@ -113,8 +108,7 @@ export function planTopology(input: PlanInput): Plan {
       name: 'nodes.conf',
       content: nodesConf(clusterNodes, member, input.server, spec.tls === true),
     };
-    const slots = place.role === 'master' ? member.slots : undefined;
-    return { ...node, slots, clusterId: member.id, files: [...node.files, conf] };
+    return { ...node, files: [...node.files, conf] };
   });
   return { id, spec, network: spec.name, nodes };
 }
@@ -144,8 +138,6 @@ export function planNode(
     ...node,
     // The id makes the name unique. An existing volume of the same name would be used with the data in it.
     volume: `${node.container}-${id.slice(0, 8)}`,
-    slots: undefined,
-    clusterId: undefined,
     files: [
       { name: file, content },
       ...(secrets.users ? [{ name: USERS_FILE, content: usersFile(secrets.users) }] : []),

@@ -12,7 +12,7 @@ import { NEWEST_REDIS } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
 import { wasConnected } from '../../core/monitor/listing/completion-marks';
 import type { NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
@@ -146,13 +146,8 @@ async function readLeftNodes(
 function assertFinished({ id, name, state, spec }: TopologySnapshot, left: readonly LeftNode[]): void {
   const shows = ({ isMarked, configuration }: LeftNode) =>
     isMarked || (!spec?.seeded && wasConnected(configuration));
-  if (state !== 'complete' && !left.some(shows)) {
-    throw new Failure(text('{0} cannot be rebuilt: its creation was never finished', name), {
-      next: text('Remove it, which deletes its data, and create it again.'),
-      remedies: ['removeTopology'],
-      about: id,
-    });
-  }
+  if (state !== 'complete' && !left.some(shows))
+    throw beyondRepair(id, text('{0} cannot be rebuilt: its creation was never finished', name));
   const bare = left.find(({ configuration, port }) => configuration === '' || port === undefined);
   if (!bare) return;
   throw new Failure(text('{0} cannot be rebuilt: its volume has no configuration file', bare.node), {
@@ -198,3 +193,11 @@ async function coverAddresses(
     monitor.log.warn(failureSentence(error));
   }
 }
+
+/** For a topology that can be neither finished nor rebuilt. */
+export const beyondRepair = (topologyId: string, what: Text): Failure =>
+  new Failure(what, {
+    next: text('Remove it, which deletes its data, and create it again.'),
+    remedies: ['removeTopology'],
+    about: topologyId,
+  });

@@ -38,7 +38,7 @@ import {
 } from '../nodes/node-handle';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { inheritBesideKeys } from '../slots/carry-beside-keys';
-import { moveSlots } from '../slots/move-slots';
+import { type MoveOptions, moveSlots } from '../slots/move-slots';
 import { copyCaKey } from '../tls/topology-certificates';
 import { checkTopology } from '../verify/verify-topology';
 import { forgetInCluster, forgetInSentinels } from './forget-nodes';
@@ -47,11 +47,6 @@ import { setQuorum } from './join-nodes';
 import { keepingRoles } from './keep-roles';
 import { lastCopyLoss } from './last-copy';
 import { planRemoval, type RemovalPlan, type RemovalWay } from './plan-removal';
-
-interface RemoveOptions {
-  /** Limit for moving the node's slots; see moveSlots. */
-  readonly budgetMs?: number;
-}
 
 /**
  * Removes a node from a topology, with its container and volume. First its role is reassigned: a master fails over, or
@@ -68,7 +63,7 @@ export async function removeNode(
   nodeId: string,
   way: RemovalWay,
   operation: OperationContext,
-  options: RemoveOptions = {},
+  options: MoveOptions = {},
 ): Promise<Text[]> {
   let { topology, plan } = await planned(monitor, topologyId, nodeId, way);
   refuseLastCopy(plan, operation);
@@ -190,7 +185,7 @@ async function empty(
   topology: TopologySnapshot,
   plan: RemovalPlan,
   operation: OperationContext,
-  options: RemoveOptions,
+  options: MoveOptions,
 ): Promise<readonly Text[]> {
   let remarks: readonly Text[] = [];
   if (plan.moves.length > 0) {

@@ -23,7 +23,7 @@ import { safeMethod } from './safe-method';
 /** Default limit for how long one call may block a source, in ms. */
 export const DEFAULT_BUDGET_MS = 20;
 
-interface MoveOptions {
+export interface MoveOptions {
   /** Default: atomic if all nodes involved support it. Atomic migration is avoided where it can drop keys. */
   readonly method?: MoveMethod;
   /** The longest that a call that moves keys may block a source, in ms. */

@@ -23,6 +23,7 @@ import { nodeHandles } from '../nodes/node-handle';
 import { refreshTimeSeries } from '../nodes/refresh-time-series';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { beyondRepair } from '../rebuild/rebuild-topology';
 import { removeUnusedNetwork } from '../rebuild/unused-remains';
 import { confirmStarted } from '../verify/node-states';
 import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-topology';
@@ -98,13 +99,9 @@ export async function createOrStart(
 
 /** Loading the data again could overwrite what programs have written since. */
 const withoutItsData = ({ id, name }: TopologySnapshot): Failure =>
-  new Failure(
+  beyondRepair(
+    id,
     text('{0} cannot be finished: its creation was interrupted before all its data was loaded', name),
-    {
-      next: text('Remove it, which deletes its data, and create it again.'),
-      remedies: ['removeTopology'],
-      about: id,
-    },
   );
 
 function notToBringUp({ id, name }: TopologySnapshot, state: Exclude<TopologyState, 'complete'>): Failure {
@@ -122,11 +119,7 @@ function notToBringUp({ id, name }: TopologySnapshot, state: Exclude<TopologySta
         about: id,
       });
     case 'partial':
-      return new Failure(text('{0} exists, but some of its containers are missing', name), {
-        next: text('Remove it, which deletes its data, and create it again.'),
-        remedies: ['removeTopology'],
-        about: id,
-      });
+      return beyondRepair(id, text('{0} exists, but some of its containers are missing', name));
   }
 }
 
@@ -145,18 +138,14 @@ export async function finishCreation(
   const spec = existing(before.spec);
   if (spec.seeded && before.state !== 'complete') throw withoutItsData(before);
   if (before.nodes.length < nodeCount(spec)) {
-    throw new Failure(
+    throw beyondRepair(
+      topologyId,
       text(
         '{0} cannot be finished: only {1} of its {2} containers were created',
         before.name,
         before.nodes.length,
         nodeCount(spec),
       ),
-      {
-        next: text('Remove it, which deletes its data, and create it again.'),
-        remedies: ['removeTopology'],
-        about: topologyId,
-      },
     );
   }
   await startNodes(

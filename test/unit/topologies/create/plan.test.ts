@@ -79,7 +79,7 @@ describe('planTopology', () => {
     const confs = nodes.map((n) => n.files.find((f) => f.name === 'nodes.conf')?.content ?? '');
     for (const [i, conf] of confs.entries()) {
       const { myId, peers } = parseClusterNodes(conf);
-      expect(myId).toBe(nodes[i]?.clusterId);
+      expect(peers.find((p) => p.id === myId)?.port).toBe(nodes[i]?.port);
       expect(peers.length).toBe(12);
       const owners = peers.filter((p) => p.slots.length > 0);
       expect(owners.reduce((sum, p) => sum + p.slots.reduce((s, [a, b]) => s + b - a + 1, 0), 0)).toBe(16384);

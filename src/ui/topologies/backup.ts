@@ -30,6 +30,7 @@ import { joinNames, localize, t } from '../core/localize';
 import { selectedFirst, selectedRow } from '../core/tree/selection';
 import { backupIdsOf } from '../core/tree/top-rows';
 import { queryLoaded } from './loaded';
+import { forbid } from './wizard/prompt';
 
 /** Saves a topology's current data under a name. */
 export const saveDataCommand: Command = async (from, args) => {
@@ -44,10 +45,7 @@ export const saveDataCommand: Command = async (from, args) => {
       'Enter a name for the backup. It stays on the engine until you delete it, even if the topology is removed. Writes pause briefly while the backup starts.',
     ),
     value: suggestedBackupName(topology.name, backups),
-    validateInput: (typed) => {
-      const problem = backupNameProblem(typed, taken);
-      return problem && localize(problem);
-    },
+    validateInput: (typed) => forbid(backupNameProblem(typed, taken)),
   });
   const title = t('Backing up the data of {0}', topology.name);
   const what = await withNotificationProgress(log, title, true, (operation) =>
@@ -93,10 +91,7 @@ async function intoNew(context: CommandContext, backup: Backup): Promise<void> {
     title: t('New topology from the backup "{0}"', backup.name),
     prompt: t('Enter a name for the topology. Its containers, network and volumes are named after it.'),
     value: taken.includes(backup.topology.name) ? `${backup.topology.name}-restored` : backup.topology.name,
-    validateInput: (typed) => {
-      const problem = nameProblem(typed.trim(), taken);
-      return problem && localize(problem);
-    },
+    validateInput: (typed) => forbid(nameProblem(typed.trim(), taken)),
   });
   const { run } = await proposeRestoreAsNew(context, name.trim(), backup);
   const { id, what } = await runWithProgress(context, t('Creating {0}', name.trim()), run);

@@ -16,6 +16,7 @@ import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { failureSentence, localize, t } from '../core/localize';
+import { forbid } from './wizard/prompt';
 
 const WHICH = text('Select a topology for sample traffic');
 
@@ -68,10 +69,7 @@ async function chooseRate(canRemove: boolean): Promise<number | 'remove'> {
   if (rate !== undefined) return rate;
   const typed = await inputBox({
     prompt: t('Commands per second'),
-    validateInput(value) {
-      const problem = rateProblem(Number(value));
-      return problem && localize(problem);
-    },
+    validateInput: (value) => forbid(rateProblem(Number(value))),
   });
   return Number(typed);
 }

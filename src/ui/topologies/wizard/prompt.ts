@@ -219,9 +219,7 @@ interface Entry {
   /** Closes the input, as Escape would. */
   readonly until?: AbortSignal;
   /** A message of severity Error blocks the value; others only inform. */
-  readonly validate: (
-    value: string,
-  ) => Promise<vscode.InputBoxValidationMessage | undefined> | vscode.InputBoxValidationMessage | undefined;
+  readonly validate: (value: string) => Promise<Remark> | Remark;
 }
 
 type Remark = vscode.InputBoxValidationMessage | undefined;

@@ -1,6 +1,7 @@
 /** What a service mounts: `volumes`, `tmpfs`, `configs`, `secrets` and `volumes_from`. */
 
 import { distinctBy } from '../../core/model/util/group-by';
+import { containerPath } from '../../core/startup/container';
 import { spanOf, withoutEmptyMarks } from '../../core/startup/traced';
 import { hasGap } from './interpolate';
 import { type Budget, MAX_DEPTH, tooDeep, VALUE_SIZE } from './limits';
@@ -41,13 +42,8 @@ export function mountsOf(service: Value, projectContext: ProjectContext): Servic
   return lastByTarget(mounts.map((mount) => ({ ...mount, target: cleanPath(mount.target) })));
 }
 
-function cleanPath(path: string): string {
-  const parts: string[] = [];
-  for (const part of path.split('/'))
-    if (part === '..') parts.pop();
-    else if (part !== '' && part !== '.') parts.push(part);
-  return `${path.startsWith('/') ? '/' : ''}${parts.join('/')}`;
-}
+/** A relative path stays relative. */
+const cleanPath = (path: string): string => containerPath('/', path).slice(path.startsWith('/') ? 0 : 1);
 
 const tmpfsMount = (value: Value): ServiceMount => ({
   kind: 'fresh',

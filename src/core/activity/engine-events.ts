@@ -1,16 +1,8 @@
+import type { EngineEvent } from '../docker/events';
 import type { NodeSnapshot } from '../model/snapshot';
 import type { EventId } from '../stored/event-texts';
 import { eventWords } from '../stored/event-texts';
 import type { EngineAction, FailoverPart, TimelineEvent } from './timeline-event';
-
-/** A container event from the engine. */
-interface EngineHappening {
-  /** The engine's name for it: `start`, `die`, `pause`, `network disconnect` … */
-  readonly action: string;
-  readonly exitCode?: number;
-  /** ms since 1970. */
-  readonly at: number;
-}
 
 /** The subject (`about`) of events about a node's container. */
 export const aboutContainer = (nodeId: string) => `container ${nodeId}`;
@@ -68,7 +60,7 @@ const MEANINGS: Readonly<Record<string, Meaning>> = {
  * @param before the state in the last event about the same container
  */
 export function engineTimelineEvent(
-  { action, exitCode = 0, at }: EngineHappening,
+  { action, exitCode = 0, at }: Pick<EngineEvent, 'action' | 'exitCode' | 'at'>,
   node: Pick<NodeSnapshot, 'id' | 'name' | 'shard'>,
   before: string | undefined,
 ): TimelineEvent | undefined {

@@ -374,7 +374,7 @@ export const runIdOf = ({ answer }: NodeSnapshot): string | undefined =>
   'server' in answer ? answer.server.runId : undefined;
 
 /** Whether the node refuses us for lack of the right password. */
-export const isLocked = ({ answer }: NodeSnapshot): boolean =>
+export const isLocked = ({ answer }: Pick<NodeSnapshot, 'answer'>): boolean =>
   answer.kind === 'unreachable' && answer.reason === 'auth';
 
 /** Where a node looks for the other nodes of its topology. */

@@ -9,6 +9,7 @@ import { parseInfo, serverFacts } from '../../core/model/parse/info';
 import type { Login } from '../../core/model/secrets';
 import type { Answer } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
+import { isLocked } from '../../core/model/topology';
 import { decodeText } from '../../core/model/util/decode-text';
 import { following } from '../../core/monitor/polling';
 import { NodeConnection } from '../../core/redis/connection';
@@ -22,9 +23,6 @@ import type { AddressAccess, AddressEntry } from './address-entry';
 
 /** A balancer that picks one of three servers at random goes unnoticed in one of 81 cases. */
 const BALANCER_PROBES = 4;
-
-export const isLocked = (answer: Answer): boolean =>
-  answer.kind === 'unreachable' && answer.reason === 'auth';
 
 /** An address that the user named or that a server announced, and the connection to it. */
 export class AddressRoute {
@@ -100,7 +98,7 @@ export class AddressRoute {
         ...this.announced,
         ...this.aliases,
       ],
-      locked: isLocked(answer),
+      locked: isLocked({ answer }),
       before: this.lastAnswer && topologyId,
       together: topologyId,
     };
@@ -144,7 +142,7 @@ export class AddressRoute {
     const query = (connection: NodeConnection): Promise<Answer> =>
       queryNode(connection, { kind: 'unknown' }, now, timeLimits.reply);
     const first = following(await query(this.connection), this.answer);
-    if (!isLocked(first)) return first;
+    if (!isLocked({ answer: first })) return first;
     for (const target of [...this.#logins, undefined].map((login) => this.#targetWith(login))) {
       if (target.key === this.target.key) continue;
       const connection = new NodeConnection(target);

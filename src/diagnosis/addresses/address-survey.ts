@@ -5,6 +5,7 @@ import type { PeerReport } from '../../core/model/answers/peer-reports';
 import { hostPort } from '../../core/model/connection-info';
 import { errorMessage } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
+import { isLocked } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/cache';
 import { hearSentinels } from '../../core/redis/hear-sentinels';
 import { hostToDial } from '../discovery/grouping/address-resolver';
@@ -12,7 +13,7 @@ import { addressedTopology, addressesOf } from '../discovery/grouping/addressed-
 import { type Group, groupServers } from '../discovery/grouping/group-servers';
 import type { AddressRecord } from '../discovery/grouping/sighting';
 import type { AddressAccess } from './address-entry';
-import { AddressRoute, isLocked } from './address-route';
+import { AddressRoute } from './address-route';
 import type { Survey, SurveyOptions } from './survey';
 import { greetingOf } from './survey';
 
@@ -90,7 +91,7 @@ export class AddressSurvey implements Survey {
     const now = this.#options.now();
     let next = this.routes.filter(
       ({ lastAnswer, answer, askedAt }) =>
-        (lastAnswer && !isLocked(answer)) || answer.kind === 'pending' || now - askedAt > RETRY_MS,
+        (lastAnswer && !isLocked({ answer })) || answer.kind === 'pending' || now - askedAt > RETRY_MS,
     );
     while (next.length > 0 && !this.#isDisposed) {
       await Promise.all(next.map((route) => this.#ask(route)));

@@ -1,5 +1,5 @@
 import { networkInterfaces } from 'node:os';
-import { type ContainerRow, isDouble, nameBefore } from '../../core/docker/containers/container-row';
+import { type ContainerRow, isDouble, isRowUp, nameBefore } from '../../core/docker/containers/container-row';
 import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';
 import { isLocalhost } from '../../core/model/addresses/addresses';
@@ -347,7 +347,7 @@ export function inNetworkOf(row: ContainerRow, holder: ContainerRow | undefined)
   if (!holder) return row;
   const { name, id, ip, networkName, networkId, gateways = [], publishedOn } = holder.facts;
   const { addresses, networks, hostNetwork } = holder;
-  const isUp = row.facts.state === 'running' || row.facts.state === 'paused';
+  const isUp = isRowUp(row);
   const sharedNetwork = hostNetwork ? undefined : { holder: name, ip };
   return {
     ...row,

@@ -3,12 +3,12 @@ import { errorMessage } from '../../core/model/failure';
 import { shortStatus } from '../../core/model/observed/pod-facts';
 import type { Login } from '../../core/model/secrets';
 import type { Answer, NotAskedReason } from '../../core/model/snapshot';
+import { isLocked } from '../../core/model/topology';
 import { following } from '../../core/monitor/polling';
 import { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';
 import { queryNode } from '../../core/redis/queries/query-node';
 import { timeLimits } from '../../core/time-limits';
-import { isLocked } from '../addresses/address-route';
 import type { Route } from '../addresses/survey';
 import type { LiveAnswer } from '../discovery/grouping/sighting';
 import type { Candidate } from './candidates';
@@ -128,7 +128,7 @@ export class PodRoute implements Route, AskedPod {
       if (answer.kind === 'unreachable' && answer.reason === 'trust')
         return notAsked('untrusted', answer.cause);
     }
-    if (answer.kind !== 'unreachable' || !isLocked(answer)) return answer;
+    if (answer.kind !== 'unreachable' || !isLocked({ answer })) return answer;
     const read = await this.readSecrets?.(passwordSecrets(object, container));
     const logins = [
       ...(this.#given ? [this.#given] : []),
@@ -140,7 +140,7 @@ export class PodRoute implements Route, AskedPod {
       logins.map((login) => ({ tls, login })),
       now,
     );
-    if (answer.kind !== 'unreachable' || !isLocked(answer)) return answer;
+    if (answer.kind !== 'unreachable' || !isLocked({ answer })) return answer;
     const { startedAt = Number.POSITIVE_INFINITY } = this.candidate.pod;
     const changedSecret = [...(read?.changedAt ?? [])].find(([, at]) => at > startedAt)?.[0];
     return { kind: 'notAsked', reason: 'noLogin', cause: read?.problem ?? answer.cause, changedSecret };
@@ -153,7 +153,7 @@ export class PodRoute implements Route, AskedPod {
       const target = this.#targetBy(way);
       const connection = new NodeConnection(target);
       answer = await this.#query(connection, now);
-      const isBetter = 'server' in answer || (!way.login && isLocked(answer));
+      const isBetter = 'server' in answer || (!way.login && isLocked({ answer }));
       (isBetter && !this.#isClosed ? this.connection : connection).close();
       if (!isBetter) continue;
       this.#way = way;

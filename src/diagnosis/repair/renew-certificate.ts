@@ -7,6 +7,7 @@ import { text } from '../../core/model/text';
 import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
 import { openClient } from '../../core/redis/open-client';
 import { READ_CERTIFICATES } from '../../topologies/create/tls';
+import { targetOf } from '../../topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { restartNodes } from '../../topologies/start-stop/lifecycle';
 import { issueCertificate } from '../../topologies/tls/topology-certificates';
@@ -45,8 +46,7 @@ async function waitUntilServed(
 ): Promise<void> {
   const wanted = new X509Certificate(certificate).fingerprint256;
   const look = async (): Promise<true | NotYet> => {
-    const target = monitor.targetTo(id);
-    if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+    const target = targetOf(monitor, { id, name });
     const client = await openClient(target, SERVED_MS).catch(
       (error: unknown) => new NotYet(errorMessage(error)),
     );

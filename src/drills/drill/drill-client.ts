@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure, isAggregate } from '../../core/model/failure';
+import { errorMessage, isAggregate } from '../../core/model/failure';
 import { monitoredName } from '../../core/model/health/node-health';
 import type { Log } from '../../core/model/log';
 import type { Fault, Outage, WriteCounts, WriteError } from '../../core/model/observed/drill-report';
@@ -8,7 +8,6 @@ import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
 import { dataNodes, nodeAt, observedRole, sentinelNodes } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
@@ -17,6 +16,7 @@ import { ConnectionLost, NoReply, type Reply, ServerError } from '../../core/red
 import { isUntrusted } from '../../core/redis/tls';
 import { startTimeout, timeLimits } from '../../core/time-limits';
 import { shardFor } from '../../topologies/failover/plan-failover';
+import { targetOf } from '../../topologies/nodes/node-handle';
 import { FAULT_KINDS } from '../faults/faults';
 import { countMoments } from './drill-result';
 
@@ -254,8 +254,7 @@ export class ClientConnections {
   to(id: string, name: string): NodeConnection {
     const present = this.#connections.get(id);
     if (present) return present;
-    const target = this.#monitor.targetTo(id);
-    if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+    const target = targetOf(this.#monitor, { id, name });
     const made = new NodeConnection(this.#throughContainers ? target : overNetwork(target));
     this.#connections.set(id, made);
     return made;

@@ -13,6 +13,7 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { observedRole, ownSlots, sentinelsMaster, topologyStructure } from '../../core/model/topology';
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { shardFor, successorIn } from '../../topologies/failover/plan-failover';
+import { detectionMs } from '../../topologies/start-stop/succession';
 import { USUAL_FAULT_MS } from '../faults/fault-duration';
 import { disconnects, FAULT_KINDS, faultWords } from '../faults/faults';
 import { neighborsOf } from '../faults/requirements';
@@ -230,23 +231,14 @@ export function rescueOf(
     };
   const why = whyNobody(snapshot, node);
   if (why) return { kind: 'none', expect: text('No replica takes over: {0}.', why) };
-  const silenceMs = nodeTimeoutMs ?? silenceBeforeFailover(snapshot);
+  const usualMs = USUAL_SILENCE_MS[snapshot.shape === 'cluster' ? 'cluster' : 'sentinel'];
+  const silenceMs = nodeTimeoutMs ?? detectionMs(snapshot) ?? usualMs;
   const expect = text(
     'Once {0} has not responded for {1}, a replica should take over within a few seconds.',
     node.name,
     formatDuration(silenceMs),
   );
   return { kind: 'failover', expect, silenceMs };
-}
-
-/** How long a master must be silent before the other nodes consider it down, ms. */
-function silenceBeforeFailover(snapshot: TopologySnapshot): number {
-  const { shape, spec } = snapshot;
-  if (shape === 'cluster') {
-    return spec?.shape === 'cluster' ? spec.nodeTimeoutMs : USUAL_SILENCE_MS.cluster;
-  }
-  const told = sentinelViews(snapshot).map(({ view }) => view.downAfterMs);
-  return told.length > 0 ? Math.max(...told) : USUAL_SILENCE_MS.sentinel;
 }
 
 function whyNobody(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {

@@ -8,6 +8,7 @@ import {
   shareHistory,
   wasLinkedLater,
 } from '../../core/model/copies/compare-replies';
+import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
 import { fullSyncOf } from '../../core/model/health/full-sync';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
@@ -165,6 +166,13 @@ export function planForShard(snapshot: TopologySnapshot, shard: Shard, nodeId?: 
 /** Whether slots are being migrated from or to this master. */
 export const hasOpenSlots = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && (answer.cluster?.open.length ?? 0) > 0;
+
+/** @throws Failure if slots are being migrated from or to this master */
+export function assertNoOpenSlots(master: NodeSnapshot, topology: TopologySnapshot): void {
+  if (!hasOpenSlots(master)) return;
+  const what = text('{0} has partly migrated slots: finish or undo the migration first', master.name);
+  throw new Failure(what, { remedies: ['finishMigration'], about: topology.id });
+}
 
 const needPassword = (locked: readonly NodeSnapshot[]): Text =>
   text('{0} cannot be queried without a password: use {1}', namesOf(locked), userAction('enterPassword'));

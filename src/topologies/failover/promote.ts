@@ -27,9 +27,9 @@ import {
 import { keepOverwritten } from './keep-overwritten';
 import { failingOver, promotions, shardFor } from './plan-failover';
 import { leftLoading, rejoinAsReplicas } from './rejoin-as-replica';
-import { prepareSavingRoles, type SaveRoles } from './save-roles';
+import { prepareSavingRoles } from './save-roles';
 import { prepareSentinels, proveSentinelsReport, readDeployment } from './sentinel-failover';
-import { makeMaster, proveRoles, redirect, StepLog } from './switch-roles';
+import { type FailoverContext, makeMaster, proveRoles, redirect, StepLog } from './switch-roles';
 import { untilElectable } from './until-electable';
 
 /** An election takes two rounds of messages, and votes may be delayed. In ms. */
@@ -240,12 +240,8 @@ function planned(topology: TopologySnapshot, nodeId: string, method: PromoteMeth
 const answering = (topology: TopologySnapshot) =>
   topology.nodes.filter((n) => n.answer.kind === 'data').map(nodeRef);
 
-interface Promoting {
-  readonly to: FailoverNode;
-  readonly others: readonly FailoverNode[];
+interface Promoting extends Pick<FailoverContext, 'to' | 'others' | 'steps' | 'saveRoles'> {
   readonly readiness: Readiness;
-  readonly steps: StepLog;
-  readonly saveRoles: SaveRoles;
 }
 
 async function electReplica(

@@ -4,7 +4,7 @@ import { errorMessage, Failure } from '../../core/model/failure';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
 import type { Log } from '../../core/model/log';
 import { maskSecrets } from '../../core/model/mask';
-import { NEVER } from '../../core/model/operation-context';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import { nothingChanged } from '../../core/model/partly-done';
 import type { Login } from '../../core/model/secrets';
@@ -18,7 +18,7 @@ import { readSettings, savedMonitorOptions } from '../nodes/server-settings';
 import { checkUntil } from '../verify/checks';
 import type { FailoverOutcome } from './failover-plan';
 import { announceMaster, helloSenders, requestEpoch } from './sentinel-election';
-import { type FailoverContext, proveRoles, SETTLE_MS, type StepLog, switchRoles } from './switch-roles';
+import { type FailoverContext, proveRoles, SETTLE_MS, StepLog, switchRoles } from './switch-roles';
 
 /** How much of the 500 ms that writers may wait is available for the replica to catch up. */
 const EQUAL_WITHIN_MS = 150;
@@ -170,6 +170,22 @@ export async function prepareSentinels(
   steps.note(text('The sentinels voted for the failover (epoch {0})', grant.epoch));
   const senders = await helloSenders(sentinels, name, grant.leader);
   return { master: (at) => announceMaster(senders, name, at, grant, log), settings: async () => {} };
+}
+
+/** Makes the sentinels monitor another master at once, while no writer waits for them. @throws Failure, NoRoute, NoReply */
+export async function tellSentinels(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  sentinels: readonly FailoverNode[],
+  master: FailoverNode,
+  operation: OperationContext,
+): Promise<Check> {
+  const deployment = await readDeployment(monitor, topology, sentinels);
+  const steps = new StepLog(operation, monitor.log);
+  const update = await prepareSentinels(sentinels, deployment, steps, monitor.log);
+  await update.master(master);
+  await update.settings();
+  return proveSentinelsReport(master, sentinels, deployment.name);
 }
 
 /** How long writers wait for a lone sentinel to accept the new master, in ms. */

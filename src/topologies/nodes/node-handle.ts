@@ -13,7 +13,7 @@ import { type Text, text } from '../../core/model/text';
 import { containerOf, hostOf, observedRole } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
-import { NoRoute } from '../../core/redis/dial';
+import { NoRoute, type Target } from '../../core/redis/dial';
 import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
 
 /** A node as operations use it: its identity, the address its peers reach it at, and a connection to its server. */
@@ -118,20 +118,26 @@ export function viewIn({ name }: NodeHandle, replies: readonly (Reply | ServerEr
   return view;
 }
 
+/** How to reach a node now. @throws Failure when the node is gone */
+export function targetOf(
+  monitor: Pick<ServerAccess, 'targetTo'>,
+  { id, name }: Pick<NodeSnapshot, 'id' | 'name'>,
+): Target {
+  const target = monitor.targetTo(id);
+  if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+  return target;
+}
+
 /**
  * Opens a connection for a single purpose. On a shared connection, a paused write would block every command queued
  * after it, and SELECT would affect all users. The caller closes it.
  * @throws Failure when the node is gone
  */
-export function ownConnection(
+export const ownConnection = (
   monitor: ServerAccess,
-  { id, name }: Pick<NodeSnapshot, 'id' | 'name'>,
+  node: Pick<NodeSnapshot, 'id' | 'name'>,
   clientName?: string,
-): NodeConnection {
-  const target = monitor.targetTo(id);
-  if (!target) throw new Failure(text('Node {0} no longer exists.', name));
-  return new NodeConnection({ ...target, clientName });
-}
+): NodeConnection => new NodeConnection({ ...targetOf(monitor, node), clientName });
 
 /** A node that takes part in a failover, with its reference in the plan. */
 export interface FailoverNode extends NodeHandle {

@@ -1,4 +1,4 @@
-import { type ContainerRow, isInFormerNetwork } from '../../core/docker/containers/container-row';
+import { type ContainerRow, isInFormerNetwork, isRowUp } from '../../core/docker/containers/container-row';
 import {
   type ContainerSettings,
   createContainer,
@@ -94,8 +94,6 @@ export async function provideNetwork({
   return (await createTopologyNetwork(engine, options, operation.signal)).id;
 }
 
-const isUp = ({ facts }: ContainerRow): boolean => facts.state === 'running' || facts.state === 'paused';
-
 /** Gives every node an address, and connects the containers that are left to the network. @throws Failure, Cancelled */
 export async function inOwnAddresses(rebuild: RebuildContext, networkId: string): Promise<Networking> {
   const { engine, owner, rows, nodes, settings, operation } = rebuild;
@@ -107,7 +105,7 @@ export async function inOwnAddresses(rebuild: RebuildContext, networkId: string)
       ...row.labels,
       access: row.facts.id,
       address: row.facts.ip,
-      isUp: isUp(row),
+      isUp: isRowUp(row),
     })),
     ...nodes.map(({ labels, access }) => ({ ...labels, access, address: undefined, isUp: false })),
   ]
@@ -115,7 +113,7 @@ export async function inOwnAddresses(rebuild: RebuildContext, networkId: string)
     .map((node) => ({ ...node, isSentinel: node.role === 'sentinel' }));
   const away = rows.flatMap(({ facts }) => (facts.machineIsAway ? [facts.ip] : []));
   const addresses = await assignAddresses(engine, owner.name, addressees, away, operation.signal);
-  for (const { facts, labels } of reached.filter((row) => !isUp(row))) {
+  for (const { facts, labels } of reached.filter((row) => !isRowUp(row))) {
     const address = addresses.get(labels.port);
     if (facts.ip === address && !isInFormerNetwork(facts, { id: networkId, name: owner.name })) continue;
     await operation.proveLock?.();

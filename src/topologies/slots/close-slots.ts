@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isFailing } from '../../core/model/answers/peer-reports';
 import { Failure } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { text } from '../../core/model/text';
@@ -68,7 +69,7 @@ export class SlotTakeover {
       throw new Failure(text('{0} is no longer the master', target.name), {
         remedies: ['openDashboard', 'showLog'],
       });
-    return !peer.flags.some((flag) => flag === 'fail' || flag === 'fail?');
+    return !isFailing(peer);
   }
 }
 

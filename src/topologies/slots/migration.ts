@@ -44,35 +44,22 @@ export const migrateSlots = (
     ),
   );
 
+const closeWith =
+  (close: typeof finishMigration, doing: (topology: string) => Text) =>
+  (app: Application, topology: TopologySnapshot, operation: OperationContext): Promise<MigrationResult> =>
+    run(app, topology, doing(topology.name), closing(topology), operation, (own) =>
+      close(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
+    );
+
 /** Moves every open slot on to its target. @throws Failure, Cancelled */
-export const finishOpenMigration = (
-  app: Application,
-  topology: TopologySnapshot,
-  operation: OperationContext,
-): Promise<MigrationResult> =>
-  run(
-    app,
-    topology,
-    text('Finishing the migration in {0}', topology.name),
-    closing(topology),
-    operation,
-    (own) => finishMigration(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
-  );
+export const finishOpenMigration = closeWith(finishMigration, (name) =>
+  text('Finishing the migration in {0}', name),
+);
 
 /** Moves every open slot back to its source. @throws Failure, Cancelled */
-export const undoOpenMigration = (
-  app: Application,
-  topology: TopologySnapshot,
-  operation: OperationContext,
-): Promise<MigrationResult> =>
-  run(
-    app,
-    topology,
-    text('Undoing the migration in {0}', topology.name),
-    closing(topology),
-    operation,
-    (own) => undoMigration(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
-  );
+export const undoOpenMigration = closeWith(undoMigration, (name) =>
+  text('Undoing the migration in {0}', name),
+);
 
 /** Runs a migration and reports its outcome to the dashboard and the timeline. @throws what `act` throws */
 function run(

@@ -11,7 +11,6 @@ import {
   writeSentinelPause,
 } from '../../core/docker/records/take-down-records';
 import { errorMessage, Failure } from '../../core/model/failure';
-import { monitoredName } from '../../core/model/health/node-health';
 import { refuseLoss } from '../../core/model/loss';
 import { someNames } from '../../core/model/node-names';
 import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
@@ -32,8 +31,7 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { DROP_CLIENTS, nodeRef, replicaOfCommand } from '../failover/failover-plan';
 import { keepOverwritten } from '../failover/keep-overwritten';
 import { newMasterRef } from '../failover/master-address';
-import { prepareSentinels, proveSentinelsReport, readDeployment } from '../failover/sentinel-failover';
-import { StepLog } from '../failover/switch-roles';
+import { tellSentinels } from '../failover/sentinel-failover';
 import { connectNodes, explained, isServerTrouble } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
@@ -165,16 +163,7 @@ export async function informSentinels(
     const actor = await connectNodes(monitor, topology, operation);
     const sentinels = runningSentinels(topology).map((node) => actor(nodeRef(node)));
     const to = actor(newMasterRef(topology, findNodeByName(topology, master.id)));
-    const deployment = await readDeployment(monitor, topology, sentinels);
-    const update = await prepareSentinels(
-      sentinels,
-      deployment,
-      new StepLog(operation, monitor.log),
-      monitor.log,
-    );
-    await update.master(to);
-    await update.settings();
-    const { outcome, evidence } = await proveSentinelsReport(to, sentinels, monitoredName(topology));
+    const { outcome, evidence } = await tellSentinels(monitor, topology, sentinels, to, operation);
     return outcome === 'passed' ? undefined : remark(evidence.join('; '));
   } catch (error) {
     if (error instanceof LockLost || !(error instanceof Failure || isServerTrouble(error))) throw error;

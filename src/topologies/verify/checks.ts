@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { isFailing } from '../../core/model/answers/peer-reports';
 import type { Check, Exchange } from '../../core/model/checks';
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
@@ -6,7 +7,7 @@ import { parseInfo } from '../../core/model/parse/info';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import { countSlots, type SlotRange } from '../../core/model/slot-ranges';
 import { keyInSlots } from '../../core/model/slots/key-slot';
-import type { ClusterPeer, ClusterView } from '../../core/model/snapshot';
+import type { ClusterView } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { Reply } from '../../core/redis/reply';
 import { ServerError } from '../../core/redis/reply';
@@ -100,9 +101,6 @@ export async function proveCluster(
   if (asked.outcome === 'failed') return [...whole, asked];
   return [...whole, ...(await proveShards(views, patienceMs, signal, writes))];
 }
-
-/** A failed owner keeps its slots until a replica takes over, but does not serve them. */
-const isFailing = ({ flags }: ClusterPeer): boolean => flags.includes('fail') || flags.includes('fail?');
 
 type Viewed = { readonly m: NodeHandle; readonly view: ClusterView };
 

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { parseJson } from '../../model/util/json';
 import type { Engine } from '../engine';
@@ -22,3 +23,7 @@ export async function writeRecordVolume(
 /** The records of all kinds and topologies, unchecked: anyone can write labels. @throws Failure */
 export const readRecordVolumes = async (engine: Engine): Promise<unknown[]> =>
   (await listTakeDownVolumes(engine)).map(({ labels }) => parseJson(labels[LABEL.takeDown]));
+
+/** A node has at most one record of each kind. */
+export const volumeAbout = (kind: string, node: string): string =>
+  `redis-topology-lab-${kind}-${hash('sha256', node).slice(0, 16)}`;

@@ -1,6 +1,5 @@
 /** Keeps the records of core/model/copies/stop-record.ts in the labels of empty volumes. */
 
-import { createHash } from 'node:crypto';
 import type { StopRecord } from '../../model/copies/stop-record';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { parseJson } from '../../model/util/json';
@@ -9,17 +8,15 @@ import { listAllContainers } from '../containers/containers';
 import type { Engine } from '../engine';
 import { LABEL } from '../labels';
 import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
-import { readRecordVolumes, writeRecordVolume } from './record-volumes';
-
-const volumeOf = ({ node }: StopRecord): string =>
-  `redis-topology-lab-position-${createHash('sha256').update(node).digest('hex').slice(0, 16)}`;
+import { readRecordVolumes, volumeAbout, writeRecordVolume } from './record-volumes';
 
 /** Replaces the earlier record about that node. @throws Failure */
 export const writeStopRecord = (
   engine: Engine,
   topology: TopologySnapshot,
   record: StopRecord,
-): Promise<void> => writeRecordVolume(engine, topology, volumeOf(record), { kind: 'position', ...record });
+): Promise<void> =>
+  writeRecordVolume(engine, topology, volumeAbout('position', record.node), { kind: 'position', ...record });
 
 /** Those of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
 export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
@@ -42,5 +39,5 @@ export async function forgetStopRecords(engine: Engine, nodes: readonly NodeSnap
       nodes.some(({ id, container }) => id === record.node || container?.id === record.container) ||
       !rows.some(({ facts }) => facts.id === record.container)
     )
-      await removeVolume(engine, volumeOf(record));
+      await removeVolume(engine, volumeAbout('position', record.node));
 }

@@ -3,7 +3,6 @@
  * this one began.
  */
 
-import { createHash } from 'node:crypto';
 import type { TakeDownRecord } from '../../model/copies/take-down-record';
 import type { SentinelPause } from '../../model/observed/sentinel-pause';
 import type { TopologySnapshot } from '../../model/snapshot';
@@ -11,22 +10,18 @@ import { isRecord, isStrings } from '../../model/util/json';
 import { isTakeDownRecord } from '../../stored/take-down-record';
 import type { Engine } from '../engine';
 import { removeVolume } from '../volumes/volumes';
-import { readRecordVolumes, writeRecordVolume } from './record-volumes';
-
-/** A node has at most one record of each kind. */
-const volumeOf = ({ kind, node }: TakeDownRecord): string =>
-  `redis-topology-lab-${kind}-${createHash('sha256').update(node).digest('hex').slice(0, 16)}`;
+import { readRecordVolumes, volumeAbout, writeRecordVolume } from './record-volumes';
 
 /** Replaces an earlier record of the same kind about that node. @throws Failure */
 export const writeTakeDownRecord = (
   engine: Engine,
   topology: TopologySnapshot,
   record: TakeDownRecord,
-): Promise<void> => writeRecordVolume(engine, topology, volumeOf(record), record);
+): Promise<void> => writeRecordVolume(engine, topology, volumeAbout(record.kind, record.node), record);
 
 /** @throws Failure */
 export const removeTakeDownRecord = (engine: Engine, record: TakeDownRecord): Promise<void> =>
-  removeVolume(engine, volumeOf(record));
+  removeVolume(engine, volumeAbout(record.kind, record.node));
 
 /**
  * @param containers ids of containers whose consents count too, whichever id their topology had

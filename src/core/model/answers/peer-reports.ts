@@ -27,9 +27,12 @@ export interface PeerReport {
   readonly slots?: readonly SlotRange[];
 }
 
+/** Whether the node that lists this peer suspects that it is down, or has agreed on that with the others. */
+export const isFailing = ({ flags }: ClusterPeer): boolean =>
+  flags.includes('fail') || flags.includes('fail?');
+
 /** Whether the node that lists this peer is connected to it and does not consider it down. */
-export const isReached = ({ linkConnected, flags }: ClusterPeer): boolean =>
-  linkConnected && !flags.includes('fail') && !flags.includes('fail?');
+export const isReached = (peer: ClusterPeer): boolean => peer.linkConnected && !isFailing(peer);
 
 /** Whether a sentinel's flags for a server say that it does not reach it. */
 export const isDown = (flags: readonly string[]): boolean =>

@@ -1,4 +1,4 @@
-import { isDown as isOutOfReach } from '../answers/peer-reports';
+import { isFailing, isDown as isOutOfReach } from '../answers/peer-reports';
 import type { ClusterPeer, ClusterView, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { mastersOf, nodeAt, observedRole, viewsOf } from '../topology';
@@ -38,11 +38,9 @@ function clusterCourses(snapshot: TopologySnapshot): readonly FailoverCourse[] {
   return [...failing.values()].map((peer) => courseOf(peer, speakers, snapshot));
 }
 
-const isDown = ({ flags }: ClusterPeer) => flags.includes('fail') || flags.includes('fail?');
-
 /** Masters with slots that a node considers down. */
 const failingOf = oncePer((view: ClusterView): readonly ClusterPeer[] =>
-  view.peers.filter((p) => p.slots.length > 0 && p.flags.includes('master') && isDown(p)),
+  view.peers.filter((p) => p.slots.length > 0 && p.flags.includes('master') && isFailing(p)),
 );
 
 function courseOf(
@@ -55,12 +53,12 @@ function courseOf(
     return peer ? [{ isMaster, peer, view }] : [];
   });
   const masters = seen.filter((s) => s.isMaster);
-  const suspect = masters.filter(({ peer }) => isDown(peer));
+  const suspect = masters.filter(({ peer }) => isFailing(peer));
   const failed = seen.some(({ peer }) => peer.flags.includes('fail'));
   // Nodes that know the successor no longer assign slots to the old master.
   const informed = seen.filter(({ peer }) => peer.slots.length === 0);
   const epoch = Math.max(...seen.map(({ view }) => view.currentEpoch));
-  const heirs = seen.some(({ view }) => view.peers.some((p) => p.masterId === id && !isDown(p)));
+  const heirs = seen.some(({ view }) => view.peers.some((p) => p.masterId === id && !isFailing(p)));
   const stages: readonly (readonly [Text, Text?])[] = [
     [
       text('agree that it failed'),

@@ -6,7 +6,7 @@ import { isBelow, type MisannouncedEvidence } from '../../../core/model/observed
 import { placeOf } from '../../../core/model/rules/address-place';
 import type { Repair } from '../../../core/model/rules/remedy';
 import { formatSlots } from '../../../core/model/slot-ranges';
-import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import {
   hostOf,
@@ -19,6 +19,7 @@ import {
 import { userAction } from '../../../core/model/user-actions';
 import { nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver, promotions } from '../../../topologies/failover/plan-failover';
+import type { ClusterMember } from '../../findings/cluster/cluster-views';
 import { send, wakeSteps } from './by-hand';
 import {
   type Condition,
@@ -33,11 +34,8 @@ import {
 } from './repair-plan';
 
 /** A responding cluster node, with what it reports about itself and the others. */
-export interface Clustered {
-  readonly node: NodeSnapshot;
+export interface Clustered extends ClusterMember {
   readonly place: NodeRef;
-  readonly view: ClusterView;
-  readonly self: ClusterPeer;
   /** Whether a host is the machine that it runs on, where its ports may be published. */
   readonly isOnHost?: (host: string) => boolean;
 }

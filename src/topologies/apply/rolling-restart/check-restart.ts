@@ -17,7 +17,7 @@ import { loadedModules } from '../../backup/restore/modules';
 import { dumpFileOf, idle, tidy, written } from '../../backup/snapshots/consistent-save';
 import { checkFailover } from '../../failover/check-readiness';
 import { REWRITE } from '../../failover/failover-plan';
-import { hasOpenSlots, planFailover } from '../../failover/plan-failover';
+import { assertNoOpenSlots, planFailover } from '../../failover/plan-failover';
 import { explained } from '../../nodes/node-handle';
 import { readInfo } from '../../nodes/node-state';
 import { readMemory } from '../../nodes/read-memory';
@@ -252,11 +252,7 @@ async function assertRestartable(
   carries: readonly Carry[],
   operation: OperationContext,
 ): Promise<void> {
-  if (hasOpenSlots(master))
-    throw new Failure(
-      text('{0} has partly migrated slots: finish or undo the migration first', master.name),
-      { remedies: ['finishMigration'], about: topology.id },
-    );
+  assertNoOpenSlots(master, topology);
   if (loneMasters(topology).includes(master)) {
     const now = await reportedValues(await monitor.connectionTo(master.id), DATA_FILES);
     const moved = DATA_FILES.find((name) => name in settings && settings[name] !== now[name]);

@@ -21,8 +21,8 @@ import { DROP_CLIENTS, nodeRef, RELEASE } from '../../failover/failover-plan';
 import { failingOver, planFailover } from '../../failover/plan-failover';
 import { runFailover } from '../../failover/run-failover';
 import { saveConfigurations } from '../../failover/save-roles';
-import { prepareSentinels, proveSentinelsReport, readDeployment } from '../../failover/sentinel-failover';
-import { makeMaster, redirect, StepLog } from '../../failover/switch-roles';
+import { tellSentinels } from '../../failover/sentinel-failover';
+import { makeMaster, redirect } from '../../failover/switch-roles';
 import { connectNodes, nodeHandles } from '../../nodes/node-handle';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { serverFile } from '../../servers/node-config';
@@ -147,16 +147,7 @@ export async function finishHandOver(
   for (const replica of replicas) await redirect(replica, master);
   if (sentinelViews(topology).some(({ view }) => !isAt(chosen, view.masterIp, view.masterPort))) {
     const sentinels = sentinelNodes(topology).map(nodeRef).map(resolve);
-    const deployment = await readDeployment(monitor, topology, sentinels);
-    const update = await prepareSentinels(
-      sentinels,
-      deployment,
-      new StepLog(operation, monitor.log),
-      monitor.log,
-    );
-    await update.master(master);
-    await update.settings();
-    assertChecks([await proveSentinelsReport(master, sentinels, deployment.name)]);
+    assertChecks([await tellSentinels(monitor, topology, sentinels, master, operation)]);
   }
   await resolve(nodeRef(old)).order(chosen.id === old.id ? [RELEASE] : [DROP_CLIENTS, RELEASE], 3000);
   await saveConfigurations([master, ...replicas], monitor.log);

@@ -8,6 +8,7 @@ import type { ServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { NoRoute } from '../../../core/redis/dial';
 import { infoOf, keyCounts, runIn, type Server, settingOf, sum, tryIn } from '../../compare-data/keyspace';
+import { targetOf } from '../../nodes/node-handle';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { LOADED_MS } from '../../servers/temporary-server';
 import { idle, isSaving } from '../snapshots/consistent-save';
@@ -25,8 +26,7 @@ async function locally<T>(
   { name, node }: Master,
   act: (server: Server) => Promise<T>,
 ): Promise<T> {
-  const target = monitor.targetTo(node.id);
-  if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+  const target = targetOf(monitor, node);
   const connection = new NodeConnection({ ...target, address: undefined, published: undefined });
   try {
     return await act({ name, connection });

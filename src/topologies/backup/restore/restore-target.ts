@@ -8,6 +8,7 @@ import { text } from '../../../core/model/text';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { runIn, type Server } from '../../compare-data/keyspace';
+import { targetOf } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
 import type { DataMasters } from '../data-masters';
 
@@ -33,9 +34,8 @@ export interface RestoreTarget {
  */
 export function openTarget(monitor: ServerAccess, { topology, masters: nodes }: DataMasters): RestoreTarget {
   let user: Login | undefined;
-  const connect = ({ id, name }: NodeSnapshot): NodeConnection => {
-    const target = monitor.targetTo(id);
-    if (!target) throw new Failure(text('Node {0} no longer exists.', name));
+  const connect = (node: NodeSnapshot): NodeConnection => {
+    const target = targetOf(monitor, node);
     const login = async (): Promise<Login | undefined> => user ?? target.login?.();
     return new NodeConnection({ ...target, clientName: RESTORE_CLIENT, login });
   };

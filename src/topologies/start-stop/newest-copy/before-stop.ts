@@ -11,7 +11,7 @@ import { isUp, keysOf, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
-import { hasOpenSlots } from '../../failover/plan-failover';
+import { assertNoOpenSlots } from '../../failover/plan-failover';
 import { runFailover } from '../../failover/run-failover';
 import type { Remark } from '../../nodes/remark';
 import { settleAll } from '../../nodes/wait';
@@ -227,11 +227,7 @@ async function handOver(
   node: NodeSnapshot,
   operation: OperationContext,
 ): Promise<Remark> {
-  if (hasOpenSlots(node))
-    throw new Failure(text('{0} has partly migrated slots: finish or undo the migration first', node.name), {
-      remedies: ['finishMigration'],
-      about: topology.id,
-    });
+  assertNoOpenSlots(node, topology);
   operation.step(text('{0} keeps no data on disk, so a replica is promoted to master first', node.name));
   const { to } = await runFailover(monitor, topology.id, node.id, operation);
   return { node: node.id, what: text('{1} became master, because {0} keeps no data on disk', node.name, to) };

@@ -1,4 +1,5 @@
 import { window } from 'vscode';
+import { describeReplicas } from '../../../core/model/describe-roles';
 import { Cancelled, Failure } from '../../../core/model/failure';
 import { formatSlots } from '../../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
@@ -36,8 +37,6 @@ interface ShardAnswers {
 
 const REPLICA_COUNTS = [0, 1, 2, 3, 4, 5];
 
-const describeReplicas = (count: number): string => (count === 1 ? t('1 replica') : t('{0} replicas', count));
-
 /** Proposes a shard with the cluster's usual replicas and its share of the slots. @throws Failure, Cancelled */
 export function askForShard<Plan extends Question>(
   { name, spec }: TopologySnapshot,
@@ -53,7 +52,7 @@ export function askForShard<Plan extends Question>(
         label: `$(layers) ${t('Replicas')}`,
         placeholder: t('How many replicas should the new master have?'),
         choices: [...new Set([...REPLICA_COUNTS, usual])].map((replicas) => ({
-          label: describeReplicas(replicas),
+          label: localize(describeReplicas(replicas)),
           value: { ...now, replicas },
           isCurrent: replicas === now.replicas,
         })),
@@ -103,7 +102,10 @@ export async function askForReplica<Plan extends Question>(
         placeholder: t('Select the master to replicate'),
         choices: shards.map(({ master, replicas, slots }) => ({
           label: master.name,
-          detail: [describeReplicas(replicas.length), ...(slots ? [t('slots {0}', slots)] : [])].join(' · '),
+          detail: [
+            localize(describeReplicas(replicas.length)),
+            ...(slots ? [t('slots {0}', slots)] : []),
+          ].join(' · '),
           value: master.id,
           isCurrent: master.id === of,
         })),

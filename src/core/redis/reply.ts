@@ -52,3 +52,6 @@ export function within<T>(timeoutMs: number, reply: Promise<T>): Promise<T> {
     reply.then(resolve, reject).finally(startTimeout(timeoutMs, giveUp));
   });
 }
+
+/** A command and its arguments, which may be binary. */
+export type Command = readonly (string | Buffer)[];

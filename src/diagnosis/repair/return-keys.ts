@@ -6,7 +6,7 @@ import { eachSlot, slotsInBoth } from '../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { type BytesReply, ServerError } from '../../core/redis/reply';
+import { type BytesReply, type Command, ServerError } from '../../core/redis/reply';
 import {
   copyWithProtection,
   hasProtectedKeys,
@@ -165,8 +165,6 @@ async function returnSlot(returning: Omit<KeyReturn, 'database'>): Promise<void>
     await setSlots(from, [slot], { state: 'stable' });
   } while ((await countKeys(from, [slot]))[0] !== 0);
 }
-
-type Command = readonly (string | Buffer)[];
 
 /** Runs commands in a database. @returns the reply to the last one @throws ServerError if there is no such database */
 async function runIn(

@@ -1,6 +1,6 @@
 import { note, rows, type Section, type SectionPart, unixTime } from '../../core/document';
 import { formatBytes, formatDuration } from '../../core/model/format';
-import { replicationFacts, serverFacts } from '../../core/model/parse/info';
+import { type Info, replicationFacts, serverFacts } from '../../core/model/parse/info';
 import { formatSlots } from '../../core/model/slot-ranges';
 import type {
   ClusterPeer,
@@ -10,8 +10,6 @@ import type {
   SentinelView,
 } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-
-type Info = ReadonlyMap<string, string>;
 
 /** The server process according to INFO: version, age, clients. */
 export function serverSection(info: Info): Section {

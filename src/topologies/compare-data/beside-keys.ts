@@ -1,8 +1,9 @@
 /** What a server keeps beside its keys. */
 
 import { hasSearchModule } from '../../core/model/parse/beside-keys';
+import type { Command } from '../../core/redis/reply';
 import type { BesideKeys, Library } from '../slots/plans/plan-carrying';
-import { type Command, fieldOf, infoOf, listOf, runIfKnown, type Server, settingOf } from './keyspace';
+import { fieldOf, infoOf, listOf, runIfKnown, type Server, settingOf } from './keyspace';
 
 /** The code of function libraries by name, both with one character for each byte. */
 export type Libraries = ReadonlyMap<string, string>;

@@ -2,11 +2,9 @@ import { Failure, throwIfCancelled } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
-import { type BytesReply, ServerError } from '../../core/redis/reply';
+import { type BytesReply, type Command, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { KeyBatch } from './key-batch';
-
-export type Command = readonly (string | Buffer)[];
 
 /** A server, over a connection that is not shared, because SELECT is used on it. */
 export interface Server {

@@ -2,10 +2,9 @@
 
 import { createHash } from 'node:crypto';
 import { throwIfCancelled } from '../../core/model/failure';
-import { type BytesReply, ServerError } from '../../core/redis/reply';
+import { type BytesReply, type Command, ServerError } from '../../core/redis/reply';
 import { type DigestRequest, HYPERLOGLOG_HEADER, type KeyDigest, NO_KEY, PAGE_BYTES } from './key-digests';
 import {
-  type Command,
   fieldOf,
   infoOf,
   LAST_ARRAY_INDEX,

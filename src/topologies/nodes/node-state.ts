@@ -1,7 +1,7 @@
 import type { Position } from '../../core/model/copies/copy';
 import { errorMessage } from '../../core/model/failure';
 import type { Hold } from '../../core/model/observed/hold';
-import { parseInfo } from '../../core/model/parse/info';
+import { type Info, parseInfo } from '../../core/model/parse/info';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { ServerAccess } from '../../core/monitor/roles';
@@ -9,8 +9,6 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { hasReached } from '../start-stop/master-data';
 import { isServerTrouble } from './node-handle';
-
-export type Info = ReadonlyMap<string, string>;
 
 /** @throws Failure, NoRoute, NoReply, ServerError */
 export async function readInfo(

@@ -6,7 +6,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { majorityOf } from '../../core/model/sizes';
 import type { JoiningNode, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { findNodeByName, observedRole } from '../../core/model/topology';
+import { findNodeByName, mastersOf, sentinelNodes } from '../../core/model/topology';
 import { selectNode } from '../../core/select-node';
 import { settlePorts } from '../create/published-ports';
 import { proposeFailover } from '../failover/failover';
@@ -147,7 +147,7 @@ function additionRequest(
     case 'shard':
       return { kind, replicas };
     case 'replica': {
-      const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
+      const masters = mastersOf(topology);
       if (of === undefined && masters.length > 1)
         throw new Failure(text('{0} has {1} masters', topology.name, masters.length), {
           why: masters.map(({ name }) => name).join(', '),
@@ -156,7 +156,7 @@ function additionRequest(
       return { kind, of: selectNode(topology, of).id };
     }
     case 'sentinels': {
-      const present = topology.nodes.filter((node) => node.intended === 'sentinel').length;
+      const present = sentinelNodes(topology).length;
       const added = count ?? (present === 0 ? 3 : 1);
       return { kind, count: added, quorum: quorum ?? majorityOf(present + added) };
     }

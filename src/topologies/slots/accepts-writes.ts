@@ -1,7 +1,7 @@
 import { Failure } from '../../core/model/failure';
 import type { MoveMethod } from '../../core/model/slots/migration-progress';
 import { type Text, text } from '../../core/model/text';
-import { ServerError } from '../../core/redis/reply';
+import { type Command, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { poll } from '../../core/wait';
 import { explained } from '../nodes/node-handle';
@@ -28,8 +28,6 @@ const probe = (flags: string): string => `#!lua${flags}
 if #ARGV > 0 and not redis.acl_check_cmd(unpack(ARGV)) then
   return redis.error_reply('NOPERM this user may not run ' .. ARGV[1])
 end`;
-
-type Command = readonly (string | Buffer)[];
 
 /**
  * Why a master rejects writes; undefined if it shows no sign of that.

@@ -5,7 +5,7 @@ import type { Move } from '../../core/model/slots/move';
 import { readSlotStats, type SlotMetric, type SlotStats, UNTOLD } from '../../core/model/slots/slot-stats';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { observedRole } from '../../core/model/topology';
+import { mastersOf } from '../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { estimateBytes } from './measure-slots';
@@ -53,7 +53,7 @@ const ALL_SLOTS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', `${SLOT_COUNT - 1
  */
 export async function slotHeat(monitor: ServerAccess, topologyId: string): Promise<SlotStats> {
   const topology = existing(monitor.store.get(topologyId));
-  const masters = topology.nodes.filter((n) => observedRole(n) === 'master');
+  const masters = mastersOf(topology);
   if (masters.length === 0) throw new Failure(text('No master of {0} is responding.', topology.name));
   const at = monitor.now();
   const metrics: Partial<Record<SlotMetric, number[]>> = {};

@@ -1,12 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
-import { type BytesReply, ConnectionLost, type ServerError } from '../../core/redis/reply';
+import { type BytesReply, type Command, ConnectionLost, type ServerError } from '../../core/redis/reply';
 import type { MigrationNode } from './migration-node';
 import { MAX_REPEATS, retryable } from './migration-node';
 import type { CallSize, Pace } from './plans/migration-method';
-
-type Command = readonly (string | Buffer)[];
 
 type Replies = readonly (BytesReply | ServerError)[];
 

@@ -1,12 +1,13 @@
 import { errorMessage } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
+import type { Info } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isUp, observedRole } from '../../core/model/topology';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
 import { rest } from '../../core/wait';
 import { isServerTrouble } from '../nodes/node-handle';
-import { type Info, readInfo } from '../nodes/node-state';
+import { readInfo } from '../nodes/node-state';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { LOADED_MS } from '../servers/temporary-server';
 import { shardsOf, withNeighbors } from './newest-copy/find-shards';

@@ -1,5 +1,6 @@
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
+import type { Info } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
@@ -7,7 +8,7 @@ import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { shardFor } from '../failover/plan-failover';
 import { isServerTrouble } from '../nodes/node-handle';
-import { type Info, readInfo } from '../nodes/node-state';
+import { readInfo } from '../nodes/node-state';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { LOADED_MS } from '../servers/temporary-server';
 import { hasReached, judgeRestart, positionIn, type Verdict } from './master-data';

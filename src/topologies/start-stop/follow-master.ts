@@ -2,7 +2,7 @@
 
 import { hasRunNoWrite, isUnchanged, versionOf } from '../../core/model/copies/running-copy';
 import type { OperationContext } from '../../core/model/operation-context';
-import { parseInfo } from '../../core/model/parse/info';
+import { type Info, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { isAbsent, masterOf, rootMaster } from '../../core/model/topology';
@@ -20,7 +20,7 @@ import {
 import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
 import { StepLog } from '../failover/switch-roles';
 import { explained } from '../nodes/node-handle';
-import { type Info, readInfo } from '../nodes/node-state';
+import { readInfo } from '../nodes/node-state';
 import { readSettings } from '../nodes/server-settings';
 import type { Server } from './assert-stoppable';
 import { examine, hasBeenMaster, withReply } from './newest-copy/read-member';

@@ -1,11 +1,10 @@
 /** What INFO says about the data of a master, before it stops and after it or a successor is back. */
 
 import type { Position } from '../../core/model/copies/copy';
+import type { Info } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { observedRole } from '../../core/model/topology';
 import { type PauseMethod, pauseMethodOf } from '../failover/failover-plan';
-
-type Info = ReadonlyMap<string, string>;
 
 export const positionIn = (info: Info): Position => ({
   replicationId: info.get('master_replid') ?? '',

@@ -6,6 +6,7 @@ import { refuseLoss } from '../../core/model/loss';
 import type { NodeRef } from '../../core/model/node-ref';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import { mayHaveMoreThanKeys } from '../../core/model/parse/beside-keys';
+import type { Info } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, isUp, observedRole, sentinelsMaster } from '../../core/model/topology';
@@ -16,7 +17,6 @@ import { DROP_CLIENTS, replicaOfCommand, WRITE_PAUSE_MS } from '../failover/fail
 import { newMasterRef } from '../failover/master-address';
 import { failingOver } from '../failover/plan-failover';
 import { explained } from '../nodes/node-handle';
-import type { Info } from '../nodes/node-state';
 import { NotYet, reportingWait, settleAll, waitUntil } from '../nodes/wait';
 import type { LastState } from './confirm-data';
 import { FAILED_OVER_MS } from './elections';

@@ -1,7 +1,7 @@
 import { restrictsLoading } from '../../core/model/config/acl';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { parseInfo } from '../../core/model/parse/info';
+import { type Info, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
@@ -10,7 +10,6 @@ import { poll } from '../../core/wait';
 import { compactAppendOnlyFile } from '../backup/snapshots/data-files';
 import { pauseCommands, type RedisCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
 import { ownConnection } from '../nodes/node-handle';
-import type { Info } from '../nodes/node-state';
 import { pauseWrites, type WritePause } from '../nodes/pause-writes';
 import { readSettings } from '../nodes/server-settings';
 import { pauseForStop, STOPPED_MS } from './master-data';

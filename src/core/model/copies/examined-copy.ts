@@ -1,6 +1,6 @@
 /** Describes a copy by all that can be read: INFO, its files, its log, and our record of its last stop. Times are in ms since 1970. */
 
-import { hasCopiedNobody } from '../parse/info';
+import { hasCopiedNobody, type Info } from '../parse/info';
 import {
   type Bounds,
   type Copy,
@@ -15,8 +15,6 @@ import type { DataHistory, FileKind } from './data-history';
 import type { Farewell } from './read-log';
 import { appendsNow, copyInMemory, hasRunNoWrite, isUnchanged, withLoaded } from './running-copy';
 import { boundsByRecord, type FilePart, type StopRecord } from './stop-record';
-
-type Info = ReadonlyMap<string, string>;
 
 /** What a server would load. Paths are those in its container. */
 export interface DataFiles {

@@ -1,11 +1,9 @@
 /** Describes the data in a server's memory by its reply to INFO. */
 
 import { hasFunctionsOrIndexes, hasUnknownModule } from '../parse/beside-keys';
-import { countsFromStart, replicationFacts, serverFacts } from '../parse/info';
+import { countsFromStart, type Info, replicationFacts, serverFacts } from '../parse/info';
 import type { MasterFacts, ReplicaFacts, ServerFacts } from '../snapshot';
 import { type Bounds, type Copy, endOf, implicationsOf, type Position, UNKNOWN_COPY } from './copy';
-
-type Info = ReadonlyMap<string, string>;
 
 type Replication = MasterFacts | ReplicaFacts;
 

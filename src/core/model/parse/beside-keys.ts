@@ -1,6 +1,6 @@
-/** What a server keeps beside its keys, according to INFO. */
+import type { Info } from './info';
 
-type Info = ReadonlyMap<string, string>;
+/** What a server keeps beside its keys, according to INFO. */
 
 /** Modules that keep no data outside of keys, or only along with search indexes. */
 const KNOWN_MODULES = ['search', 'ft', 'timeseries', 'ReJSON', 'json', 'bf', 'vectorset', 'lua', 'ldap'];

@@ -8,8 +8,11 @@ import type {
 } from '../snapshot';
 import { mayHaveMoreThanKeys } from './beside-keys';
 
+/** The fields of a reply to INFO. */
+export type Info = ReadonlyMap<string, string>;
+
 /** Parses a reply to INFO into fields. Skips headings and malformed lines. The field `module` has a line for each module. */
-export function parseInfo(reply: string): ReadonlyMap<string, string> {
+export function parseInfo(reply: string): Info {
   const fields = new Map<string, string>();
   for (const line of reply.split('\n')) {
     const colon = line.indexOf(':');

@@ -2,13 +2,13 @@ import { readLogTail } from '../../../core/docker/containers/logs';
 import { MAX_LOG_LINES } from '../../../core/logs/parse-log';
 import { writesRunBy } from '../../../core/model/copies/running-copy';
 import type { OperationContext } from '../../../core/model/operation-context';
-import { serverFacts } from '../../../core/model/parse/info';
+import { type Info, serverFacts } from '../../../core/model/parse/info';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerOf } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
 import { type Comparison, compareReplica } from '../../compare-data/compare-replica';
-import { type Info, readInfo } from '../../nodes/node-state';
+import { readInfo } from '../../nodes/node-state';
 import { reportedValues } from '../../servers/node-config';
 import { hasReached, positionIn } from '../../start-stop/master-data';
 

@@ -14,8 +14,9 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { type Text, text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
 import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
+import type { Command } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
-import { type Command, infoOf, listOf, runIn, type Server, settingOf } from '../../compare-data/keyspace';
+import { infoOf, listOf, runIn, type Server, settingOf } from '../../compare-data/keyspace';
 import { isServerTrouble, ownConnection } from '../../nodes/node-handle';
 import { admissionCommands, type Users } from './lockout';
 

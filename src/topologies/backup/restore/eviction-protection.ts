@@ -7,8 +7,8 @@ import { errorMessage } from '../../../core/model/failure';
 import { parseInfo } from '../../../core/model/parse/info';
 import { type Text, text } from '../../../core/model/text';
 import type { NodeConnection } from '../../../core/redis/connection';
-import { type BytesReply, ServerError } from '../../../core/redis/reply';
-import { BULK_MS, type Command, listOf } from '../../compare-data/keyspace';
+import { type BytesReply, type Command, ServerError } from '../../../core/redis/reply';
+import { BULK_MS, listOf } from '../../compare-data/keyspace';
 
 /** Sends commands to the database and the slots in question. @returns the replies; of the target's, only errors count */
 export type Send = (commands: readonly Command[]) => Promise<(BytesReply | ServerError)[]>;

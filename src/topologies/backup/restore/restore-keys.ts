@@ -1,11 +1,11 @@
 import { Failure } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { type Text, text } from '../../../core/model/text';
+import type { Command } from '../../../core/redis/reply';
 import type { KeyBatch } from '../../compare-data/key-batch';
 import { RECORD } from '../../compare-data/key-batch';
 import {
   BULK_MS,
-  type Command,
   LATEST_EXPIRY,
   readBatches,
   readingAhead,

@@ -20,13 +20,13 @@ import {
 import type { TakeDownRecord } from '../../../core/model/copies/take-down-record';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import { hasSearchModule, INDEX_COUNT } from '../../../core/model/parse/beside-keys';
-import { replicationFacts, serverFacts } from '../../../core/model/parse/info';
+import { type Info, replicationFacts, serverFacts } from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { containerOf, isPaused, isUp, masterOf, nodeAt, serversBeside } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup, type Startup } from '../../../core/startup/read-startup';
 import { hasSyncSnapshot, LOG_LINES } from '../../backup/snapshots/sync-snapshot';
-import { type Info, readInfo } from '../../nodes/node-state';
+import { readInfo } from '../../nodes/node-state';
 import { keysIn } from '../master-data';
 import { findDataFiles, findSnapshot } from './data-files';
 import type { Member } from './shard';

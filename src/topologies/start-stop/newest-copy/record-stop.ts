@@ -4,7 +4,7 @@ import { writeTakeDownRecord } from '../../../core/docker/records/take-down-reco
 import { listFiles } from '../../../core/model/copies/examined-copy';
 import { recordAbout, recordOfStop } from '../../../core/model/copies/stop-record';
 import { errorMessage, Failure } from '../../../core/model/failure';
-import { parseInfo } from '../../../core/model/parse/info';
+import { type Info, parseInfo } from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { containerOf, dataNodes, observedRole, serversBeside } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
@@ -12,7 +12,6 @@ import { readStartup } from '../../../core/startup/read-startup';
 import { timeLimits } from '../../../core/time-limits';
 import { pauseCommands } from '../../failover/failover-plan';
 import { isServerTrouble } from '../../nodes/node-handle';
-import type { Info } from '../../nodes/node-state';
 import { findDataFiles } from './data-files';
 import { examine } from './read-member';
 

@@ -8,6 +8,7 @@ import { stoppedMastersIn, type TakeDownRecord } from '../../../core/model/copie
 import { errorMessage, existing, throwIfCancelled } from '../../../core/model/failure';
 import { someNames } from '../../../core/model/node-names';
 import type { OperationContext } from '../../../core/model/operation-context';
+import type { Info } from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { containerOf, isAbsent, isPaused, isUp, observedRole } from '../../../core/model/topology';
@@ -16,7 +17,6 @@ import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup } from '../../../core/startup/read-startup';
 import { rest } from '../../../core/wait';
 import { isServerTrouble } from '../../nodes/node-handle';
-import type { Info } from '../../nodes/node-state';
 import { persistenceOf } from '../../nodes/persistence';
 import { reportingWait, settleAll } from '../../nodes/wait';
 import type { TemporaryServer } from '../../servers/temporary-server';

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename, delimiter, dirname, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { DEFAULT_FILES } from '../../compose/projects/project-defaults';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { shellWord } from '../../core/model/quoting';
@@ -12,9 +13,6 @@ import { environmentWith } from '../topologies/run/stale-variables';
 type Variables = Readonly<Record<string, string>>;
 
 const OVERRIDE = 'drill.yaml';
-
-/** In the order in which Compose looks for them. */
-const DEFAULT_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 
 const CONFIG_MS = 4000;
 

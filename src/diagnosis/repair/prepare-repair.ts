@@ -3,10 +3,8 @@ import type { Engine } from '../../core/docker/engine';
 import { existing } from '../../core/model/failure';
 import type { Repair } from '../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
-import { explained } from '../../topologies/nodes/node-handle';
-import { countKeys, MigrationNodes } from '../../topologies/slots/migration-node';
+import { checkOnNodes, countKeys, type MigrationNodes } from '../../topologies/slots/migration-node';
 import { outdatedMasters } from '../../topologies/start-stop/newest-copy/prepare-starts';
 import { fitToSetup } from './fit-to-servers';
 import { commandsOf } from './plans/by-hand';
@@ -30,8 +28,7 @@ export async function prepareRepair(
   await monitor.askAll(topologyId);
   await diagnostics.examine(topologyId);
   const topology = existing(diagnostics.examined(topologyId));
-  const nodes = new MigrationNodes(monitor, topology);
-  try {
+  return checkOnNodes(monitor, topology, async (nodes) => {
     const planned = planRepair(
       repair,
       topology,
@@ -42,11 +39,7 @@ export async function prepareRepair(
     const refusal = await refusalForUnasked(monitor, topology, repair);
     const fitted = refusal ?? (await fitToSetup(monitor, topology, planned));
     return fitted.kind === 'cannot' ? { ...fitted, commands: commandsOf(fitted, topology) } : fitted;
-  } catch (error) {
-    throw explained(text('{0} could not be checked', topology.name), error);
-  } finally {
-    nodes.close();
-  }
+  });
 }
 
 /** The networks of these nodes in which the engine allows no fixed addresses. @throws Failure */

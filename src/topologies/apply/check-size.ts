@@ -3,12 +3,11 @@ import { LossRefused } from '../../core/model/loss';
 import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained } from '../nodes/node-handle';
 import { assertAddressesFor } from '../scaling/allocate-addresses';
 import type { AdditionRequest } from '../scaling/plan-addition';
 import { planForMoves } from '../slots/carry-beside-keys';
 import { checkInheritance, checkMoves } from '../slots/check-moves';
-import { countMoves, MigrationNodes } from '../slots/migration-node';
+import { checkOnNodes, countMoves } from '../slots/migration-node';
 import { chooseMethod } from '../slots/plans/migration-method';
 import { movingObstacle, slotsByMaster } from '../slots/plans/moves';
 import { AVOID_CARRYING_LOSS } from '../slots/plans/plan-carrying';
@@ -86,8 +85,7 @@ async function lossesOfMoves(
   if (shares.kind !== 'move') return [];
   if (added.length === 0 && !changesServers)
     return refusedBy(checkMoves(monitor, topology, shares.moves, operation));
-  const nodes = new MigrationNodes(monitor, topology);
-  try {
+  return checkOnNodes(monitor, topology, async (nodes) => {
     const counted = await countMoves(shares.moves, async (id) => nodes.of(id));
     const { method } = chooseMethod(topology, shares.moves);
     const newIds = added.map(({ id }) => id);
@@ -97,9 +95,5 @@ async function lossesOfMoves(
       ...rules.map((what) => ({ what, next: AVOID_RULE_LOSS })),
       ...losses.map((what) => ({ what, next: AVOID_CARRYING_LOSS })),
     ];
-  } catch (error) {
-    throw explained(text('{0} could not be checked', topology.name), error);
-  } finally {
-    nodes.close();
-  }
+  });
 }

@@ -7,6 +7,7 @@ import { type Text, text } from '../../core/model/text';
 import { withReachableClients } from '../../core/monitor/reachability';
 import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
 import type { Proposal } from '../proposal';
+import { assertRemovable } from '../removal/remove-topology';
 import { normalizeFields, type TopologyFields } from '../topology-file/topology-fields';
 import { creationSummary, removalSummary, setUpTopology, tearDownTopology, withFreePorts } from './create';
 import { isEncrypted, machineWarnings } from './placement';
@@ -78,10 +79,7 @@ export function creationWarnings({ spec, nodes }: TopologySnapshot, wanted: Spec
 
 /** Plans the removal of a topology with its data. @throws Failure if it was created elsewhere */
 export function proposeRemoval(app: Application, topology: TopologySnapshot): Proposal<void> {
-  if (topology.origin === 'discovered')
-    throw new Failure(text('{0} was created elsewhere, so it cannot be removed here', topology.name), {
-      next: text('Remove its containers with the tool that created them.'),
-    });
+  assertRemovable(topology);
   const remarks = topology.exercise
     ? [text('The commands recorded for the exercise report are removed too, so save the report first.')]
     : [];

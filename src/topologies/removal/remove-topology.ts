@@ -9,6 +9,7 @@ import { revokeWork } from '../../core/locks/work-lease';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { machinesOf } from '../../core/model/machines';
 import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { forEachLimit, settleAll } from '../nodes/wait';
@@ -41,11 +42,7 @@ export async function removeTopology(
 ): Promise<void> {
   const engine = await monitor.connect();
   const topology = monitor.store.get(topologyId);
-  if (topology?.origin === 'discovered') {
-    throw new Failure(text('{0} was created elsewhere, so it cannot be removed here', topology.name), {
-      next: text('Remove its containers with the tool that created them.'),
-    });
-  }
+  if (topology) assertRemovable(topology);
   try {
     await removeByLabel(engine, topologyId, async (name) => {
       await operation.proveLock?.();
@@ -118,4 +115,12 @@ export async function removeByLabel(
   }
   for (const { name } of await listActivityVolumes(engine, topologyId)) await removeVolume(engine, name);
   await revokeWork(engine, topologyId);
+}
+
+/** @throws Failure if the topology was created elsewhere */
+export function assertRemovable({ origin, name }: TopologySnapshot): void {
+  if (origin === 'discovered')
+    throw new Failure(text('{0} was created elsewhere, so it cannot be removed here', name), {
+      next: text('Remove its containers with the tool that created them.'),
+    });
 }

@@ -1,7 +1,7 @@
 import type { Engine } from '../../core/docker/engine';
 import { keepsOwnValue } from '../../core/model/config/server-settings';
 import { serverFacts } from '../../core/model/parse/info';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { fieldsOf, moduleNames } from '../../core/model/parse/sentinel';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { indexesOf } from '../compare-data/beside-keys';
@@ -81,7 +81,7 @@ async function save({ role, connection }: NodeHandle): Promise<void> {
 /** None for a sentinel, which lacks the command. */
 async function modulesOf({ connection }: NodeHandle): Promise<string[]> {
   const [reply] = await connection.batch([['MODULE', 'LIST']]);
-  return Array.isArray(reply) ? reply.flatMap((module) => fieldsOf(module)?.get('name') ?? []) : [];
+  return moduleNames(reply);
 }
 
 /**

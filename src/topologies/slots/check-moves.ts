@@ -8,7 +8,7 @@ import { explained } from '../nodes/node-handle';
 import { assertAcceptWrites } from './accepts-writes';
 import { carry, inheritBesideKeys, planForMoves } from './carry-beside-keys';
 import type { MigrationContext } from './migrate';
-import { type CountedMove, countMoves, MigrationNodes } from './migration-node';
+import { type CountedMove, checkOnNodes, countMoves } from './migration-node';
 import { MigrationRoom } from './migration-room';
 import { AVOID_CARRYING_LOSS, type CarryingPlan } from './plans/plan-carrying';
 import { safeMethod } from './safe-method';
@@ -21,19 +21,14 @@ export async function checkMoves(
   moves: readonly Move[],
   operation: OperationContext,
 ): Promise<void> {
-  const nodes = new MigrationNodes(monitor, topology);
-  try {
+  await checkOnNodes(monitor, topology, async (nodes) => {
     const counted = await countMoves(moves, async (id) => nodes.of(id));
     const { method } = await safeMethod(monitor, topology, moves, counted);
     const room = new MigrationRoom(monitor, topology, nodes, operation);
     const { losses } = await planForMoves(nodes, moves, method);
     await refuseLosses({ nodes, room }, counted, losses, operation);
     await assertAcceptWrites(nodes, counted, method);
-  } catch (error) {
-    throw explained(text('{0} could not be checked', topology.name), error);
-  } finally {
-    nodes.close();
-  }
+  });
 }
 
 /** Checks that no function or search index is lost with nodes that have no slots to move. @throws LossRefused, Failure */

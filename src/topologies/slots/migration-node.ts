@@ -15,6 +15,7 @@ import { headOf, isQuestion } from '../../core/redis/queries/questions';
 import { type BytesReply, ConnectionLost, type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Server } from '../compare-data/keyspace';
+import { explained } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { type CountedSlot, SWIFT } from './plans/migration-method';
 
@@ -56,6 +57,22 @@ export interface MigrationNode {
 }
 
 export const serverOf = ({ name, control }: MigrationNode): Server => ({ name, connection: control });
+
+/** Runs a check that changes nothing, on connections of its own. @throws Failure, Cancelled */
+export async function checkOnNodes<T>(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+  check: (nodes: MigrationNodes) => Promise<T>,
+): Promise<T> {
+  const nodes = new MigrationNodes(monitor, topology);
+  try {
+    return await check(nodes);
+  } catch (error) {
+    throw explained(text('{0} could not be checked', topology.name), error);
+  } finally {
+    nodes.close();
+  }
+}
 
 /** The masters taking part in a migration. Each is set up once, connects on first use, and all are closed at the end. */
 export class MigrationNodes {

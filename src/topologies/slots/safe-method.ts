@@ -5,9 +5,8 @@ import { text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { indexesOf } from '../compare-data/beside-keys';
-import { explained } from '../nodes/node-handle';
 import { writeRefusal } from './accepts-writes';
-import { type CountedMove, MigrationNodes, serverOf } from './migration-node';
+import { type CountedMove, checkOnNodes, type MigrationNodes, serverOf } from './migration-node';
 import { type ChosenMethod, chooseMethod, dropsRejectedKeys } from './plans/migration-method';
 
 /**
@@ -27,8 +26,7 @@ export async function safeMethod(
   const supported = chooseMethod(topology, moves);
   const chosen = { ...supported, method: wanted ?? supported.method };
   if (chosen.method === 'keyByKey') return chosen;
-  const nodes = new MigrationNodes(monitor, topology);
-  try {
+  return checkOnNodes(monitor, topology, async (nodes) => {
     for (const { id, name, answer } of topology.nodes) {
       if (answer.kind !== 'data' || !dropsRejectedKeys(answer.server)) continue;
       if (!moves.some(({ to }) => to === id)) continue;
@@ -42,11 +40,7 @@ export async function safeMethod(
       return { method: 'keyByKey', why, isForced: true };
     }
     return chosen;
-  } catch (error) {
-    throw explained(text('{0} could not be checked', topology.name), error);
-  } finally {
-    nodes.close();
-  }
+  });
 }
 
 /** Whether a source cannot send keys one by one, or has search indexes that would stay behind. */

@@ -1,6 +1,6 @@
 import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { fieldsOf, moduleNames } from '../../core/model/parse/sentinel';
 import { formatSlots, rangesOf } from '../../core/model/slot-ranges';
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
@@ -51,16 +51,13 @@ export async function readLimits(
   ]);
   const setting = (reply: unknown, name: string) => fieldsOf(reply)?.get(name);
   const limit = (bytes: string | number | undefined) => Number(bytes) || Number.POSITIVE_INFINITY;
-  const present = modulesIn(its);
+  const present = moduleNames(its);
   return {
     valueBytes: limit(setting(value, 'proto-max-bulk-len')),
     memoryBytes: limit(mayEvict && memory.policy !== 'noeviction' ? undefined : memory.limit),
-    lackingModules: modulesIn(theirs).filter((name) => !present.includes(name)),
+    lackingModules: moduleNames(theirs).filter((name) => !present.includes(name)),
   };
 }
-
-const modulesIn = (reply: unknown): string[] =>
-  Array.isArray(reply) ? reply.flatMap((module) => fieldsOf(module)?.get('name') ?? []) : [];
 
 /**
  * The name of a module's type has exactly this many characters (RedisModule_CreateDataType). No built-in type has, and

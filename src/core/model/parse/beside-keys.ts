@@ -1,6 +1,6 @@
-import type { Info } from './info';
-
 /** What a server keeps beside its keys, according to INFO. */
+
+type Info = ReadonlyMap<string, string>;
 
 /** Modules that keep no data outside of keys, or only along with search indexes. */
 const KNOWN_MODULES = ['search', 'ft', 'timeseries', 'ReJSON', 'json', 'bf', 'vectorset', 'lua', 'ldap'];

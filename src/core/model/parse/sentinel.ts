@@ -13,6 +13,10 @@ export function fieldsOf(reply: unknown): ReadonlyMap<string, string> | undefine
 
 export const records = (reply: unknown) => itemsIn(reply).flatMap((item) => fieldsOf(item) ?? []);
 
+/** The names in a reply to MODULE LIST; none if it is an error. */
+export const moduleNames = (reply: unknown): string[] =>
+  records(reply).flatMap((one) => one.get('name') ?? []);
+
 /** One sentinel's view of one master, from SENTINEL MASTER, REPLICAS, SENTINELS and CKQUORUM. */
 export function sentinelView(
   master: ReadonlyMap<string, string>,

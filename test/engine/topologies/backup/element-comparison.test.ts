@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { NEVER } from '../../../../src/core/model/operation-context';
 import type { NodeConnection } from '../../../../src/core/redis/connection';
+import type { Command } from '../../../../src/core/redis/reply';
 import { comparerOf } from '../../../../src/topologies/compare-data/compare-keys';
-import { type Command, infoOf, runIn, type Server } from '../../../../src/topologies/compare-data/keyspace';
+import { infoOf, runIn, type Server } from '../../../../src/topologies/compare-data/keyspace';
 import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
 import { Fixture, node } from '../../../fixtures/fixture';
 

@@ -110,7 +110,6 @@ export async function superviseProgram(
 ): Promise<BackgroundProgram> {
   const exited = new AbortController();
   child.once('exit', (code, signal) => exited.abort(exitCodeOf(code, signal)));
-  // On Windows, a program that does not exist is only reported after its shell has started.
   child.on('error', () => exited.abort(1));
   await once(child, 'spawn').catch((error: unknown) => {
     throw notStarted(program, error);

@@ -1,3 +1,4 @@
+import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { spawn } from 'cross-spawn';
 import { Failure } from '../../../core/model/failure';
 import { type Text, text } from '../../../core/model/text';
@@ -23,8 +24,18 @@ export interface OutputOptions {
   readonly outputFd?: number | undefined;
 }
 
+/** Node itself could not start npm and its like on Windows, which are scripts there. @throws Failure */
+function start(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
+  try {
+    return spawn(program, args, options);
+  } catch (error) {
+    // What cannot be escaped for cmd.exe is refused at once, such as a path with % or an argument with a line break.
+    throw notStarted(program, error);
+  }
+}
+
 /** Runs a program until it ends, and passes signals on to it. @returns its exit code, as a shell would */
-export function runProgram(
+export async function runProgram(
   program: string,
   args: readonly string[],
   variables: Readonly<Record<string, string>>,
@@ -35,8 +46,7 @@ export function runProgram(
   // signals reach whatever it has started, and each of them once.
   const isInTerminal = process.stdin.isTTY === true;
   const detached = !isInTerminal && !isWindows;
-  // Node itself could not start npm and its like on Windows, which are scripts there.
-  const child = spawn(program, args, {
+  const child = start(program, args, {
     stdio: outputFd === undefined ? 'inherit' : [0, outputFd, outputFd],
     env: environmentWith(variables),
     detached,
@@ -73,13 +83,13 @@ export function runProgram(
 }
 
 /** Starts a program without input. By default, its output goes to standard error, which leaves standard output to results. @throws Failure */
-export function startInBackground(
+export async function startInBackground(
   program: string,
   args: readonly string[],
   variables: Readonly<Record<string, string>>,
   outputFd = 2,
 ): Promise<BackgroundProgram> {
-  const child = spawn(program, args, {
+  const child = start(program, args, {
     stdio: ['ignore', outputFd, outputFd],
     env: environmentWith(variables),
     detached: !isWindows,

@@ -66,6 +66,7 @@ test('a password stays hidden in a URL that was taken for a path or a name', asy
 test.each([
   ['status --pass=s3cret', "unknown option '--pass=•••'"],
   ['status -as3cret', "unknown option '-a•••'"],
+  ['up shop --auth password s3cret', 'Expected 1 argument but got 2.'],
   ['up shop --auth s3cret', "argument '•••' is invalid. Allowed choices are none"],
   ['redis://s3cret@cache', "unknown command 'redis://•••@cache'"],
   ['status --timeout=password=s3cret', "argument 'password=•••' is invalid"],

@@ -28,8 +28,10 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
 
 /** An error of the argument parser, without secrets, with a hint for the usual mistakes, and with a line that works. */
 export function explainParserError(message: string, command: Command): string {
+  // The parser lists surplus arguments, one of which may be a password, as after `--auth password`.
+  const unlisted = message.replace(/^(error: too many arguments.*? but got \d+): .*/s, '$1.\n');
   // The clients of other databases take a password as -aPASSWORD, -pPASSWORD or --auth PASSWORD.
-  const masked = withoutSecrets(message).replace(
+  const masked = withoutSecrets(unlisted).replace(
     /(unknown option '-[ap]|option '--(?:auth|request-header) [^']*' argument ').+'/,
     `$1${MASK}'`,
   );

@@ -14,7 +14,7 @@ const outdir = process.env.NPM_PACKAGE_FOLDER ?? 'dist-npm';
 rmSync(outdir, { recursive: true, force: true });
 const entryPoints = ['src/cli/main.ts', 'src/cli/library.ts', 'src/cli/keeper.ts'];
 const built = await Promise.all(
-  nodeTargets({ entryPoints, outdir, production: true }).map((target) => build(target)),
+  nodeTargets({ entryPoints, outdir, target: 'node26', production: true }).map((target) => build(target)),
 );
 
 const write = (file, content) => writeFileSync(join(outdir, file), content);
@@ -65,6 +65,6 @@ const manifest = {
     },
     './package.json': './package.json',
   },
-  engines: { node: '>=20' },
+  engines: { node: project.engines.node },
 };
 write('package.json', `${JSON.stringify(manifest, null, 2)}\n`);

@@ -11,6 +11,8 @@ const targets = [
     // Editors whose assistants want an MCP server run the command line.
     entryPoints: { extension: 'src/extension.ts', 'command-line': 'src/cli/main.ts' },
     outdir: 'dist',
+    // The Node of the oldest VS Code that the manifest allows.
+    target: 'node22.17',
     external: ['vscode'],
     production,
     plugins: production ? [commandsAtOnce] : [],

@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: node scripts/prepare-release.mjs "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" > release-notes.md
       - run: npm run package
@@ -61,8 +61,8 @@ jobs:
           name: release
       - uses: actions/setup-node@v5
         with:
-          # Trusted publishing needs npm 11.5.1 or later, which the latest Node 24 includes.
-          node-version: 24
+          # Trusted publishing needs npm 11.5.1 or later, which Node 26 includes.
+          node-version: 26
           check-latest: true
           package-manager-cache: false
           registry-url: https://registry.npmjs.org
@@ -88,7 +88,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci --ignore-scripts
       - uses: actions/download-artifact@v4
         with:
@@ -114,7 +114,7 @@ jobs:
           name: release
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - name: Publish the extension for Cursor and VSCodium
         env:

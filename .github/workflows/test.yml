@@ -23,22 +23,18 @@ jobs:
   core:
     runs-on: ubuntu-latest
     timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [22, 24]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - uses: ./.github/actions/prepare
       - run: npm test -- --strict
       - if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: test-results-node-${{ matrix.node }}
+          name: test-results-core
           path: test-results
 
   # These runners cannot run Linux containers.
@@ -53,7 +49,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm test -- lint types unit page --strict
         # PowerShell would drop the `--`.
@@ -87,7 +83,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       # Current Python clients come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
       - uses: ./.github/actions/prepare
@@ -146,8 +142,8 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
-      # Current Python clients, Podman, and Node for Windows come from conda-forge.
+          node-version: 26
+      # Current Python clients, Podman, and Node for Windows and for the oldest VS Code come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
       - uses: ./.github/actions/prepare
       # The runners have cgroup v2, on which the tests cannot start a Kubernetes of their own.

@@ -11,7 +11,7 @@ export const bin = join(project, 'node_modules', '.bin');
  * @param {readonly string[]} args
  * @returns {string | undefined} why it failed
  */
-export function npm(args) {
+function npm(args) {
   // The npm that started us passes on its own options, such as those of `npm pack --dry-run`.
   const all = [...args, '--dry-run=false', '--no-audit', '--no-fund', '--loglevel=error'];
   const options = { cwd: project, stdio: ['ignore', 2, 2] };

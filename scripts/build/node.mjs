@@ -117,7 +117,7 @@ const asCommonJs = (modules, outdir, options) => ({
         bundle: false,
         metafile: false,
         entryPoints: [`${modules}/*.js`],
-        // Node 20, and VS Code with it, would not find the names that a minified library exports: `require` does.
+        // import() would not find the names that a minified CommonJS library exports: `require` does.
         supported: { 'dynamic-import': false },
       });
       rmSync(modules, { recursive: true });
@@ -127,11 +127,11 @@ const asCommonJs = (modules, outdir, options) => ({
 
 /**
  * Bundles of programs, with parts and libraries of their own that are loaded when first needed, and the built-in engine.
- * @param {{ entryPoints: string[] | Record<string, string>, outdir: string, production: boolean, external?: string[], plugins?: import('esbuild').Plugin[] }} options
+ * @param {{ entryPoints: string[] | Record<string, string>, outdir: string, target: string, production: boolean, external?: string[], plugins?: import('esbuild').Plugin[] }} options
  */
-export function nodeTargets({ entryPoints, outdir, production, external = [], plugins = [] }) {
+export function nodeTargets({ entryPoints, outdir, target, production, external = [], plugins = [] }) {
   mkdirSync(outdir, { recursive: true });
-  const forNode = { ...common(production), platform: 'node', format: 'cjs', target: 'node20', outdir };
+  const forNode = { ...common(production), platform: 'node', format: 'cjs', target, outdir };
   const modules = join(outdir, 'modules');
   return [
     {

@@ -8,5 +8,6 @@ export const page = {
   bundle: true,
   platform: 'browser',
   format: 'iife',
-  target: 'es2022',
+  // VS Code also runs in browsers, so this names no version of its own Chromium.
+  target: 'es2024',
 };

@@ -40,7 +40,7 @@ const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 const NAME_SERVER = '10.0.2.3';
 const LIMITS = { timeoutMs: 600_000 };
 
-/** A Debian with nothing but Node 20, npm, git and a clone of this project. It has its own processes and network. */
+/** A Debian with nothing but Node 26, npm, git and a clone of this project. It has its own processes and network. */
 export class BareDebian {
   readonly #root = mkdtempSync(join(tmpdir(), 'bare-'));
   readonly #network = new NetworkNamespace();
@@ -93,7 +93,7 @@ export class BareDebian {
   async #addNode(): Promise<void> {
     await run(
       'cp',
-      ['-a', await condaPackages('node-20', ['nodejs=20']), join(this.#root, 'opt/node')],
+      ['-a', await condaPackages('node-26', ['nodejs=26']), join(this.#root, 'opt/node')],
       LIMITS,
     );
     for (const name of ['node', 'npm', 'npx'])

@@ -98,14 +98,14 @@ export class Wine {
 }
 
 function windowsNode(): Promise<string> {
-  const prefix = join(cacheDir, 'windows-node-22');
+  const prefix = join(cacheDir, 'windows-node-26');
   return withLock('windows-node', async () => {
     if (existsSync(join(prefix, 'npx.cmd'))) return prefix;
     if (!findProgram('micromamba')) throw new Unavailable('micromamba, to get Node for Windows');
     const from = ['--override-channels', '--channel', 'conda-forge', '--platform', 'win-64'];
     await run(
       'micromamba',
-      ['create', '--yes', '--quiet', '--no-deps', '--prefix', prefix, ...from, 'nodejs=22'],
+      ['create', '--yes', '--quiet', '--no-deps', '--prefix', prefix, ...from, 'nodejs=26'],
       LIMITS,
     );
     return prefix;

@@ -34,7 +34,7 @@ async function newMachine(version: DebianVersion, user: User, name: string) {
     return { code, output };
   };
   const found = await run('node -v; for p in docker python3 cc make micromamba ps; do command -v $p; done');
-  expect(found.output).toMatch(/^v20\.\d+\.\d+\n$/);
+  expect(found.output).toMatch(/^v26\.\d+\.\d+\n$/);
   return { run, clone: machine.clone };
 }
 

@@ -3,7 +3,7 @@ import { cachedFolder } from '../lab/cached-folder';
 import { projectDir } from '../lab/paths';
 import { run, tryRun } from '../lab/run';
 
-/** Node 24 comes with npm 11. npm 12 refuses Git dependencies and install scripts by default. */
+/** Unlike npm 11, npm 12 refuses Git dependencies and install scripts by default. */
 export const NPM_VERSIONS = [11, 12] as const;
 
 /** Runs a line in a folder. @returns its standard output @throws Error with all output if it fails */

@@ -4,6 +4,14 @@ description: Installs the programs that the tests cannot install without root, o
 runs:
   using: composite
   steps:
+    - uses: actions/setup-go@v6
+      with:
+        go-version: "1.27"
+        cache: false
+    - uses: actions/setup-java@v5
+      with:
+        distribution: temurin
+        java-version: 25
     - shell: bash
       run: |
         sudo apt-get update

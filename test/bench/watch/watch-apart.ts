@@ -16,7 +16,7 @@ export async function buildWatcher(checkout = projectDir): Promise<void> {
     minify: true,
     platform: 'node',
     format: 'cjs',
-    target: 'node20',
+    target: 'node26',
     external: ['dockerode', 'ioredis'],
     logLevel: 'warning',
   });

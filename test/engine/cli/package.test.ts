@@ -147,9 +147,7 @@ test('its types are complete, and a cluster that loses a master is gone at the e
   const tsc = join(projectDir, 'node_modules/.bin/tsc');
   expect(run(tsc, '--noEmit', '--strict', ...types, ...modules, 'program.mts')).toBe('');
 
-  // Node 22 does not know `await using`.
-  write('program.mjs', transformSync(TYPED, { loader: 'ts', target: 'node22' }).code);
-  const said = run(process.execPath, 'program.mjs');
+  const said = run(process.execPath, 'program.mts');
   const [, name = '', value] = /TOPOLOGY (\S+) (\S+)/.exec(said) ?? [];
   expect(value).toBe('kept');
   expect(said).toContain(`Error: There is no node nobody: known: ${name}-`);

@@ -27,7 +27,7 @@ export async function bundleSuites(folder: string): Promise<string> {
     bundle: true,
     platform: 'node',
     format: 'cjs',
-    target: 'node20',
+    target: 'node22.17',
     sourcemap: 'inline',
     // Packages are resolved from node_modules above the bundle; `vscode` is provided by the extension host.
     external: ['vscode', 'mocha', 'dockerode'],

@@ -61,7 +61,7 @@ export async function runHostSuites(
 }
 
 /** The oldest release that the manifest allows. */
-const OLDEST = '1.100.3';
+const OLDEST = '1.103.2';
 
 /**
  * A desktop VS Code if there is a screen and one can be downloaded; otherwise the stand-in that uses the VS Code

@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { condaPackages } from '../conda';
 import { withLock } from '../lock';
 import { cacheDir } from '../paths';
 import { run } from '../run';
@@ -26,11 +27,11 @@ const PACKAGES = {
     integrity:
       'sha512-fUYvJVdz4ZoVJfakGiGWXFMpF8K1ObsrpGvX17ZxNpKOzdNHs7lANT670JTr4ZhA8DnWqyvvmFG/d3HV9Yy6ew==',
   },
-  /** VS Code 1.100.3, the oldest that the manifest allows. */
+  /** VS Code 1.103.2, the oldest that the manifest allows. */
   oldest: {
-    version: '4.100.3',
+    version: '4.103.2',
     integrity:
-      'sha512-q/Fh2DOxCRNhC/WiG/6sAhSKnj7ZACTVBaeeZ+rWjol//0FCbl/qg1ln5ecZ99jYcfqMxZZAyWcN+YBIo0DgpA==',
+      'sha512-dbYFASiePozmAfA2e3BYE7r83CdZ7LMDEAzKhLVRJwFbnd4zAaFlsxvBNrLAkunDJUaEqbtawsBfbtDZu6SXnQ==',
   },
 } as const;
 
@@ -45,6 +46,15 @@ const editorDir = (editor: EditorVersion): string =>
 
 /** The VS Code server's own folder (with `out/server-main.js`), available after {@link ensureEditor}. */
 export const vscodeDir = (editor: EditorVersion): string => join(editorDir(editor), 'lib', 'vscode');
+
+/**
+ * The Node that runs a VS Code server. The oldest gets the one that it ships with, which lacks what later ones have added.
+ * @throws Unavailable
+ */
+export async function nodeOf(editor: EditorVersion): Promise<string> {
+  if (editor === 'newest') return process.execPath;
+  return join(await condaPackages('node-22.17', ['nodejs=22.17']), 'bin', 'node');
+}
 
 /** Installs a VS Code server from npm packages into the cache unless it is there. Runs no package scripts. */
 export async function ensureEditor(say: Say, editor: EditorVersion = 'newest'): Promise<void> {

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../free-port';
 import { run } from '../run';
-import { type EditorVersion, vscodeDir } from './install';
+import { type EditorVersion, nodeOf, vscodeDir } from './install';
 import type { Locale } from './language';
 import { startPortLinks } from './port-links';
 import { makeProfile, type Profile, type Settings } from './profile';
@@ -61,12 +61,14 @@ export async function startServer(options: ServerOptions = {}): Promise<EditorSe
 }
 
 async function start(profile: Profile, options: ServerOptions): Promise<EditorServer> {
-  const entry = join(vscodeDir(options.editor ?? 'newest'), 'out', 'server-main.js');
+  const editor = options.editor ?? 'newest';
+  const node = await nodeOf(editor);
+  const entry = join(vscodeDir(editor), 'out', 'server-main.js');
   const common = ['--accept-server-license-terms', '--server-data-dir', join(profile.dir, 'server')];
   common.push('--user-data-dir', profile.userDataDir, '--extensions-dir', profile.extensionsDir);
   for (const file of options.vsix ?? []) {
     const args = [entry, ...common, '--install-extension', resolve(file), '--force'];
-    await run(process.execPath, args, { timeoutMs: 60_000, env: profile.env });
+    await run(node, args, { timeoutMs: 60_000, env: profile.env });
   }
 
   const port = options.port ?? (await freePort());
@@ -84,7 +86,7 @@ async function start(profile: Profile, options: ServerOptions): Promise<EditorSe
   if (options.testDriver) args.push('--enable-smoke-test-driver');
   const logFile = join(profile.dir, 'server.log');
   // A process group of its own, so that extension hosts, terminals and watchers can be ended together with it.
-  const server = spawn(process.execPath, args, {
+  const server = spawn(node, args, {
     env: profile.env,
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: true,

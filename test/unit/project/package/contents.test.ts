@@ -93,7 +93,7 @@ function withNeeded(file: string, known = new Set<string>()): Set<string> {
   return known;
 }
 
-test('nothing is loaded by import(), which on Node 20 finds no names in a minified library', () => {
+test('nothing is loaded by import(), which finds no names in a minified library', () => {
   const files = readdirSync(join(root, 'dist')).filter((file) => file.endsWith('.js') && file !== 'page.js');
   const importing = files.filter((file) =>
     /\bimport\(["']\.\//.test(readFileSync(join(root, 'dist', file), 'utf8')),

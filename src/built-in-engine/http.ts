@@ -49,7 +49,7 @@ export function serve(routes: readonly Route[]): Server {
   return server;
 }
 
-/** Handles a request that wants to take over the connection. Node leaves reading its body to us. */
+/** Handles a request that wants to take over the connection. */
 async function upgrade(
   routes: readonly Route[],
   request: IncomingMessage,
@@ -58,7 +58,10 @@ async function upgrade(
 ): Promise<void> {
   socket.on('error', () => socket.destroy());
   const length = Number(request.headers['content-length'] ?? 0);
-  let received = head;
+  // Node 26 delivers the body with the request. The Node of VS Code leaves it on the connection.
+  const body = await buffer(request).catch(() => undefined);
+  if (!body) return void socket.destroy();
+  let received = Buffer.concat([body, head]);
   while (received.length < length) {
     const piece = (socket.read() ?? (await nextPiece(socket))) as Buffer | undefined;
     if (!piece) return;

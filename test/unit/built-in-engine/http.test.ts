@@ -1,0 +1,35 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { type Handler, readJson, serve } from '../../../src/built-in-engine/http';
+
+const BODY = '{"name":"echo"}';
+const HEAD = `POST /talk HTTP/1.1\r\nHost: engine\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: ${BODY.length}\r\n\r\n`;
+
+const echo: Handler = async (call) => {
+  const { name } = await readJson<{ name: string }>(call.body);
+  const { input, output } = call.converse();
+  output.write(`${name}: `);
+  input.pipe(output);
+};
+
+test.for([
+  ['all at once', [`${HEAD}${BODY}input`]],
+  ['part by part', [HEAD, BODY, 'input']],
+  ['with a split body', [HEAD + BODY.slice(0, 4), `${BODY.slice(4)}input`]],
+] as const)('a request that takes over its connection keeps body and input apart: %s', async ([, pieces]) => {
+  const server = serve([{ method: 'POST', path: /^\/talk$/, status: 200, handler: echo }]);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const client = connect({ port: (server.address() as AddressInfo).port, host: '127.0.0.1', noDelay: true });
+  const reply = text(client);
+  for (const piece of pieces) {
+    client.write(piece);
+    // Makes it a packet of its own.
+    await sleep(20);
+  }
+  client.end();
+  expect(await reply).toMatch(/^HTTP\/1.1 101 .*\r\n\r\necho: input$/s);
+});

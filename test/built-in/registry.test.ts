@@ -15,11 +15,11 @@ import { type Lab, openLab } from '../engine/core/docker/lab';
 const digestOf = (content: Buffer | string): string =>
   `sha256:${createHash('sha256').update(content).digest('hex')}`;
 
-const layer = (files: Readonly<Record<string, string>>): Buffer => {
+const layer = async (files: Readonly<Record<string, string>>): Promise<Buffer> => {
   const plain = { mode: 0o644, uid: 0, gid: 0 };
   const folders = ['etc', 'full'].map((path) => ({ ...plain, path, mode: 0o755 }));
   const packed = Object.entries(files).map(([path, content]) => ({ ...plain, path, content }));
-  return gzipSync(packFiles(packed, folders));
+  return gzipSync(await packFiles(packed, folders));
 };
 
 /** What a registry has of an image for two kinds of machines, by the last words of its address. */
@@ -68,8 +68,13 @@ afterAll(async () => {
 });
 
 test('an image is fetched from a registry, each layer over the ones below it', async () => {
-  const lower = layer({ 'etc/kept': 'kept', 'etc/changed': 'old', 'etc/gone': 'x', 'full/of-old': 'x' });
-  const upper = layer({
+  const lower = await layer({
+    'etc/kept': 'kept',
+    'etc/changed': 'old',
+    'etc/gone': 'x',
+    'full/of-old': 'x',
+  });
+  const upper = await layer({
     'etc/changed': 'new',
     'etc/.wh.gone': '',
     'full/.wh..wh..opq': '',
@@ -96,7 +101,7 @@ test('an image is fetched from a registry, each layer over the ones below it', a
 });
 
 test('simultaneous first pulls of an image all succeed', async () => {
-  for (const [name, content] of image([layer({ 'etc/a': 'a' }), layer({ 'etc/b': 'b' })]))
+  for (const [name, content] of image([await layer({ 'etc/a': 'a' }), await layer({ 'etc/b': 'b' })]))
     served.set(name, content);
   await Promise.all([1, 2, 3].map(() => pullImage(lab.engine, reference)));
   const id = await lab.container('shared', ['true'], { image: reference });
@@ -107,7 +112,7 @@ test('simultaneous first pulls of an image all succeed', async () => {
 test('a private image is pulled with the login of the docker command', async () => {
   const auth = Buffer.from('ann:s3cret').toString('base64');
   members = `Basic ${auth}`;
-  for (const [name, content] of image([layer({ 'etc/file': 'private' })])) served.set(name, content);
+  for (const [name, content] of image([await layer({ 'etc/file': 'private' })])) served.set(name, content);
   const folder = mkdtempSync(join(tmpdir(), 'docker-config-'));
   vi.stubEnv('DOCKER_CONFIG', folder);
   try {
@@ -128,9 +133,9 @@ test('a private image is pulled with the login of the docker command', async () 
 test('what is not there, or not what it should be, is refused', async () => {
   const missing = pullImage(lab.engine, reference.replace('1.0', '2.0'));
   await expect(missing).rejects.toMatchObject({ why: expect.stringContaining('not found') });
-  const real = layer({ 'etc/file': 'real' });
+  const real = await layer({ 'etc/file': 'real' });
   for (const [name, content] of image([real])) served.set(name, content);
-  served.set(digestOf(real), layer({ 'etc/file': 'forged' }));
+  served.set(digestOf(real), await layer({ 'etc/file': 'forged' }));
   const forged = pullImage(lab.engine, reference);
   await expect(forged).rejects.toMatchObject({ why: expect.stringContaining('not what it should be') });
 });

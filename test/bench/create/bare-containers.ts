@@ -74,7 +74,7 @@ export async function bareContainers(
         ...(volumes && { Binds: [`${name}-${i}:/data`] }),
       },
     });
-    if (uploads) await container.putArchive(ARCHIVE, { path: '/data' });
+    if (uploads) await container.putArchive(await ARCHIVE, { path: '/data' });
     await holderUp;
     await container.start();
   };

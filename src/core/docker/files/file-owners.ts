@@ -9,8 +9,8 @@ import { inspectContainer } from '../containers/containers';
 import { runOnce } from '../containers/helper-container';
 import { type Engine, request } from '../engine';
 import { LABEL } from '../labels';
-import { putFiles, readArchive, unreadable } from './files';
-import { type Owner, ownerInHeader, type UnpackedFile } from './tar';
+import { putFiles, readHeader, unreadable } from './files';
+import type { Owner, UnpackedFile } from './tar';
 
 /** The owner of a folder in a container, or undefined if there is no such folder. @throws Failure, Cancelled */
 export async function ownerOfFolder(
@@ -19,9 +19,11 @@ export async function ownerOfFolder(
   path: string,
   signal?: AbortSignal,
 ): Promise<Owner | undefined> {
-  // The archive of a folder starts with the folder itself.
-  const stated = await readArchive(engine, containerId, path, 512, ownerInHeader, signal);
-  return stated && ((await ownerOnPodman(engine, containerId, path, signal)) ?? stated);
+  const stated = await readHeader(engine, containerId, path, signal);
+  if (!stated) return undefined;
+  return (
+    (await ownerOnPodman(engine, containerId, path, signal)) ?? { uid: stated.uid ?? 0, gid: stated.gid ?? 0 }
+  );
 }
 
 /** Gives a file that was read from a container new content, and keeps its owner and mode. @throws Failure, Cancelled */

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import type { TarHeader } from 'modern-tar';
 import { errorMessage, Failure } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
@@ -9,11 +10,10 @@ import { ignoreNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 import {
   beginningOfFile,
-  beginsWithFolder,
+  firstHeader,
   packFiles,
   type TarFile,
   type TarFolder,
-  timeInHeader,
   type UnpackedFile,
   unpackFiles,
 } from './tar';
@@ -37,7 +37,7 @@ export async function putFiles(
     directory,
     shortContainerId(containerId),
   );
-  const archive = packFiles(files, options.folders);
+  const archive = await packFiles(files, options.folders);
   const ask = async (abortSignal: AbortSignal): Promise<void> => {
     const asked = { path: directory, abortSignal };
     await engine.docker.getContainer(containerId).putArchive(archive, asked);
@@ -74,9 +74,21 @@ export async function readPlainFile(
   return (await readPath(engine, containerId, path, signal))?.file;
 }
 
+/** What is at a path, without following a link there; undefined if it does not exist. @throws Failure, Cancelled */
+export const readHeader = (
+  engine: Engine,
+  containerId: string,
+  path: string,
+  signal?: AbortSignal,
+): Promise<TarHeader | undefined> =>
+  readArchive(engine, containerId, path, BEGINNING_BYTES, firstHeader, signal);
+
 /** When a file was last written, in ms since 1970 but to the second; undefined if it does not exist. @throws Failure */
-export const modifiedAt = (engine: Engine, containerId: string, path: string): Promise<number | undefined> =>
-  readArchive(engine, containerId, path, BEGINNING_BYTES, timeInHeader, undefined);
+export const modifiedAt = async (
+  engine: Engine,
+  containerId: string,
+  path: string,
+): Promise<number | undefined> => (await readHeader(engine, containerId, path))?.mtime?.setUTCMilliseconds(0);
 
 /**
  * A file as the container's image has it; undefined if the container may have changed it. The engine lists changes only
@@ -96,8 +108,7 @@ export async function readImageFile(
   if (changes?.some(({ Path }) => Path === path)) return undefined;
   const file = await readPlainFile(engine, containerId, path);
   for (let end = path.indexOf('/', 1); file && end > 0; end = path.indexOf('/', end + 1))
-    if (!(await readArchive(engine, containerId, path.slice(0, end), 512, beginsWithFolder, undefined)))
-      return undefined;
+    if ((await readHeader(engine, containerId, path.slice(0, end)))?.type !== 'directory') return undefined;
   return file;
 }
 
@@ -118,12 +129,12 @@ export const unreadable = (path: string, containerId: string) =>
  * Reads the archive of a path until it ends or has `enough` bytes. Undefined if the path or container does not exist.
  * @throws Failure, also for what `unpack` throws; Cancelled
  */
-export function readArchive<T>(
+function readArchive<T>(
   engine: Engine,
   containerId: string,
   path: string,
   enough: number,
-  unpack: (archive: Buffer) => T,
+  unpack: (archive: Buffer) => Promise<T>,
   signal: AbortSignal | undefined,
 ): Promise<T | undefined> {
   const ask = async (abortSignal: AbortSignal): Promise<T> => {
@@ -142,10 +153,10 @@ export function readArchive<T>(
 }
 
 /** What is at a path: a regular file, or something else. */
-function unpackPath(archive: Buffer): { file: UnpackedFile | undefined } {
+async function unpackPath(archive: Buffer): Promise<{ file: UnpackedFile | undefined }> {
   if (archive.length > MAX_BYTES) throw new Error(`it is larger than ${MAX_BYTES / 1024 / 1024} MB`);
   // Files in a folder have the folder's name in front of theirs.
-  return { file: unpackFiles(archive).find((one) => !one.path.includes('/')) };
+  return { file: (await unpackFiles(archive)).find((one) => !one.path.includes('/')) };
 }
 
 /** How much of the archive is read by default if a file's beginning is wanted, bytes. */

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Demultiplexer } from '../../../../src/core/docker/exec/demux';
-import { beginningOfFile, packFiles, unpackFiles } from '../../../../src/core/docker/files/tar';
+import { beginningOfFile, firstHeader, packFiles, unpackFiles } from '../../../../src/core/docker/files/tar';
 import { readNdjson } from '../../../../src/core/docker/ndjson';
 
 async function read(...chunks: (string | Buffer)[]): Promise<unknown[]> {
@@ -81,20 +81,26 @@ test('text where a frame was due is plain; text after a frame is an error', () =
   expect(() => demux([frame(1, words), words])).toThrow('malformed');
 });
 
-test('an archive gives back its files, with modes and owners', () => {
+test('an archive gives back its files, with modes and owners', async () => {
   const files = [
     { path: 'a.conf', content: Buffer.from('port 1\n'), mode: 0o600, uid: 999, gid: 1000 },
     { path: 'sub/b', content: Buffer.alloc(1024, 7), mode: 0o644, uid: 0, gid: 0 },
     { path: 'empty', content: Buffer.alloc(0), mode: 0o644, uid: 0, gid: 0 },
+    // These need an extended header.
+    { path: 'x'.repeat(101), content: Buffer.from('ü'), mode: 0o644, uid: 0o10000000, gid: 0 },
   ];
-  const archive = packFiles(files, [{ path: 'sub', mode: 0o755, uid: 1, gid: 1 }]);
+  const archive = await packFiles(files, [{ path: 'sub', mode: 0o755, uid: 1, gid: 2 }]);
   expect(archive.length % 512).toBe(0);
-  expect(unpackFiles(archive)).toEqual(files);
-  expect(() => unpackFiles(archive.subarray(0, 1300))).toThrow('truncated');
+  expect(await unpackFiles(archive)).toEqual(files);
+  for (const length of [1300, 1600, 2560])
+    await expect(unpackFiles(archive.subarray(0, length))).rejects.toThrow('truncated');
   // The folder comes first.
-  expect(beginningOfFile(archive.subarray(0, 1027))?.toString()).toBe('por');
-  expect(() => packFiles([{ path: 'x'.repeat(101), content: '', mode: 0, uid: 0, gid: 0 }])).toThrow(
-    RangeError,
-  );
-  expect(() => packFiles([{ path: 'x', content: '', mode: 0, uid: 0o10000000, gid: 0 }])).toThrow(RangeError);
+  expect(await firstHeader(archive.subarray(0, 512))).toMatchObject({
+    name: 'sub/',
+    type: 'directory',
+    uid: 1,
+    gid: 2,
+  });
+  await expect(firstHeader(archive.subarray(0, 511))).rejects.toThrow('truncated');
+  expect(String(await beginningOfFile(archive.subarray(0, 1027)))).toBe('por');
 });

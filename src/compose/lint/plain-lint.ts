@@ -5,26 +5,21 @@ import { Failure, failureSentence } from '../../core/model/failure';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { distinctBy } from '../../core/model/util/group-by';
 import { UnreadableFile } from '../read/limits';
-import type { LintRule } from '../rules';
 import { costsOf, losesKeys } from './cautions';
 import type { Unreadable } from './find-projects';
 import type { LintFix, LintProblem } from './lint-result';
 import { isPartial } from './lint-result';
 import type { FixOutcome, LintRun } from './lint-run';
 
-export interface PlainProblem {
-  readonly rule: LintRule;
+export interface PlainProblem
+  extends Pick<LintProblem, 'rule' | 'severity' | 'services' | 'mayBeFixed' | 'fixIsSafe'> {
   readonly setting?: string | undefined;
-  readonly severity: 'error' | 'warning';
   readonly message: string;
   readonly file: string;
   readonly line: number;
   readonly column: number;
   readonly endColumn: number;
-  readonly services: readonly string[];
   readonly cure: readonly string[];
-  readonly mayBeFixed: boolean;
-  readonly fixIsSafe: boolean;
   /** Why its fix was tried, but not made. */
   readonly withheld?: string | undefined;
 }

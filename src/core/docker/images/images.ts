@@ -1,22 +1,18 @@
 import { addAbortSignal, type Readable } from 'node:stream';
 import { text } from '../../model/text';
 import { isRecord } from '../../model/util/json';
+import type { ImageDefaults } from '../../startup/images';
 import { removeContainer } from '../containers/containers';
 import { type Engine, request } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readNdjson } from '../ndjson';
 
 /** How an image runs. */
-export interface ImageFacts {
+export interface ImageFacts extends ImageDefaults {
   readonly id: string;
   /** The name by which it was asked for. */
   readonly reference: string;
-  readonly entrypoint: readonly string[];
-  readonly cmd: readonly string[];
   readonly user: string;
-  readonly workingDir: string;
-  /** `NAME=value`. */
-  readonly env: readonly string[];
 }
 
 /** Whether the engine has the image locally. @throws Failure, Cancelled. */

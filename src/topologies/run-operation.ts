@@ -10,7 +10,7 @@ import { isStopped } from '../core/model/capabilities';
 import { Cancelled, errorMessage, Failure, withCause } from '../core/model/failure';
 import { LockLost, type OperationContext } from '../core/model/operation-context';
 import type { Effects, TopologySnapshot } from '../core/model/snapshot';
-import { isReadOnly } from '../core/model/sources';
+import { isReadOnly, readOnlyFailure } from '../core/model/sources';
 import { type Text, text } from '../core/model/text';
 import type { NodeControl } from '../core/monitor/roles';
 import { rest } from '../core/wait';
@@ -72,10 +72,7 @@ export async function runOperation<O extends OperationContext, T>(
 ): Promise<T> {
   const { locks, monitor, timeline } = app;
   // Also those that take no lock.
-  if (isReadOnly(topology))
-    throw new Failure(
-      text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
-    );
+  if (isReadOnly(topology)) throw readOnlyFailure();
   if (!leavesNothing) await keepTopology(app, topology, operation);
   const acted = async (own: O): Promise<T> => {
     const end = effects && monitor.store.activities.begin(topology.id, doing, effects);

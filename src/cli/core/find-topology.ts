@@ -6,6 +6,7 @@ import { assertPossible, concernOf } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
 import { shellWord } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
+import { readOnlyFailure } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
 import { unlockTopology } from '../../diagnosis/discovery/enter-password';
 import { nameMembers, recallMembers } from '../../diagnosis/discovery/name-members';
@@ -28,13 +29,7 @@ import { SIGNS } from './output';
 
 /** For commands that need containers. @throws Failure */
 export function assertNoUrl(wanted: string | undefined): void {
-  if (isUrl(wanted))
-    throw new Failure(
-      text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
-      {
-        next: text('Use {0}.', '“status”, “diagnose” or “verify --no-write”'),
-      },
-    );
+  if (isUrl(wanted)) throw readOnlyFailure(text('Use {0}.', '“status”, “diagnose” or “verify --no-write”'));
 }
 
 /** The name or id that an argument stands for, which may be a topology file. @throws Failure */

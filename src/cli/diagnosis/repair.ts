@@ -1,10 +1,9 @@
 import type { Command } from 'commander';
 import { plainConditions, plainFinding, plainGaps, plainRepair } from '../../api/core/plain-topology';
 import { leftByRepair } from '../../core/model/conditions';
-import { Failure } from '../../core/model/failure';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { isReadOnly } from '../../core/model/sources';
+import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
 import { text } from '../../core/model/text';
 import { checksOf } from '../../diagnosis/addresses/watch-address';
 import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
@@ -85,11 +84,7 @@ async function verify(
   { write: writes = topology.origin === 'created' }: { readonly write?: boolean },
 ): Promise<boolean> {
   const isWatched = isReadOnly(topology);
-  if (isWatched && writes)
-    throw new Failure(
-      text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
-      { next: text('Use {0}.', '--no-write') },
-    );
+  if (isWatched && writes) throw readOnlyFailure(text('Use {0}.', '--no-write'));
   const diagnosis = isWatched ? await diagnoseTopology(app, topology.id, operation.signal) : undefined;
   const { checks, conditions = [] } = diagnosis
     ? { checks: checksOf(diagnosis), conditions: diagnosis.conditions }

@@ -1,5 +1,7 @@
+import { Failure } from './failure';
 import type { ProcessFacts } from './observed/process-facts';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
+import { type Text, text } from './text';
 
 /**
  * What a source of servers can do besides asking them for their state.
@@ -28,6 +30,13 @@ export const sourceCan = ({ origin }: Pick<TopologySnapshot, 'origin'>, ability:
 
 export const isReadOnly = (topology: Pick<TopologySnapshot, 'origin'>): boolean =>
   !sourceCan(topology, 'change');
+
+/** Refuses to change servers that are watched by address. @param next what to do instead */
+export const readOnlyFailure = (next?: Text): Failure =>
+  new Failure(
+    text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
+    next && { next },
+  );
 
 /** Whether the source lists a node itself. Other nodes are known only from replies. */
 export const isListed = (node: NodeSnapshot | undefined): boolean => Boolean(node?.container ?? node?.pod);

@@ -11,6 +11,7 @@ import { Cancelled, existing, Failure } from '../../../core/model/failure';
 import { describeMembers, describeNode } from '../../../core/model/health/describe';
 import { topologyHealth } from '../../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { readOnlyFailure } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
 import { allTopologies, ensureListed, type Somewhere } from '../../../core/monitor/known-topologies';
@@ -67,10 +68,7 @@ export async function pickShownTopology(
 }
 
 function assertOnEngine({ sessions }: CommandContext, [id]: readonly unknown[]): void {
-  if (sessions.byAddress(id))
-    throw new Failure(
-      text('Servers that are watched by address are read-only in Topology Lab, which never changes them.'),
-    );
+  if (sessions.byAddress(id)) throw readOnlyFailure();
 }
 
 async function chooseTopology(

@@ -7,7 +7,7 @@ import { text } from '../../core/model/text';
 import { containerOf, hasContainer } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { lockedSentinels } from '../../topologies/failover/find-sentinels';
-import { explained } from '../../topologies/nodes/node-handle';
+import { failWith } from '../../topologies/nodes/node-handle';
 
 /**
  * Tries a login on discovered servers and remembers it for those that accept it.
@@ -66,9 +66,7 @@ export async function unlockTopology(
   const isLocked = (node: NodeSnapshot): boolean => discoveredCapabilities(node, current).includes('locked');
   const isNext = (node: NodeSnapshot): boolean => !tried.has(serverOf(node)) && isLocked(node);
   const unplaced = (): Promise<NodeSnapshot[]> =>
-    lockedSentinels(monitor, current).catch((error: unknown) => {
-      throw explained(text('{0} could not be checked', current.name), error);
-    });
+    lockedSentinels(monitor, current).catch(failWith(text('{0} could not be checked', current.name)));
   const nextLocked = async (): Promise<NodeSnapshot | undefined> =>
     current.nodes.find(isNext) ?? (await unplaced()).find(isNext);
   const first = topology.nodes.find(hasContainer);

@@ -15,6 +15,7 @@ import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { RedisCommand } from '../../topologies/failover/failover-plan';
 import { FOLLOW_NOBODY, PROMOTE } from '../../topologies/failover/failover-plan';
+import { retryable } from '../../topologies/nodes/node-handle';
 import { readStartConfigs, saveSettings } from '../../topologies/nodes/start-config';
 import { type CommandStep, changesOf, PASSWORD, shownCommand } from './plans/repair-plan';
 
@@ -44,7 +45,7 @@ export async function sendCommands(
       error instanceof NoReply
         ? text('{0} did not reply, and may or may not have executed the commands', step.node.name)
         : text('Commands could not be sent to {0}', step.node.name);
-    throw new Failure(what, { why: errorMessage(error), remedies: ['retry', 'showLog'], cause: error });
+    throw retryable(what, error);
   });
   const errors = replies.map(refusal);
   let obstacle: SaveObstacle | undefined;

@@ -11,17 +11,14 @@ import { type Text, text } from '../../core/model/text';
 import { observedRole, topologyStructure } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { shardFor } from '../../topologies/failover/plan-failover';
-import { explained } from '../../topologies/nodes/node-handle';
+import { failWith } from '../../topologies/nodes/node-handle';
 import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
 
 type Named = Pick<NodeRef, 'id' | 'name'>;
 
 /** Explains why a node could not be asked while a drill is being prepared. @throws Failure */
-export const failBeforeFault =
-  (node: string) =>
-  (error: unknown): never => {
-    throw explained(text('{0} does not respond, even before the drill has caused a fault', node), error);
-  };
+export const failBeforeFault = (node: string): ((error: unknown) => never) =>
+  failWith(text('{0} does not respond, even before the drill has caused a fault', node));
 
 /** The settings and users that a data node has now. @throws Failure */
 export async function settingsOf(monitor: ServerAccess, { id, name }: Named): Promise<ServerSettings> {

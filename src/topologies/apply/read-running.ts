@@ -8,7 +8,7 @@ import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import { explained, isData, type NodeHandle, remainingNodes } from '../nodes/node-handle';
+import { failWith, isData, type NodeHandle, remainingNodes } from '../nodes/node-handle';
 import { readMemory } from '../nodes/read-memory';
 import { settleAll } from '../nodes/wait';
 import type { Running } from './plan-apply';
@@ -53,9 +53,7 @@ export async function readRunning(
   const ask = <T>(some: readonly NodeHandle[], read: (node: NodeHandle) => Promise<T>): Promise<T[]> =>
     settleAll(
       some.map((node) =>
-        read(node).catch((error: unknown) => {
-          throw explained(text('The settings of {0} could not be read', node.name), error);
-        }),
+        read(node).catch(failWith(text('The settings of {0} could not be read', node.name))),
       ),
     );
   const masters = nodes.filter(({ role }) => role === 'master');

@@ -18,7 +18,7 @@ import { type Text, text } from '../../core/model/text';
 import type { EngineAccess, NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { compareReplica } from '../compare-data/compare-replica';
-import { connectNodes, explained, type FailoverNode } from '../nodes/node-handle';
+import { connectNodes, type FailoverNode, failWith } from '../nodes/node-handle';
 import { memoryAfterEviction } from '../nodes/read-memory';
 import { readSettings } from '../nodes/server-settings';
 import { lossOfStrandedKeys } from '../nodes/stranded-keys';
@@ -142,9 +142,9 @@ export async function checkFailover(
 ): Promise<void> {
   const handle = await connectNodes(monitor, topology, operation);
   const roles = { ...(master && { master: handle(master) }), to: handle(to), others: others.map(handle) };
-  await checkReadiness(monitor, topology, roles, operation, willBe).catch((error: unknown) => {
-    throw explained(text('{0} could not be checked', topology.name), error);
-  });
+  await checkReadiness(monitor, topology, roles, operation, willBe).catch(
+    failWith(text('{0} could not be checked', topology.name)),
+  );
 }
 
 async function examine({ name, connection }: FailoverNode): Promise<Participant> {
@@ -217,9 +217,9 @@ export async function readConsequences(
   { memory, remarks }: Readiness,
   laterRemarks: readonly Text[],
 ): Promise<Pick<FailoverOutcome, 'evictedKeys' | 'remarks'>> {
-  const after = await memoryAfterEviction(connection).catch((error: unknown) => {
-    throw explained(text('{0} is now master, but not all nodes could be checked', name), error);
-  });
+  const after = await memoryAfterEviction(connection).catch(
+    failWith(text('{0} is now master, but not all nodes could be checked', name)),
+  );
   const reports = [evictionReport(name, memory, after), fullReport(name, after)];
   return {
     evictedKeys: evictedBetween(memory, after),

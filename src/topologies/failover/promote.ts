@@ -11,7 +11,7 @@ import { text } from '../../core/model/text';
 import { containerOf, masterOf, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
-import { connectNodes, explained, type FailoverNode, roleOf } from '../nodes/node-handle';
+import { connectNodes, explained, type FailoverNode, failWith, roleOf } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { recordConsent } from '../start-stop/newest-copy/record-stop';
 import { releaseHolds } from '../start-stop/release-holds';
@@ -102,9 +102,7 @@ async function carryOut(
   const to = actor(promotion.to);
   const others = promotion.others.map(actor);
   const readiness = await checkReadiness(monitor, topology, { to, others, isForStart }, operation).catch(
-    (error: unknown) => {
-      throw explained(text('{0} was not promoted', to.name), error);
-    },
+    failWith(text('{0} was not promoted', to.name)),
   );
   steps.remarks.push(...(await keepOverwritten(monitor, topology, promotion.overwrites, operation)));
   // Comparing takes time, in which the master may have returned or been replaced.

@@ -8,7 +8,7 @@ import { text } from '../../core/model/text';
 import { votingMasters } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { awaitLoading } from '../nodes/await-loading';
-import { connectNodes, explained, openConnections } from '../nodes/node-handle';
+import { connectNodes, failWith, retryable } from '../nodes/node-handle';
 import { checkReadiness, readConsequences } from './check-readiness';
 import { failOverCluster } from './cluster-failover';
 import { type FailoverOutcome, nodeByRef, nodeRef, type SwitchPlan } from './failover-plan';
@@ -76,9 +76,9 @@ export async function execute(
   const actor = await connectNodes(monitor, topology, operation);
   const steps = new StepLog(operation, monitor.log);
   const roles = { master: actor(plan.master), to: actor(plan.to), others: plan.others.map(actor) };
-  const readiness = await checkReadiness(monitor, topology, roles, operation).catch((error: unknown) => {
-    throw explained(text('{0} could not be failed over', plan.master.name), error);
-  });
+  const readiness = await checkReadiness(monitor, topology, roles, operation).catch(
+    failWith(text('{0} could not be failed over', plan.master.name)),
+  );
   let isPromoted = false;
   const context: FailoverContext = {
     plan,
@@ -102,11 +102,7 @@ export async function execute(
         throw stoppedMeanwhile(error, plan.to);
     }
     if (error instanceof Failure || error instanceof Cancelled) throw error;
-    throw new Failure(text('{0} could not be failed over', plan.master.name), {
-      why: errorMessage(error),
-      remedies: ['retry', 'showLog'],
-      cause: error,
-    });
+    throw retryable(text('{0} could not be failed over', plan.master.name), error);
   });
   if (plan.method !== 'clusterFailover') {
     const data = plan.absent.filter((ref) => nodeByRef(topology, ref)?.intended !== 'sentinel');
@@ -130,7 +126,9 @@ export async function execute(
   }
 
   async function perform() {
-    await openConnections([context.master, context.to, ...context.others, ...sentinels]);
+    // Before writes are paused: connecting through a tunnel takes longer than writers may be kept waiting.
+    const everyone = [context.master, context.to, ...context.others, ...sentinels];
+    await Promise.all(everyone.map(({ connection }) => connection.run(['PING'])));
     throwIfCancelled(operation.signal);
     switch (plan.method) {
       case 'switch':

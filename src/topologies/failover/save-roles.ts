@@ -4,7 +4,7 @@ import type { Log } from '../../core/model/log';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained, type FailoverNode } from '../nodes/node-handle';
+import { type FailoverNode, failWith } from '../nodes/node-handle';
 import { readStartConfigs, saveSettings } from '../nodes/start-config';
 import { REWRITE } from './failover-plan';
 
@@ -18,9 +18,9 @@ export async function prepareSavingRoles(
 ): Promise<SaveRoles> {
   if (topology.origin !== 'discovered' || topology.shape === 'cluster')
     return (master, replicas) => saveConfigurations([master, ...replicas], monitor.log);
-  const starts = await readStartConfigs(monitor, topology).catch((error: unknown) => {
-    throw explained(text('{0} could not be checked', topology.name), error);
-  });
+  const starts = await readStartConfigs(monitor, topology).catch(
+    failWith(text('{0} could not be checked', topology.name)),
+  );
   return async (master, replicas) => {
     const unsaved: Unsaved[] = [];
     for (const node of [master, ...replicas]) {

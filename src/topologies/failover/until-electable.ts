@@ -12,7 +12,7 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { rest } from '../../core/wait';
 import { settingOf } from '../compare-data/keyspace';
-import { explained, isServerTrouble } from '../nodes/node-handle';
+import { failWith, isServerTrouble } from '../nodes/node-handle';
 
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
 const LOG_LINES = 1000;
@@ -53,9 +53,7 @@ export async function untilElectable(
         return [];
       }),
     ),
-  ]).catch((error: unknown) => {
-    throw explained(text('{0} could not be checked', to.name), error);
-  });
+  ]).catch(failWith(text('{0} could not be checked', to.name)));
   const wasForAnother = ({ master = '' }: Election): boolean => {
     const replaced = nodeAt(topology, master.replace(/:\d+$/, ''), Number(master.split(':').at(-1)));
     return replaced !== undefined && replicas.includes(replaced);

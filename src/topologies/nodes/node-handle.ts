@@ -81,6 +81,17 @@ export function explained(what: Text, error: unknown): unknown {
   });
 }
 
+/** {@link explained}, as the argument of `catch`. */
+export const failWith =
+  (what: Text) =>
+  (error: unknown): never => {
+    throw explained(what, error);
+  };
+
+/** For any error of a step that can be repeated. */
+export const retryable = (what: Text, cause: unknown): Failure =>
+  new Failure(what, { why: errorMessage(cause), remedies: ['retry', 'showLog'], cause });
+
 /** Handles for all nodes of a topology. @throws Failure when a node has disappeared in the meantime */
 export function nodeHandles(monitor: ServerAccess, topology: TopologySnapshot): Promise<NodeHandle[]> {
   return Promise.all(
@@ -170,15 +181,6 @@ export async function connectNodes(
     };
     return { ...node, alsoAt: [...(node.alsoAt ?? []), `${ref.ip}:${ref.port}`], place: ref, order };
   };
-}
-
-/**
- * Opens the connections before writes are paused: connecting through a tunnel takes longer than writers may be kept
- * waiting.
- * @throws NoRoute, NoReply, ServerError
- */
-export async function openConnections(actors: readonly FailoverNode[]): Promise<void> {
-  await Promise.all(actors.map((a) => a.connection.run(['PING'])));
 }
 
 /** A node that is being removed: how its peers know it, and what it leaves behind on the engine. */

@@ -23,7 +23,7 @@ import { timeLimits } from '../../core/time-limits';
 import { isDataNode, type NodeChange, needsImage } from '../apply/rolling-restart/restart-plan';
 import { withBusSetting } from '../create/cluster-bus';
 import { REWRITE } from '../failover/failover-plan';
-import { explained } from '../nodes/node-handle';
+import { failWith } from '../nodes/node-handle';
 import { PRIVATE_FILE, serverStartOf, serverVersionOf } from './inspect-image';
 import { runningImage } from './running-image';
 
@@ -53,9 +53,7 @@ export async function saveConfig(monitor: ServerAccess, node: NodeSnapshot): Pro
   const connection = await monitor.connectionTo(node.id);
   await connection
     .run(isDataNode(node) ? REWRITE : ['SENTINEL', 'FLUSHCONFIG'], timeLimits.stalledReply)
-    .catch((error: unknown) => {
-      throw explained(text('{0} could not save its configuration', node.name), error);
-    });
+    .catch(failWith(text('{0} could not save its configuration', node.name)));
 }
 
 /** Reads a node's files, or their copies in another container. @throws Failure */

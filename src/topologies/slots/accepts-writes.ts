@@ -4,7 +4,7 @@ import { type Text, text } from '../../core/model/text';
 import { type Command, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { poll } from '../../core/wait';
-import { explained } from '../nodes/node-handle';
+import { failWith } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import type { CountedMove, MigrationNode, MigrationNodes } from './migration-node';
 
@@ -46,9 +46,7 @@ export async function writeRefusal(
       [['PING'], ['INFO', 'replication'], ['EVAL', script, '0', ...command]],
       timeLimits.stalledReply,
     )
-    .catch((error: unknown) => {
-      throw explained(text('{0} does not respond to writes', name), error);
-    });
+    .catch(failWith(text('{0} does not respond to writes', name)));
   const refusal = [pong, ran].find(
     (reply): reply is ServerError =>
       reply instanceof ServerError && reply.code in ADVICE && !/'(eval|ping)'/.test(reply.message),

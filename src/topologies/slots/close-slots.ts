@@ -5,7 +5,7 @@ import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { text } from '../../core/model/text';
 import { type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { explained } from '../nodes/node-handle';
+import { failWith } from '../nodes/node-handle';
 import { countKeys, type MigrationNode, setSlots } from './migration-node';
 
 /** A master that was seen working is not replaced within this time: an election alone begins after 500 ms. In ms. */
@@ -117,8 +117,8 @@ async function ask(
   { name, control }: MigrationNode,
   command: string[],
 ): Promise<Reply | ServerError | undefined> {
-  const [reply] = await control.batch([command], timeLimits.stalledReply).catch((error: unknown) => {
-    throw explained(text('{0} is not responding', name), error);
-  });
+  const [reply] = await control
+    .batch([command], timeLimits.stalledReply)
+    .catch(failWith(text('{0} is not responding', name)));
   return reply;
 }

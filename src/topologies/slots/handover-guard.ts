@@ -7,7 +7,7 @@ import { type Text, text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply } from '../../core/redis/reply';
-import { explained } from '../nodes/node-handle';
+import { failWith } from '../nodes/node-handle';
 import type { HoldRecords } from '../start-stop/holds';
 import { type CountedMove, type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
 import { migrationTasks } from './plans/migration-method';
@@ -219,9 +219,9 @@ async function withHandoverPaused(
 ): Promise<void> {
   if (source.replicatesSlots) return withWritesPaused(source, act);
   const config = (...words: string[]) =>
-    source.control.run(['CONFIG', ...words], ANSWER_MS).catch((error: unknown) => {
-      throw explained(text('Writes could not be paused on {0}', source.name), error);
-    });
+    source.control
+      .run(['CONFIG', ...words], ANSWER_MS)
+      .catch(failWith(text('Writes could not be paused on {0}', source.name)));
   const usual = fieldsOf(await config('GET', PAUSE_TIMEOUT))?.get(PAUSE_TIMEOUT) ?? '';
   await config('SET', PAUSE_TIMEOUT, String(Number(usual) + 2 * HOLD_MS));
   try {

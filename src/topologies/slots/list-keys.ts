@@ -1,8 +1,8 @@
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
+import { retryable } from '../nodes/node-handle';
 import type { MigrationNode } from './migration-node';
-import { retryable } from './migration-node';
 import type { Listed } from './target-limits';
 
 /**

@@ -4,10 +4,10 @@ import type { Login } from '../../core/model/secrets';
 import { text } from '../../core/model/text';
 import { NoRoute } from '../../core/redis/dial';
 import { type BytesReply, ConnectionLost, NoReply, ServerError } from '../../core/redis/reply';
+import { retryable } from '../nodes/node-handle';
 import { askWhatIsLeft, type KeysInDoubt } from './keys-in-doubt';
 import type { MigrateConnections } from './migrate-connections';
 import type { MigrationNode } from './migration-node';
-import { retryable } from './migration-node';
 import { migrateOutcome } from './plans/migration-method';
 
 /** How long a source may wait for a silent target, in ms. It serves no clients in the meantime. */

@@ -19,7 +19,7 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { isUp, mastersOf, observedRole } from '../../core/model/topology';
 import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
-import { explained } from '../nodes/node-handle';
+import { explained, failWith } from '../nodes/node-handle';
 import { clusterHoldRecords, type HoldRecords } from '../start-stop/holds';
 import { WritesAtRisk } from './handover-guard';
 import { KeyLedger, KeysMissing } from './key-ledger';
@@ -190,12 +190,9 @@ async function confirmOwners(
 
 /** @returns the losses to report. @throws Failure for those that the user has not accepted */
 async function confirmRoom(room: MigrationRoom, counter: MigrationCounter): Promise<Text[]> {
-  const { reports, unexpected } = await room.losses().catch((error: unknown) => {
-    throw explained(
-      text('The slots were moved, but it could not be checked whether keys were evicted'),
-      error,
-    );
-  });
+  const { reports, unexpected } = await room
+    .losses()
+    .catch(failWith(text('The slots were moved, but it could not be checked whether keys were evicted')));
   if (!unexpected) return reports;
   throw new Failure(
     text(

@@ -4,7 +4,6 @@ import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { eachSlot } from '../../core/model/slot-ranges';
 import type { Move } from '../../core/model/slots/move';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { Text } from '../../core/model/text';
 import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole, ownSlots, selfPeer } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
@@ -15,7 +14,7 @@ import { headOf, isQuestion } from '../../core/redis/queries/questions';
 import { type BytesReply, ConnectionLost, type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Server } from '../compare-data/keyspace';
-import { explained } from '../nodes/node-handle';
+import { explained, retryable } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { type CountedSlot, SWIFT } from './plans/migration-method';
 
@@ -301,10 +300,6 @@ export const monitoredOwners =
     name: nodes.find((node) => node.id === id)?.name ?? id,
     control: await monitor.connectionTo(id),
   });
-
-/** For any error of a step that can be repeated. */
-export const retryable = (what: Text, cause: unknown): Failure =>
-  new Failure(what, { why: errorMessage(cause), remedies: ['retry', 'showLog'], cause });
 
 type Commands = readonly (readonly (string | Buffer)[])[];
 

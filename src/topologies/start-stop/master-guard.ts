@@ -16,7 +16,7 @@ import { rest } from '../../core/wait';
 import { DROP_CLIENTS, replicaOfCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
 import { newMasterRef } from '../failover/master-address';
 import { failingOver } from '../failover/plan-failover';
-import { explained } from '../nodes/node-handle';
+import { failWith } from '../nodes/node-handle';
 import { NotYet, reportingWait, settleAll, waitUntil } from '../nodes/wait';
 import type { LastState } from './confirm-data';
 import { FAILED_OVER_MS } from './elections';
@@ -236,9 +236,9 @@ export class MasterGuard {
 
   #save(): Promise<void> {
     const saving = text('{0} is saving its data', this.node.name);
-    return reportingWait(this.operation.step, saving, () => this.#server.save()).catch((error: unknown) => {
-      throw explained(text('{0} could not save its data', this.node.name), error);
-    });
+    return reportingWait(this.operation.step, saving, () => this.#server.save()).catch(
+      failWith(text('{0} could not save its data', this.node.name)),
+    );
   }
 
   /** Checked while writes are paused, because a client may have written since the user was asked. */

@@ -9,7 +9,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, isAt, isPaused, observedRole, peersOf, serversBeside } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained } from '../nodes/node-handle';
+import { explained, failWith } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
 import { confirmKilled } from '../verify/node-states';
@@ -77,9 +77,9 @@ async function refuseOverwrite(
   const facts = master.answer.kind === 'data' ? master.answer.replication : undefined;
   const isListed = facts?.replicas?.some(({ ip, port }) => isAt(node, ip, port));
   if (isListed || (await startOf(master)) < (await startOf(node))) return;
-  const info = await readFullInfo(monitor, master).catch((error: unknown) => {
-    throw explained(text('{0} could not be checked', master.name), error);
-  });
+  const info = await readFullInfo(monitor, master).catch(
+    failWith(text('{0} could not be checked', master.name)),
+  );
   const copy = runningCopy(info, { ...(await examine(monitor, topology, master)), stopRecord: undefined });
   const links = [...copy.links, ...(examined.history?.links ?? [])];
   const hasAllWrites = examined.history?.endsAt.some((end) => hasReached(copy, end, links));

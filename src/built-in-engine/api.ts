@@ -69,7 +69,7 @@ function containerRoutes({ containers, networks }: Parts): Route[] {
   return [
     route('GET', '/containers/json', 200, ({ query }) => {
       const { label = [], name = [], status = [], id = [], volume = [] } = filtersIn(query);
-      const all = /^(1|true)$/i.test(query.get('all') ?? '') || status.length > 0;
+      const all = isSet(query, 'all') || status.length > 0;
       return containers
         .list()
         .filter(({ record, state }) => all || record.running || status.includes(state))
@@ -238,13 +238,9 @@ function otherRoutes({ events, images, volumes, networks, containers }: Parts): 
       return [{ Untagged: name }];
     }),
 
-    route('GET', '/networks', 200, ({ query }) => {
-      const { label = [], name = [] } = filtersIn(query);
-      return networks
-        .list()
-        .filter((one) => hasLabels(one.labels, label) && name.every((part) => one.name.includes(part)))
-        .map(inspectNetwork);
-    }),
+    route('GET', '/networks', 200, ({ query }) =>
+      networks.list().filter(matching(query)).map(inspectNetwork),
+    ),
     route('POST', '/networks/create', 201, async ({ body }) => ({
       Id: networks.create(await readJson<NetworkWish>(body)).id,
       Warning: '',
@@ -280,13 +276,10 @@ function otherRoutes({ events, images, volumes, networks, containers }: Parts): 
       containers.disconnect(containers.find(Container), networks.find(name).name);
     }),
 
-    route('GET', '/volumes', 200, ({ query }) => {
-      const { label = [], name = [] } = filtersIn(query);
-      const found = volumes
-        .list()
-        .filter((one) => hasLabels(one.labels, label) && name.every((part) => one.name.includes(part)));
-      return { Volumes: found.map(inspectVolume), Warnings: [] };
-    }),
+    route('GET', '/volumes', 200, ({ query }) => ({
+      Volumes: volumes.list().filter(matching(query)).map(inspectVolume),
+      Warnings: [],
+    })),
     route('POST', '/volumes/create', 201, async ({ body }) => {
       const { Name, Labels } = await readJson<{ Name: string; Labels?: Record<string, string> }>(body);
       const volume = volumes.create(Name, Labels ?? {});
@@ -329,6 +322,11 @@ function filtersIn(query: URLSearchParams): Record<string, string[]> {
       Array.isArray(wanted) ? wanted : Object.keys(wanted),
     ]),
   );
+}
+
+function matching(query: URLSearchParams): (one: Pick<Network, 'name' | 'labels'>) => boolean {
+  const { label = [], name = [] } = filtersIn(query);
+  return (one) => hasLabels(one.labels, label) && name.every((part) => one.name.includes(part));
 }
 
 const hasLabels = (labels: Readonly<Record<string, string>>, wanted: readonly string[]): boolean =>

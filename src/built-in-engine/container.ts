@@ -64,7 +64,7 @@ export class Container {
   input: Writable | undefined;
   #publishing: Server[] = [];
   #starting = false;
-  #waiting: ((exitCode: number) => void)[] = [];
+  #end = Promise.withResolvers<number>();
 
   constructor(
     readonly folder: string,
@@ -91,7 +91,7 @@ export class Container {
 
   /** Resolves with the exit code the next time the container exits. */
   nextEnd(): Promise<number> {
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return this.#end.promise;
   }
 
   change(changes: Partial<ContainerRecord>): void {
@@ -232,9 +232,8 @@ export class Container {
     this.#release();
     this.change({ running: undefined, paused: false, exitCode, endedAt: Date.now() });
     this.around.tell(this, 'die', { exitCode: String(exitCode) });
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve(exitCode);
+    this.#end.resolve(exitCode);
+    this.#end = Promise.withResolvers();
     this.around.ended(this);
   }
 

@@ -32,7 +32,6 @@ export class Containers implements Surroundings {
     private readonly networks: Networks,
     private readonly events: Events,
   ) {
-    mkdirSync(folder, { recursive: true });
     for (const record of readRecords<ContainerRecord>(folder, RECORD))
       this.#containers.set(record.id, new Container(join(folder, record.id), record, this));
   }

@@ -31,7 +31,6 @@ export class Images {
   readonly #downloads = new Map<string, { readonly done: Promise<void>; readonly listeners: Tell[] }>();
 
   constructor(private readonly folder: string) {
-    mkdirSync(folder, { recursive: true });
     this.#images = new Map(readRecords<Image>(folder, RECORD).map((image) => [image.id, image]));
     for (const image of this.list()) giveServersAddresses(this.rootOf(image), image.config.Env);
   }

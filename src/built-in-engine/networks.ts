@@ -49,7 +49,6 @@ export class Networks {
   readonly #networks: Map<string, Network>;
 
   constructor(private readonly folder: string) {
-    mkdirSync(folder, { recursive: true });
     const made = readRecords<Network>(folder, RECORD);
     this.#networks = new Map([...USUAL, ...made].map((network) => [network.id, network]));
   }

@@ -37,15 +37,9 @@ export async function publish(ports: readonly PublishedPort[], address: string):
   const servers: Server[] = [];
   try {
     for (const { inside, outside } of ports) {
-      const server =
-        inside === outside
-          ? listen(
-              createServer((socket) => socket.destroy()),
-              KEEPERS_ADDRESS,
-              outside,
-            )
-          : listen(passingOn(address, inside), '127.0.0.1', outside);
-      servers.push(await server);
+      const isDirect = inside === outside;
+      const server = isDirect ? createServer((socket) => socket.destroy()) : passingOn(address, inside);
+      servers.push(await listen(server, isDirect ? KEEPERS_ADDRESS : '127.0.0.1', outside));
     }
   } catch (error) {
     for (const server of servers) server.close();
@@ -66,11 +60,7 @@ function listen(server: Server, host: string, port: number): Promise<Server> {
 const passingOn = (host: string, port: number): Server =>
   createServer((client) => {
     const server = connect({ host, port });
-    for (const [one, other] of [
-      [client, server],
-      [server, client],
-    ] as const) {
-      one.on('error', () => other.destroy());
-      one.pipe(other);
-    }
+    client.on('error', () => server.destroy());
+    server.on('error', () => client.destroy());
+    client.pipe(server).pipe(client);
   });

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Saves a value as JSON atomically: readers find either the old or the new one. */
@@ -7,8 +7,9 @@ export function writeRecord(file: string, value: unknown): void {
   renameSync(`${file}.new`, file);
 }
 
-/** Reads the record in each subfolder. A subfolder without one is an unfinished creation and is skipped. */
+/** Reads each subfolder's record, and creates a missing folder. A subfolder without one is unfinished and skipped. */
 export function readRecords<T>(folder: string, name: string): T[] {
+  mkdirSync(folder, { recursive: true });
   return readdirSync(folder).flatMap((entry) => {
     try {
       return [JSON.parse(readFileSync(join(folder, entry, name), 'utf8')) as T];

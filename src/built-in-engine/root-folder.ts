@@ -20,19 +20,10 @@ export async function addDevices(root: string): Promise<void> {
 /** Creates a container's root folder from its image's. */
 export async function copyRoot(image: string, root: string): Promise<void> {
   mkdirSync(root, { mode: 0o755 });
-  const entries = readdirSync(image);
-  const copy = (how: string, names: string[]): Promise<unknown> | undefined =>
-    names.length > 0 ? run('cp', how, ...names.map((name) => join(image, name)), root) : undefined;
-  await Promise.all([
-    copy(
-      '-al',
-      entries.filter((name) => !WRITTEN.includes(name)),
-    ),
-    copy(
-      '-a',
-      entries.filter((name) => WRITTEN.includes(name)),
-    ),
-  ]);
+  const entries = Map.groupBy(readdirSync(image), (name) => (WRITTEN.includes(name) ? '-a' : '-al'));
+  await Promise.all(
+    [...entries].map(([how, names]) => run('cp', how, ...names.map((name) => join(image, name)), root)),
+  );
 }
 
 /**

@@ -25,7 +25,6 @@ export class Volumes {
   readonly #volumes: Map<string, Volume>;
 
   constructor(private readonly folder: string) {
-    mkdirSync(folder, { recursive: true });
     this.#volumes = new Map(readRecords<Volume>(folder, RECORD).map((volume) => [volume.name, volume]));
     for (const volume of this.list()) if (volume.movingFrom) this.#arrive(volume);
   }
@@ -57,8 +56,7 @@ export class Volumes {
   moveTo(name: string, place: string, keepEmpty: boolean): void {
     const volume = this.find(name);
     if (volume.at === place) return;
-    const content = this.#contentOf(volume);
-    const isNew = !existsSync(content);
+    const isNew = !existsSync(this.#contentOf(volume));
     mkdirSync(place, { recursive: true });
     if (isNew) {
       if (keepEmpty) rmSync(place, { recursive: true });

@@ -64,16 +64,11 @@ export function cure(
   };
   for (let step = 0; step < MAX_STEPS; step++) {
     const wanted = check.problems.filter((one) => canBePatched(one) && mayCure(one));
-    const next = wanted.find((one) => !tried.has(attemptOf(one)));
+    const open = wanted.filter((one) => !tried.has(attemptOf(one)));
+    const [next] = open;
     if (!next) break;
     const planned = wanted.flatMap(({ changes }) => changes);
-    const batch =
-      inBatches && !unbatched.has(next.rule)
-        ? batchOf(
-            next,
-            wanted.filter((one) => !tried.has(attemptOf(one))),
-          )
-        : [];
+    const batch = inBatches && !unbatched.has(next.rule) ? batchOf(next, open) : [];
     if (batch.length > 1) {
       const all = editor.apply(
         draft,

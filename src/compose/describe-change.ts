@@ -106,12 +106,10 @@ export function describeChange(
   setup: Setup,
   nameOf: (file: string) => string,
 ): Text {
-  const { service, start } = memberOf(setup, change.service) ?? { service: change.service };
-  const at = (span: Span | undefined): string => {
-    const { file, line } = placeOf(
-      span ?? service.span,
-      setup.machine.read((span ?? service.span).file) ?? '',
-    );
+  const member = memberOf(setup, change.service);
+  const { service, start } = member ?? { service: change.service };
+  const at = (span: Span = service.span): string => {
+    const { file, line } = placeOf(span, setup.machine.read(span.file) ?? '');
     return `${nameOf(file)}:${line}`;
   };
   const edit = (span: Span | undefined, before: string | undefined, after: string | undefined): Text => {
@@ -123,7 +121,6 @@ export function describeChange(
   switch (change.kind) {
     case 'setting': {
       const server = start?.kind === 'server' ? start : undefined;
-      const member = memberOf(setup, service);
       const variables = member ? imageVariablesFor(member, change, setup.machine) : [];
       if (variables.length > 0)
         return edit(

@@ -21,7 +21,8 @@ export function hostAliasProblems(context: CheckContext): Problem[] {
   const usesOf = ({ start }: Member) =>
     (wordsOfStart(start) ?? []).filter(({ value }) => isHostAlias(value.replace(/:\d+$/, '')));
   const all = [...context.nodes, ...context.group.helpers.filter(({ start }) => start.kind === 'creator')];
-  const [first] = all.flatMap(usesOf);
+  const naming = all.filter((one) => usesOf(one).length > 0);
+  const [first] = naming.flatMap(usesOf);
   const host = first?.value.replace(/:\d+$/, '');
   if (host === undefined) return [];
   const isNamed = (node: ServerMember): boolean =>
@@ -33,25 +34,23 @@ export function hostAliasProblems(context: CheckContext): Problem[] {
       ({ setting, destination }) => destination?.member === node && setting?.values[0]?.value === host,
     );
   // Sentinels and cluster nodes hand the name on to the others.
-  const users = context.shape === 'replication' ? all.filter((one) => usesOf(one).length > 0) : all;
+  const users = context.shape === 'replication' ? naming : all;
   const local = context.nodes.filter((one) => isNamed(one) && isPublishedLocally(one, context));
   if (local.length > 0)
-    return all
-      .filter((one) => usesOf(one).length > 0)
-      .map((member) => ({
-        rule: 'host-alias',
-        what: (names) =>
-          text(
-            '{0} would reach {1} through {2} only on Docker Desktop, because its port is published on 127.0.0.1',
-            names,
-            namesOf(local),
-            host,
-          ),
-        member,
-        span: usesOf(member)[0]?.outer,
-        changes: [],
-        advice: text('Use the name of the service, and the port on which it listens in its container.'),
-      }));
+    return naming.map((member) => ({
+      rule: 'host-alias',
+      what: (names) =>
+        text(
+          '{0} would reach {1} through {2} only on Docker Desktop, because its port is published on 127.0.0.1',
+          names,
+          namesOf(local),
+          host,
+        ),
+      member,
+      span: usesOf(member)[0]?.outer,
+      changes: [],
+      advice: text('Use the name of the service, and the port on which it listens in its container.'),
+    }));
   return users
     .filter(({ service }) => networkOwner(context, service) === service && !service.extraHosts.has(host))
     .map((member) => ({

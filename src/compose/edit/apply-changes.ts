@@ -2,11 +2,11 @@
  * Makes changes in copies of the user's files. Each edit is tried, and kept only if the files, read again, have the
  * change and no other. That one check covers anchors, variables and files that several services share.
  */
-import { Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { groupBy } from '../../core/model/util/group-by';
 import type { Change } from '../change';
+import { readable } from '../read/limits';
 import { directivesNamed } from '../read/service-start';
 import { isSame, type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
 import { type Candidate, EditCandidates } from './edit-candidates';
@@ -120,12 +120,7 @@ export class Editor {
       files.set(edits[0].file, withEdits(draft.setup.machine.read(edits[0].file) ?? '', edits));
     const { machine } = this.sources;
     const read = (file: string) => files.get(file) ?? machine.read(file);
-    try {
-      return { files, setup: readSetup({ ...this.sources, machine: { ...machine, read } }) };
-    } catch (error) {
-      if (error instanceof Failure) return undefined;
-      throw error;
-    }
+    return readable(() => ({ files, setup: readSetup({ ...this.sources, machine: { ...machine, read } }) }));
   }
 }
 

@@ -6,9 +6,10 @@ import { text } from '../../core/model/text';
 import { filesBelow } from '../projects/files-below';
 import { ProjectFiles } from '../projects/project-files';
 import { misindentedService, serviceAtTop } from '../read/file-layout';
+import { readable } from '../read/limits';
 import { readYaml, valueAt } from '../read/yaml-tree';
 import { defaultProject, type ProjectChoice } from './project-choice';
-import { isComposeName, partsOf, projectOfFile, readable, seemsToHaveTopology } from './project-of-file';
+import { isComposeName, partsOf, projectOfFile, seemsToHaveTopology } from './project-of-file';
 
 /** All paths are absolute. */
 export interface Selection {

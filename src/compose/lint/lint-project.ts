@@ -10,6 +10,7 @@ import { commandLine } from '../projects/compose-command';
 import { Compose, namedProfiles, Rejection } from '../projects/compose-config';
 import { ownInterfaces } from '../projects/host-interfaces';
 import { ProjectFiles } from '../projects/project-files';
+import { readable } from '../read/limits';
 import type { Project, ProjectLabels } from '../read/model';
 import { readProject } from '../read/project';
 import type { LintRule } from '../rules';
@@ -17,7 +18,6 @@ import { serversAtStake } from '../servers-at-stake';
 import type { FixAttempt, FixScope, LintFix, LintResult } from './lint-result';
 import { Linter } from './linter';
 import { labelsOf, type ProjectChoice } from './project-choice';
-import { readable } from './project-of-file';
 import { isHarmed, projectsNear } from './shared-files';
 
 export interface LintOptions {
@@ -73,11 +73,6 @@ export class ProjectLint {
   /** The files that the result depends on, also those that do not exist. */
   get inputs(): readonly string[] {
     return this.#machine.asked;
-  }
-
-  /** The fix of {@link attempt}; undefined if no edit helps. */
-  fix(scope: FixScope = 'all'): LintFix | undefined {
-    return this.attempt(scope).fix;
   }
 
   /** Works out the edits. Starts no process, and writes nothing. */

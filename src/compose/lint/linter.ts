@@ -103,10 +103,6 @@ export class Linter {
     return this.#original.setup;
   }
 
-  fix(scope: FixScope = 'all'): LintFix | undefined {
-    return this.attempt(scope).fix;
-  }
-
   attempt(
     scope: FixScope,
     { objection, stopsAtFirst }: Pick<Treatment, 'objection' | 'stopsAtFirst'> = {},

@@ -1,9 +1,9 @@
 /** Which files Compose is given together with one file. No file says that, so it is told from names and contents. */
 import { basename, dirname } from 'node:path';
-import { Failure } from '../../core/model/failure';
 import { silentLog } from '../../core/model/log';
 import { filesBelow } from '../projects/files-below';
 import { DEFAULT_FILES, DEFAULT_OVERRIDES } from '../projects/project-defaults';
+import { readable } from '../read/limits';
 import type { Machine } from '../read/model';
 import { readProject } from '../read/project';
 import { entriesOf, listOf, readYaml, valueAt, type YamlMap, type YamlNode } from '../read/yaml-tree';
@@ -75,16 +75,6 @@ export function partsOf(choice: ProjectChoice, machine: Machine): string[] {
 }
 
 const isOverride = (file: string): boolean => /\.override\.ya?ml$/i.test(file);
-
-/** For files that are only asked whether they have to do with another. */
-export function readable<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof Failure) return undefined;
-    throw error;
-  }
-}
 
 const rootsOf = (file: string, machine: Machine): readonly YamlMap[] =>
   readYaml(file, machine.read(file) ?? '');

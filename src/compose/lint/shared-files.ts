@@ -8,11 +8,12 @@ import { changedMembers } from '../edit/edit-effects';
 import { filesBelow } from '../projects/files-below';
 import type { ProjectFiles } from '../projects/project-files';
 import { mayMount } from '../read/container-files';
+import { readable } from '../read/limits';
 import type { Member } from '../setup';
 import type { LintProblem } from './lint-result';
 import type { Linter } from './linter';
 import { defaultProject, type ProjectChoice } from './project-choice';
-import { isComposeName, projectOfFile, readable } from './project-of-file';
+import { isComposeName, projectOfFile } from './project-of-file';
 
 const SEARCH = { depth: 4, entries: 5000 };
 

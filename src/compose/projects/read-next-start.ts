@@ -21,6 +21,7 @@ import type { LiveState, RunFacts } from '../checks/check-context';
 import { passwordMask } from '../passwords';
 import { planNextStart } from '../plan-patch';
 import { differingServices } from '../read/compare-readings';
+import { readable } from '../read/limits';
 import type { Machine, Project, ProjectLabels, Service } from '../read/model';
 import { isEnabled, readProject } from '../read/project';
 import { isLintRule } from '../rules';
@@ -188,14 +189,11 @@ function withShellFolder(
   if (!labels.files.some((file) => /\$\{?PWD\b/.test(machine.read(file) ?? ''))) return labels;
   const mounted = new Set(containers.flatMap(({ binds }) => binds));
   const matches = (shellFolder: string): number => {
-    try {
-      const { services } = readProject({ ...labels, shellFolder }, machine);
-      return services.flatMap(({ mounts }) => mounts).filter(({ source }) => mounted.has(source)).length;
-    } catch (error) {
-      // An env file may be found only from the right folder.
-      if (error instanceof Failure) return -1;
-      throw error;
-    }
+    const project = readable(() => readProject({ ...labels, shellFolder }, machine));
+    // An env file may be found only from the right folder.
+    if (!project) return -1;
+    const mounts = project.services.flatMap(({ mounts }) => mounts);
+    return mounts.filter(({ source }) => mounted.has(source)).length;
   };
   const folders = [labels.folder];
   for (let folder = labels.folder; dirname(folder) !== folder; folder = dirname(folder))

@@ -106,3 +106,13 @@ export function cachedByContent<T>(
     return entry.parsed;
   };
 }
+
+/** The result of a reading that is only tried: undefined if the files cannot be read. */
+export function readable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof Failure) return undefined;
+    throw error;
+  }
+}

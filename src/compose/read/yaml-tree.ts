@@ -362,8 +362,8 @@ export function listOf(node: YamlNode | undefined): YamlNode[] {
 
 export type Plain = string | number | boolean | null | readonly Plain[] | { readonly [key: string]: Plain };
 
-export function plainOf(node: YamlNode, read: (chars: Traced) => string = textOf): Plain {
-  if (node.kind === 'scalar') return node.isNull ? null : read(node.chars);
-  if (node.kind === 'list') return node.items.map(({ value }) => plainOf(value, read));
-  return Object.fromEntries(entriesOf(node).map(({ key, value }) => [key, plainOf(value, read)]));
+export function plainOf(node: YamlNode): Plain {
+  if (node.kind === 'scalar') return node.isNull ? null : textOf(node.chars);
+  if (node.kind === 'list') return node.items.map(({ value }) => plainOf(value));
+  return Object.fromEntries(entriesOf(node).map(({ key, value }) => [key, plainOf(value)]));
 }

@@ -4,10 +4,11 @@
  */
 import { type Text, text } from '../model/text';
 import { BitnamiVariables } from './bitnami';
-import { baseName, type Container, containerPath, type FileState } from './container';
+import { type Container, containerPath, type FileState } from './container';
 import type { Content } from './content';
 import { type Directive, directivesOfArguments, directivesOfFile } from './directives';
 import type { Bitnami } from './images';
+import { fileOfCommand, isSentinelCommand } from './server-command';
 import { evaluate } from './shell/evaluate';
 import { splitFields } from './shell/expand';
 import { runProgram } from './shell/launch';
@@ -151,7 +152,7 @@ function plainStart(launch: ServerLaunch, words: readonly Word[], run: Run): Kno
   const { state, environment, isBehindShell } = launch;
   const extraFlags = launch.hasExtraFlags ? run.container.image?.extraFlags : undefined;
   const flags = flagsIn(extraFlags === undefined ? undefined : environment.get(extraFlags));
-  const named = words[1]?.value.startsWith('-') ? undefined : words[1];
+  const named = fileOfCommand(words);
   const folder = run.path(state, plainWord('.'));
   const path = named && run.path(state, named);
   const file = path === undefined ? undefined : run.file(state, path);
@@ -168,9 +169,7 @@ function plainStart(launch: ServerLaunch, words: readonly Word[], run: Run): Kno
   ];
   return {
     kind: 'server',
-    isSentinel:
-      baseName(words[0]?.value ?? '').endsWith('sentinel') ||
-      [...words, ...flags].some(({ value }) => value === '--sentinel'),
+    isSentinel: isSentinelCommand([...words, ...flags]),
     directives: withIncluded(directives, state, run),
     command: words,
     file: path === undefined ? undefined : { path, isWritten },

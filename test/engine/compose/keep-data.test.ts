@@ -62,7 +62,7 @@ const fix = (project: ComposeProject, ...options: string[]) => cli('lint', proje
 function atStakeIn({ root }: ComposeProject): ServerAtStake[] {
   return lintProjects({ paths: [root], files: [], envFiles: [] }, { log: silentLog }).projects.flatMap(
     ({ lint }) => {
-      const planned = lint.fix();
+      const planned = lint.attempt('all').fix;
       return planned ? lint.atStakeIn(planned) : [];
     },
   );

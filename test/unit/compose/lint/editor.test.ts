@@ -44,7 +44,7 @@ describe('a fix from the files, for a project that runs', () => {
   const LOST = compose({ master: saving('master', ''), r1: saving('r1', '--replicaof localhost 6379') });
   const isAllowed = (saved: string, nodes: Parameters<typeof nextStart>[1], typed = saved): boolean => {
     const next = nextStart({ 'compose.yaml': saved }, nodes);
-    const fix = linterOf(typed).fix();
+    const fix = linterOf(typed).attempt('all').fix;
     if (!fix) throw new Error('there is no fix');
     return new RunningProject('t', { next, findings: [] }).allows(fix);
   };
@@ -62,7 +62,7 @@ describe('a fix from the files, for a project that runs', () => {
   test('is withheld from such a replica also if the files have changed since the start', () => {
     const next = nextStart({ 'compose.yaml': LOST }, { master: 'master', r1: 'unlinked' });
     const changed = { ...next, obstacle: text('changed') };
-    const fix = linterOf(LOST).fix();
+    const fix = linterOf(LOST).attempt('all').fix;
     expect(fix && new RunningProject('t', { next: changed, findings: [] }).allows(fix)).toBe(false);
   });
 
@@ -77,7 +77,7 @@ describe('a fix from the files, for a project that runs', () => {
 
   test('says why it is withheld', () => {
     const next = nextStart({ 'compose.yaml': LOST }, { master: 'master', r1: 'unlinked' });
-    const fix = linterOf(LOST).fix();
+    const fix = linterOf(LOST).attempt('all').fix;
     const why = fix && new RunningProject('t', { next, findings: [] }).objectionTo(fix);
     expect(why && render(why)).toMatch(/not fixed.*containers.*data of its own/);
   });
@@ -104,7 +104,7 @@ describe('a fix from the files, for a project that runs', () => {
       },
       { doLookupsBlock: 'unknown' },
     );
-    const fix = linterOf(files, { ignore: ['hostname-lookup'] }).fix();
+    const fix = linterOf(files, { ignore: ['hostname-lookup'] }).attempt('all').fix;
     expect(next.patch?.diff).toMatch(/^\+.*replicaof \d/m);
     expect(fix?.diff).toContain('replicaof master');
     expect(fix && new RunningProject('t', { next, findings: [] }).allows(fix)).toBe(true);

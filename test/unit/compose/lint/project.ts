@@ -54,7 +54,7 @@ export const gaps = (files: Files | string): string[] =>
 
 /** All files after every fix. */
 export function fixed(files: Files | string, options?: Options): Files {
-  const changed = linterOf(files, options).fix()?.files ?? [];
+  const changed = linterOf(files, options).attempt('all').fix?.files ?? [];
   return {
     ...(typeof files === 'string' ? { 'compose.yaml': files } : files),
     ...Object.fromEntries(changed.map(({ name, after }) => [name, after])),

@@ -21,9 +21,9 @@ test.each([
   expect([warning, other]).toMatchObject([{ severity: 'warning', fixIsSafe: false }, undefined]);
   expect(warning && render(warning.what)).toMatch(/gets no updates.*bitnami\.md/);
   const copy = image.replace('bitnami/', 'bitnamilegacy/');
-  const fix = warning && linterOf(using(image)).fix();
+  const fix = warning && linterOf(using(image)).attempt('all').fix;
   expect(fix?.files[0]?.after).toContain(`image: ${copy}\n`);
-  expect(linterOf(using(image)).fix('safe')).toBeUndefined();
+  expect(linterOf(using(image)).attempt('safe').fix).toBeUndefined();
 });
 
 test.each([
@@ -68,7 +68,7 @@ test.each<[string, Files, string]>([
   expect(`${warning?.place.file}:${warning?.place.line}`).toBe(`/p/${place}`);
   expect(fixed(files)).toEqual(JSON.parse(JSON.stringify(files).replaceAll('bitnami/', 'bitnamilegacy/')));
 
-  const quickFix = warning && linter.fix(warning);
+  const quickFix = warning && linter.attempt(warning).fix;
   expect(quickFix?.result.problems).toEqual([]);
   expect(quickFix && render(quickFix.title)).toBe('Change “bitnami/redis:7.4” to “bitnamilegacy/redis:7.4”');
   expect(quickFix && linter.atStakeIn(quickFix).map(({ service }) => service)).toEqual(['a', 'b']);
@@ -85,7 +85,7 @@ test('a variable that another image uses too keeps its value', () => {
 test('an image from the shell is reported, but no file is changed', () => {
   const linter = linterOf(using('$IMAGE'), { variables: { IMAGE: 'bitnami/redis:7.4' } });
   expect(linter.result.problems).toMatchObject([{ rule: 'withdrawn-image' }]);
-  expect(linter.fix()).toBeUndefined();
+  expect(linter.attempt('all').fix).toBeUndefined();
 });
 
 test('of a service that is built, the base image counts', () => {

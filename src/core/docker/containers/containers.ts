@@ -68,25 +68,36 @@ export async function createContainer(
   // found again by its labels.
   if (volume && engine.dockerVersion === undefined)
     await createVolume(engine, { name: volume.name, labels: volume.labels ?? {} }, signal);
-  // The signal is not passed to the request: an aborted request may still have created the container.
-  const id = await request(
-    engine,
-    what,
-    async (abortSignal) => {
-      const described = await recordFixedAddresses(engine, describe(options), abortSignal);
-      return (await engine.docker.createContainer({ ...described, abortSignal })).id;
+  const id = await requestContainer(engine, what, describe(options), timeLimits.slowEngine).catch(
+    async (error: unknown) => {
+      if (volume) await removeVolume(engine, volume.name);
+      throw error;
     },
-    { timeoutMs: timeLimits.slowEngine },
-  ).catch(async (error: unknown) => {
-    if (volume) await removeVolume(engine, volume.name);
-    throw error;
-  });
+  );
   if (signal?.aborted) {
     await removeContainer(engine, id);
     if (volume) await removeVolume(engine, volume.name);
   }
   throwIfCancelled(signal);
   return id;
+}
+
+/**
+ * Asks the engine for a container. It takes no signal: an aborted request may still have created the container.
+ * @returns its id
+ * @throws Failure
+ */
+export function requestContainer(
+  engine: Engine,
+  what: Text,
+  options: Dockerode.ContainerCreateOptions,
+  timeoutMs = timeLimits.engine,
+): Promise<string> {
+  const ask = async (abortSignal: AbortSignal): Promise<string> => {
+    const recorded = await recordFixedAddresses(engine, options, abortSignal);
+    return (await engine.docker.createContainer({ ...recorded, abortSignal })).id;
+  };
+  return request(engine, what, ask, { timeoutMs });
 }
 
 function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {

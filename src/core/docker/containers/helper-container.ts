@@ -5,12 +5,11 @@ import { DATA_DIR } from '../../model/config/node-paths';
 import { throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
-import { timeLimits } from '../../time-limits';
 import { type Engine, request } from '../engine';
 import { isAlreadyDone, isNotFound, isRefusal } from '../engine-errors';
 import { Demultiplexer } from '../exec/demux';
 import { LABEL } from '../labels';
-import { listHelperContainers, removeContainer, startContainer } from './containers';
+import { listHelperContainers, removeContainer, requestContainer, startContainer } from './containers';
 import { requestContainerList } from './list-containers';
 
 /**
@@ -31,40 +30,33 @@ export async function runOnce(
 ): Promise<{ exitCode: number; output: string }> {
   const what = text('Image {0} could not be tested', image);
   throwIfCancelled(signal);
-  const id = await request(engine, what, async (abortSignal) => {
-    const made = await engine.docker.createContainer({
-      Image: image,
-      Entrypoint: [...program.entrypoint],
-      Cmd: [],
-      Labels: { ...program.labels },
-      NetworkDisabled: true,
-      // The engine removes the container itself, so nothing is left behind if the window crashes.
-      HostConfig: {
-        NetworkMode: 'none',
-        SecurityOpt: ['no-new-privileges'],
-        CapDrop: ['ALL'],
-        AutoRemove: true,
-        // Replaces the volume that the image may declare, which Podman would leave behind.
-        Tmpfs: { [DATA_DIR]: '' },
-        ...(program.volumesFrom && {
-          VolumesFrom: [`${program.volumesFrom}:ro`],
-          Tmpfs: {},
-          AutoRemove: false,
-          // The files may belong to any user.
-          CapAdd: ['DAC_READ_SEARCH'],
-        }),
-      },
-      AttachStdout: true,
-      AttachStderr: true,
-      abortSignal,
-    });
-    return made.id;
+  const id = await requestContainer(engine, what, {
+    Image: image,
+    Entrypoint: [...program.entrypoint],
+    Cmd: [],
+    Labels: { ...program.labels },
+    NetworkDisabled: true,
+    // The engine removes the container itself, so nothing is left behind if the window crashes.
+    HostConfig: {
+      NetworkMode: 'none',
+      SecurityOpt: ['no-new-privileges'],
+      CapDrop: ['ALL'],
+      AutoRemove: true,
+      // Replaces the volume that the image may declare, which Podman would leave behind.
+      Tmpfs: { [DATA_DIR]: '' },
+      ...(program.volumesFrom && {
+        VolumesFrom: [`${program.volumesFrom}:ro`],
+        Tmpfs: {},
+        AutoRemove: false,
+        // The files may belong to any user.
+        CapAdd: ['DAC_READ_SEARCH'],
+      }),
+    },
+    AttachStdout: true,
+    AttachStderr: true,
   });
   try {
-    return await request(engine, what, (abortSignal) => runToEnd(engine, id, abortSignal), {
-      signal,
-      timeoutMs: timeLimits.engine,
-    });
+    return await request(engine, what, (abortSignal) => runToEnd(engine, id, abortSignal), { signal });
   } finally {
     await removeContainer(engine, id);
   }
@@ -101,10 +93,11 @@ export async function allowsFixedAddress(
   { name, address }: { readonly name: string; readonly address: string },
 ): Promise<boolean> {
   const what = text('Network {0} could not be tested', name);
-  const id = await request(engine, what, async (abortSignal) => {
-    const Labels = { [LABEL.held]: randomUUID() };
-    const options = { Image: image, Labels, HostConfig: { NetworkMode: name }, abortSignal };
-    return (await engine.docker.createContainer(options)).id;
+  const Labels = { [LABEL.held]: randomUUID() };
+  const id = await requestContainer(engine, what, {
+    Image: image,
+    Labels,
+    HostConfig: { NetworkMode: name },
   });
   const connects = async (EndpointConfig: object): Promise<boolean> => {
     try {
@@ -182,9 +175,7 @@ export async function attachContainer(
 ): Promise<HelperContainer> {
   throwIfCancelled(signal);
   const what = text('A temporary container with image {0} could not be started', options.image);
-  const id = await request(engine, what, async (abortSignal) => {
-    return (await engine.docker.createContainer({ ...describe(options), abortSignal })).id;
-  });
+  const id = await requestContainer(engine, what, describe(options));
   try {
     await fill(id);
     const held = await startHeld(engine, id, signal);

@@ -5,8 +5,7 @@ import type { BundledModules } from '../../model/observed/evidence';
 import { LockLost } from '../../model/operation-context';
 import { text } from '../../model/text';
 import { userAction } from '../../model/user-actions';
-import { recordFixedAddresses } from '../connection/podman';
-import { type Engine, request } from '../engine';
+import type { Engine } from '../engine';
 import { hasImage, inspectImage } from '../images/images';
 import { hasOurLabels, writeTopologyLabels } from '../labels';
 import { createVolume, hasVolume, removeVolume } from '../volumes/volumes';
@@ -18,6 +17,7 @@ import {
   listTopologyContainers,
   removeContainer,
   renameContainer,
+  requestContainer,
   stopContainer,
 } from './containers';
 import { startServer } from './start-server';
@@ -90,10 +90,7 @@ export async function replaceContainer(
       await createVolume(engine, { name: volume.name, labels: writeTopologyLabels(ours.labels) });
     const what = text('Container {0} could not be recreated', name);
     const options = { name: replacementName(name, oldId), ...sameOptions(old, difference) };
-    made = await request(engine, what, async (abortSignal) => {
-      const recorded = await recordFixedAddresses(engine, options, abortSignal);
-      return (await engine.docker.createContainer({ ...recorded, abortSignal })).id;
-    });
+    made = await requestContainer(engine, what, options);
     await fill(made, signal);
     throwIfCancelled(signal);
     if (!isAside) await renameContainer(engine, oldId, setAsideName(name, oldId));
@@ -126,9 +123,7 @@ export async function rejoinHolder(engine: Engine, id: string, holderId: string)
     HostConfig: { ...same.HostConfig, NetworkMode: `container:${holderId}` },
   };
   await removeContainer(engine, id, undefined, true);
-  await request(engine, text('Container {0} could not be recreated', name), (abortSignal) =>
-    engine.docker.createContainer({ ...options, abortSignal }),
-  );
+  await requestContainer(engine, text('Container {0} could not be recreated', name), options);
 }
 
 const notAsBefore = (name: string, because: unknown, error: unknown): Failure =>

@@ -2,7 +2,7 @@ import { addAbortSignal, type Readable } from 'node:stream';
 import { text } from '../../model/text';
 import { isRecord } from '../../model/util/json';
 import type { ImageDefaults } from '../../startup/images';
-import { removeContainer } from '../containers/containers';
+import { removeContainer, requestContainer } from '../containers/containers';
 import { type Engine, request } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readNdjson } from '../ndjson';
@@ -131,10 +131,8 @@ export async function lookIntoImage<T>(
   look: (containerId: string) => Promise<T>,
 ): Promise<T> {
   const what = text('Image {0} could not be inspected', image);
-  const id = await request(engine, what, async (abortSignal) => {
-    const asked = { Image: image, Cmd: [...command], Labels: { ...labels }, NetworkDisabled: true };
-    return (await engine.docker.createContainer({ ...asked, abortSignal })).id;
-  });
+  const asked = { Image: image, Cmd: [...command], Labels: { ...labels }, NetworkDisabled: true };
+  const id = await requestContainer(engine, what, asked);
   try {
     return await look(id);
   } finally {

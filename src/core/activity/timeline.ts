@@ -131,10 +131,6 @@ export class Timeline {
     return this.#containers.get(about);
   }
 
-  stateOf(about: string): string | undefined {
-    return this.lastOf(about)?.state;
-  }
-
   add(event: TimelineEvent): void {
     this.#revision++;
     if (event.kind === 'engine') this.#containers.set(event.about, event);

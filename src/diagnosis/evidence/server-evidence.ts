@@ -146,7 +146,7 @@ async function misannounced(
   if (!engine || !target || isIP(ip) === 0) return undefined;
   const { key, name, tls } = target;
   const neighbour = running.find((container) => container !== containerOf(node).id) ?? containerOf(node).id;
-  const tunnel = () => openTunnel(engine, neighbour, port, { host: ip });
+  const tunnel = () => openTunnel(engine, neighbour, port, ip);
   const met: string[] = [];
   for (const way of [
     { published: { host: ip, port }, tunnel: undefined },

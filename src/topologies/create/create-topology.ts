@@ -4,7 +4,7 @@ import type { Engine } from '../../core/docker/engine';
 import { engineTrouble } from '../../core/docker/engine-errors';
 import { putFiles } from '../../core/docker/files/files';
 import { type TopologyLabels, writeTopologyLabels } from '../../core/docker/labels';
-import { createPlainNetwork, createTopologyNetwork } from '../../core/docker/networks/networks';
+import { createNetwork, createTopologyNetwork } from '../../core/docker/networks/networks';
 import { createHolder } from '../../core/docker/networks/shared-network';
 import { markTemporary } from '../../core/docker/records/temporary-marks';
 import { LeaseLost } from '../../core/locks/lease';
@@ -295,7 +295,7 @@ async function prepare(
   const network = { name: spec.name, labels: writeTopologyLabels(labels), encrypted };
   const [address, server] = await allOrFirstError([
     sharesNetwork(spec)
-      ? createPlainNetwork(engine, network).then(() => () => HOST_NAME)
+      ? createNetwork(engine, network).then(() => () => HOST_NAME)
       : createTopologyNetwork(engine, network, operation.signal).then(({ subnet, gateway }) =>
           hostAddresses(subnet, gateway),
         ),

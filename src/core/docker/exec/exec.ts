@@ -201,11 +201,6 @@ export async function isExecRunning(engine: Engine, execId: string): Promise<boo
   return (await request(engine, what, ask).catch(ignoreNotFound))?.Running === true;
 }
 
-interface TunnelOptions extends ExecStreamOptions {
-  /** The address to connect to from inside the container; the container's loopback address by default. */
-  readonly host?: string;
-}
-
 /**
  * Runs a program that reads commands from its standard input, and returns its output. The last command must make it
  * exit.
@@ -228,15 +223,16 @@ export async function execCommands(
  * port nor a route to the container, and works over any connection to the engine. Uses the container's `nc`, or else
  * its bash. If nothing is listening, the stream fails with that program's message. On Podman 4.3, the program keeps
  * running after the stream is closed, until the container stops.
- * @throws Failure if the container is not running; Cancelled.
+ * @param host the address to connect to from inside the container; its loopback address by default
+ * @throws Failure if the container is not running.
  */
 export function openTunnel(
   engine: Engine,
   containerId: string,
   port: number,
-  { host, ...options }: TunnelOptions = {},
+  host?: string,
 ): Promise<Duplex> {
-  return openExec(engine, containerId, ['sh', '-c', tunnelScript(port, host)], options);
+  return openExec(engine, containerId, ['sh', '-c', tunnelScript(port, host)]);
 }
 
 /** How long a probe waits for a connection, s. */

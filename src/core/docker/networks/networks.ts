@@ -124,7 +124,7 @@ export async function createTopologyNetwork(
   signal?: AbortSignal,
 ): Promise<TopologyNetwork> {
   if ((engine.dockerVersion ?? 0) >= ANY_SUBNET_SINCE) {
-    const id = await make(engine, options);
+    const id = await createNetwork(engine, options);
     try {
       return { ...(await networkAddresses(engine, id, signal)), name: options.name };
     } catch (error) {
@@ -138,7 +138,7 @@ export async function createTopologyNetwork(
     const { subnet, gateway } = await letEngineChoose(engine, options, signal);
     throwIfCancelled(signal);
     try {
-      const id = await make(engine, options, { subnet, gateway });
+      const id = await createNetwork(engine, options, { subnet, gateway });
       if (!signal?.aborted) return { id, subnet, gateway, name: options.name };
       await removeNetwork(engine, id);
       throwIfCancelled(signal);
@@ -153,21 +153,13 @@ export async function createTopologyNetwork(
   }
 }
 
-/**
- * Creates a network in which the engine chooses the addresses, in half the time of {@link createTopologyNetwork}.
- * @throws Failure
- */
-export async function createPlainNetwork(engine: Engine, options: NetworkOptions): Promise<void> {
-  await make(engine, options);
-}
-
 async function letEngineChoose(
   engine: Engine,
   options: NetworkOptions,
   signal: AbortSignal | undefined,
 ): Promise<Addresses> {
   // An internal network has fewer firewall rules, so the engine creates and removes it in half the time.
-  const id = await make(engine, { ...options, internal: true });
+  const id = await createNetwork(engine, { ...options, internal: true });
   try {
     return await networkAddresses(engine, id, signal);
   } finally {
@@ -175,8 +167,12 @@ async function letEngineChoose(
   }
 }
 
-/** The caller's signal is not passed on: an aborted request may still have created the network. @returns its id */
-async function make(
+/**
+ * Without `addresses`, the engine chooses them, in half the time of {@link createTopologyNetwork}. It takes no signal: an
+ * aborted request may still have created the network.
+ * @returns its id
+ */
+export async function createNetwork(
   engine: Engine,
   options: NetworkOptions & { readonly internal?: true },
   addresses?: Addresses,
@@ -190,7 +186,9 @@ async function make(
     Labels: { ...options.labels },
     ...(options.internal && { Internal: true }),
     ...(options.encrypted && engine.machines.length > 0 && { Options: { encrypted: '' } }),
-    ...(addresses ? { IPAM: { Driver: 'default', Config: [toConfig(addresses)] } } : {}),
+    ...(addresses && {
+      IPAM: { Driver: 'default', Config: [{ Subnet: addresses.subnet, Gateway: addresses.gateway }] },
+    }),
   };
   try {
     const made = await request(engine, what, (abortSignal) =>
@@ -202,10 +200,6 @@ async function make(
       await removeLate(engine, options);
     throw error;
   }
-}
-
-function toConfig({ subnet, gateway }: Addresses): { Subnet: string; Gateway: string } {
-  return { Subnet: subnet, Gateway: gateway };
 }
 
 /** Cleans up after a timeout, since the engine may have created the network after all. Ours has all our labels. */

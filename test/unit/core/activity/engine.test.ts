@@ -15,7 +15,7 @@ function after(
     const note = engineTimelineEvent(
       { at: i * 1000, ...event },
       node,
-      timeline.stateOf(aboutContainer(node.id)),
+      timeline.lastOf(aboutContainer(node.id))?.state,
     );
     if (note) timeline.add(note);
   }

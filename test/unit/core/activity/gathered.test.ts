@@ -24,7 +24,7 @@ function tell(
   at: number,
   shard: number | undefined = 0,
 ): void {
-  const before = timeline.stateOf(`container ${id(n)}`);
+  const before = timeline.lastOf(`container ${id(n)}`)?.state;
   const event = engineTimelineEvent({ action, at }, { id: id(n), name: `n${n}`, shard }, before);
   if (event) timeline.add(event);
 }

@@ -59,7 +59,7 @@ test('what was a step of another window’s operation is there only as that, and
   expect(other.latest(50)).toEqual(one.latest(50));
   expect(other.since(revision)).toEqual({ changed: one.latest(1), removed: [own?.id] });
   // The state of the container is still known.
-  expect(other.stateOf('container t/a')).toBe('stopped');
+  expect(other.lastOf('container t/a')?.state).toBe('stopped');
 });
 
 test('a failover goes on in its own window; another one takes over the latest version', () => {

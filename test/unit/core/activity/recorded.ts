@@ -65,7 +65,7 @@ export function play(recording: Recording, until = Number.POSITIVE_INFINITY): Ti
   const events = recording.events.map((event) => ({
     at: event.at,
     note: () =>
-      engineTimelineEvent(event, node(event.node), timeline.stateOf(aboutContainer(`t/${event.node}`))),
+      engineTimelineEvent(event, node(event.node), timeline.lastOf(aboutContainer(`t/${event.node}`))?.state),
   }));
   const messages = recording.messages.map(([by, at, channel, payload]) => ({
     at,

@@ -236,6 +236,7 @@ export function readEngineEvent(line: unknown): ReadEvent | undefined {
   const nano = typeof timeNano === 'number' ? timeNano : Number(line.time) * 1e9;
   if (typeof containerId !== 'string' || !containerId || !Number.isFinite(nano)) return undefined;
   const exitCode = Number(attributes.exitCode);
+  const { [LABEL.topology]: topology, [LABEL.node]: node } = attributes;
   return {
     kind,
     seconds: nano / 1e9,
@@ -244,14 +245,10 @@ export function readEngineEvent(line: unknown): ReadEvent | undefined {
       action: kind === 'network' ? `network ${action}` : action,
       containerId,
       containerName: kind === 'container' && typeof attributes.name === 'string' ? attributes.name : '',
-      ...named('topology', attributes[LABEL.topology]),
-      ...named('node', attributes[LABEL.node]),
+      ...(typeof topology === 'string' && topology && { topology }),
+      ...(typeof node === 'string' && node && { node }),
       ...(action === 'die' && Number.isInteger(exitCode) ? { exitCode } : {}),
       at: nano / 1e6,
     },
   };
-}
-
-function named<K extends string>(key: K, value: unknown): { [P in K]?: string } {
-  return (typeof value === 'string' && value ? { [key]: value } : {}) as { [P in K]?: string };
 }

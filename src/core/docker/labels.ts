@@ -205,16 +205,11 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
   if (!isShape(shape) || !isRole(role)) return undefined;
   if (index === undefined || port === undefined || nodes === undefined) return undefined;
   if (shardText !== undefined && shard === undefined) return undefined;
-  const spec = readSpec(get(LABEL.spec), shape);
-  const addition = get(LABEL.addition);
-  const creator = get(LABEL.creator);
-  const file = get(LABEL.file);
-  const machine = get(LABEL.machine);
   return {
     topology,
     name,
-    file,
-    machine,
+    file: get(LABEL.file),
+    machine: get(LABEL.machine),
     shape,
     node,
     role,
@@ -222,9 +217,9 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
     shard,
     port,
     nodes,
-    addition,
-    creator,
-    spec,
+    addition: get(LABEL.addition),
+    creator: get(LABEL.creator),
+    spec: readSpec(get(LABEL.spec), shape),
   };
 }
 

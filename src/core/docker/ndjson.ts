@@ -15,13 +15,9 @@ export async function* readNdjson(stream: Readable): AsyncGenerator<unknown, voi
   let rest = '';
   for await (const chunk of stream) {
     rest += typeof chunk === 'string' ? chunk : decoder.decode(chunk as Buffer, { stream: true });
-    let from = 0;
-    for (let end = rest.indexOf('\n'); end >= 0; end = rest.indexOf('\n', from)) {
-      const line = rest.slice(from, end).trim();
-      from = end + 1;
-      if (line) yield parse(line);
-    }
-    rest = rest.slice(from);
+    const lines = rest.split('\n');
+    rest = lines.pop() ?? '';
+    for (const line of lines) if (line.trim()) yield parse(line.trim());
     if (rest.length > MAX_LINE_LENGTH) throw notJson(rest);
   }
   const last = (rest + decoder.decode()).trim();

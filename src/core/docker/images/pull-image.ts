@@ -169,7 +169,7 @@ async function pullFromRegistry(engine: Engine, ref: string, options: PullOption
       const trouble = errorIn(line);
       if (trouble !== undefined) throw new Error(trouble);
       progress.note(line);
-      onProgress?.(progress.fraction, progress.text);
+      onProgress?.(...progress.report());
     }
   } catch (error) {
     if (signal?.aborted) throw new Cancelled();
@@ -210,31 +210,17 @@ class PullProgress {
       const current = bytesIn(line.progressDetail.current);
       const total = bytesIn(line.progressDetail.total);
       this.layers.set(id, { done: current, total: Math.max(total, current) });
-    } else if (!this.layers.has(id)) {
-      this.layers.set(id, seen);
     }
   }
 
-  /** The share downloaded, from 0 to 1. Undefined until a layer has reported its size. */
-  get fraction(): number | undefined {
-    const { done, total } = this.sums();
-    return total > 0 ? done / total : undefined;
-  }
-
-  get text(): Text {
-    const { done, total } = this.sums();
-    if (total > 0) return text('{0} of {1} MB', megabytes(done), megabytes(total));
-    return this.status ? text('{0}', this.status) : text('Waiting for the registry');
-  }
-
-  private sums(): Layer {
-    let done = 0;
-    let total = 0;
-    for (const layer of this.layers.values()) {
-      done += layer.done;
-      total += layer.total;
-    }
-    return { done, total };
+  /** The share downloaded, from 0 to 1, and the same in words. There is no share until a layer has reported its size. */
+  report(): [fraction: number | undefined, what: Text] {
+    const sum = (field: keyof Layer): number =>
+      this.layers.values().reduce((all, layer) => all + layer[field], 0);
+    const done = sum('done');
+    const total = sum('total');
+    if (total > 0) return [done / total, text('{0} of {1} MB', megabytes(done), megabytes(total))];
+    return [undefined, this.status ? text('{0}', this.status) : text('Waiting for the registry')];
   }
 }
 

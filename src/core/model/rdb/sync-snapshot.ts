@@ -1,4 +1,5 @@
 import { parseLog } from '../../logs/parse-log';
+import { snapshotField } from './snapshot-fields';
 
 /** A snapshot without keys or replication id: the header, the end mark, and a checksum of 0, which is not verified. */
 export const EMPTY_SNAPSHOT = `REDIS0009\xff${'\0'.repeat(8)}`;
@@ -22,15 +23,9 @@ export function isLeftBySync(beginning: Buffer, log: string): boolean {
   const entries = parseLog(lines.join('\n'));
   const last = entries.findLastIndex(({ message }) => SYNC_BEGUN.test(message));
   const sync = entries[last];
-  const created = creationTime(beginning);
-  if (sync?.at === undefined || created === undefined) return false;
+  const seconds = snapshotField(beginning, 'ctime');
+  if (sync?.at === undefined || seconds === undefined) return false;
+  const created = Number(seconds) * 1000;
   const ownSaves = sync.message.includes('BGSAVE') ? 1 : 0;
   return entries.length - last - 1 <= ownSaves && Math.abs(created - sync.at) <= SAME_MOMENT_MS;
-}
-
-/** The field `ctime`, which is a 32-bit integer in seconds (rdb.c, rdbSaveInfoAuxFields). In ms since 1970. */
-function creationTime(snapshot: Buffer): number | undefined {
-  const field = Buffer.from('\xfa\x05ctime\xc2', 'latin1');
-  const at = snapshot.indexOf(field) + field.length;
-  return at >= field.length && at + 4 <= snapshot.length ? snapshot.readInt32LE(at) * 1000 : undefined;
 }

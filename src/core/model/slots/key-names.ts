@@ -3,11 +3,7 @@ import { keySlotOfBytes } from './key-slot';
 /** A key or another argument, with one character for each byte: it need not be text. */
 export type Bytes = string;
 
-function bytesOf(key: Bytes): Uint8Array {
-  const bytes = new Uint8Array(key.length);
-  for (let i = 0; i < key.length; i++) bytes[i] = key.charCodeAt(i);
-  return bytes;
-}
+const bytesOf = (key: Bytes): Uint8Array => Uint8Array.from(key, (char) => char.charCodeAt(0));
 
 export const slotOf = (key: Bytes): number => keySlotOfBytes(key);
 

@@ -6,7 +6,7 @@ import { nameList, type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { ConsoleEntry } from '../console/entry';
 import { EXERCISES } from '../exercises/goals/lessons';
-import { containerTable, layoutsOf, resultParts, serverVersion } from './exercise-result';
+import { containerTable, finalLayout, layoutsOf, resultParts } from './exercise-result';
 import { byStep, isSameCommand, quoted, stepParts, wasHelped } from './exercise-steps';
 import { THEORY } from './exercise-theory';
 import { verificationParts } from './exercise-verification';
@@ -96,7 +96,7 @@ function chapter(work: ExerciseWork, number: number, appendix: Appendix): Sectio
       ...verificationParts(shape, entries),
       heading(text('{0}.5 Result', number)),
       note(isBuilt ? outcome : text('Steps done: {0} of {1}.', done, STEPS[shape].length)),
-      ...resultParts(topology, entries),
+      ...resultParts(finalLayout(topology, entries)),
       ...(open.length > 0 ? [{ kind: 'subheading', title: text('Open findings') } as const, ...open] : []),
       heading(text('{0}.6 Conclusions', number)),
       note(question),
@@ -107,7 +107,8 @@ function chapter(work: ExerciseWork, number: number, appendix: Appendix): Sectio
 
 function environmentParts({ topology, entries, engine, subnet, dockerRun }: ExerciseWork): SectionPart[] {
   const container = topology.nodes[0]?.container;
-  const version = serverVersion(topology, entries);
+  const layout = finalLayout(topology, entries);
+  const version = layout.nodes.find((node) => node.version)?.version;
   return [
     {
       kind: 'grid',
@@ -120,7 +121,7 @@ function environmentParts({ topology, entries, engine, subnet, dockerRun }: Exer
       ],
       rows: [[engine, container?.image, version, container?.networkName, subnet].map((fact) => fact ?? '–')],
     },
-    containerTable(topology, entries),
+    containerTable(layout),
     note(
       text(
         'Topology Lab created the network and the containers, as these commands would. --network and --ip give a container its address, and -p publishes its port on the host.',

@@ -5,11 +5,13 @@ import { observedRole } from '../../core/model/topology';
 import type { ConsoleEntry } from '../console/entry';
 import { isLayout, layoutOf, type NodeLayout } from '../exercises/goals/layout';
 
+interface FinalLayout {
+  readonly nodes: readonly NodeLayout[];
+  readonly at?: number;
+}
+
 /** If no node responds, as of the last check, whose time is then given. */
-function finalLayout(
-  topology: TopologySnapshot,
-  entries: readonly ConsoleEntry[],
-): { readonly nodes: readonly NodeLayout[]; readonly at?: number } {
+export function finalLayout(topology: TopologySnapshot, entries: readonly ConsoleEntry[]): FinalLayout {
   const check = topology.nodes.some(observedRole)
     ? undefined
     : entries.findLast(({ layout }) => isLayout(layout));
@@ -22,15 +24,7 @@ export const layoutsOf = (topology: TopologySnapshot, entries: readonly ConsoleE
   ...entries.flatMap(({ layout }) => (isLayout(layout) ? layout : [])),
 ];
 
-export const serverVersion = (
-  topology: TopologySnapshot,
-  entries: readonly ConsoleEntry[],
-): string | undefined => finalLayout(topology, entries).nodes.find(({ version }) => version)?.version;
-
-export const containerTable = (
-  topology: TopologySnapshot,
-  entries: readonly ConsoleEntry[],
-): SectionPart => ({
+export const containerTable = ({ nodes }: FinalLayout): SectionPart => ({
   kind: 'grid',
   head: [
     text('Container'),
@@ -39,7 +33,7 @@ export const containerTable = (
     text('Final role'),
     text('Container id'),
   ],
-  rows: finalLayout(topology, entries).nodes.map((node) => [
+  rows: nodes.map((node) => [
     node.container,
     node.address,
     node.publishedPort,
@@ -49,8 +43,7 @@ export const containerTable = (
 });
 
 /** What a learner has built, as a diagram. */
-export function resultParts(topology: TopologySnapshot, entries: readonly ConsoleEntry[]): SectionPart[] {
-  const { nodes, at } = finalLayout(topology, entries);
+export function resultParts({ nodes, at }: FinalLayout): SectionPart[] {
   const sentinels = nodes.filter(({ role }) => role === 'sentinel');
   return [
     ...(at

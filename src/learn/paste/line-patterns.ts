@@ -13,10 +13,8 @@ export const SHELL_PROMPT =
   /^(?:\(\w+\) )?(?:PS(?: [^>]*)?>|[A-Za-z]:\\[^>]*>(?! *\S*\.(?:txt|log))|(?:\[(?:[\d:]+ )?)?[\w.-]+@([\w.-]+)(?:(?:[: ][^#$%]*)?\]? ?[#$%]| [^\]\s]+\]$)|(?:ba)?sh-[\d.]+[#$]|[/~][\w/.-]* ?[#$]|➜ +\S+ |[$%❯] |\$(?=docker|sudo |(?:redis|valkey)-|\.\/))\s*/;
 
 /** Whether the prompts of a text's shells name more than one machine. Those of containers do not count. */
-export function hasSeveralMachines(lines: readonly unknown[]): boolean {
-  const names = lines.flatMap((line) =>
-    typeof line === 'string' ? (SHELL_PROMPT.exec(line)?.[1] ?? []) : [],
-  );
+export function hasSeveralMachines(lines: readonly string[]): boolean {
+  const names = lines.flatMap((line) => SHELL_PROMPT.exec(line)?.[1] ?? []);
   return new Set(names.filter((name) => !isContainerId(name))).size > 1;
 }
 

@@ -42,7 +42,7 @@ export function readPaste(text: string, list: readonly ListedCommand[]): Paste {
     isOutsideCode: hasCodeBlocks(plain) || undefined,
     list,
     variables: variablesIn(text),
-    author: new Author(hasSeveralMachines(lines)),
+    author: new Author(hasSeveralMachines(plain)),
     file: new ConfigFile(),
     transcript: new Transcript(),
   };

@@ -15,7 +15,13 @@ import type { NamespaceEntry } from '../kubernetes/namespace-entry';
 import type { PodSurvey } from '../kubernetes/pod-survey';
 import type { AddressAccess } from './address-entry';
 import type { AddressSurvey } from './address-survey';
-import type { Route, Survey, SurveyOptions } from './survey';
+import type { SurveyOptions } from './survey';
+
+/**
+ * Servers that are only read: those around an address, or the pods of a namespace. The ids of its topologies are its own,
+ * or begin with it and an @. Its own has neither that nor a slash.
+ */
+type Survey = AddressSurvey | PodSurvey;
 
 export interface SavedAccess extends AddressAccess {
   /** Why its logins could not be read. It is then watched without them. */
@@ -43,7 +49,7 @@ export class AddressMonitor implements TopologySource {
   readonly #attentionChanged = new Emitter();
   readonly onAttention = this.#attentionChanged.subscribe;
   readonly #options: AddressMonitorOptions;
-  readonly #surveys = new Map<string, AddressSurvey | PodSurvey>();
+  readonly #surveys = new Map<string, Survey>();
   /** What the rows of the namespaces showed at the last change of the list. */
   #namespaceStates = '';
   #loading: Promise<void> | undefined;
@@ -76,16 +82,16 @@ export class AddressMonitor implements TopologySource {
   }
 
   get namespaces(): readonly PodSurvey[] {
-    return [...this.#surveys.values()].filter((survey) => 'entry' in survey);
+    return this.surveys.filter((survey) => 'entry' in survey);
   }
 
   /** The survey that a topology or a node belongs to, even if it has not found that yet. */
-  surveyOf(id: string): AddressSurvey | PodSurvey | undefined {
+  surveyOf(id: string): Survey | undefined {
     return this.#surveys.get(id.replace(/[@/].*/s, ''));
   }
 
   /** Watches a survey's servers, in place of those with the same address or namespace. */
-  show(survey: AddressSurvey | PodSurvey): void {
+  show(survey: Survey): void {
     this.#surveys.get(survey.id)?.dispose();
     this.#surveys.set(survey.id, survey);
     this.#publish();
@@ -111,7 +117,7 @@ export class AddressMonitor implements TopologySource {
   async refresh(): Promise<void> {
     await this.relist();
     await Promise.all(
-      [...this.#surveys.values()].map(async (before) => {
+      this.surveys.map(async (before) => {
         if ('entry' in before) return before.refresh();
         const { entry, logins } = before.access;
         const known = before.routes.filter(({ lastAnswer }) => lastAnswer).map(({ name }) => name);
@@ -149,7 +155,7 @@ export class AddressMonitor implements TopologySource {
 
   targetTo(nodeId: string): Target | undefined {
     const route = this.#route(nodeId);
-    if (!route?.isShared) return route?.target;
+    if (!(route && 'isShared' in route && route.isShared)) return route?.target;
     // A command that is sent to a shared address could reach any of its servers.
     const clientOptions =
       route.target.clientOptions?.with(1, 'HOST-OF-THIS-SERVER').with(3, 'PORT-OF-THIS-SERVER') ?? [];
@@ -210,14 +216,14 @@ export class AddressMonitor implements TopologySource {
     return { log: this.log, now: this.now, onAnswer };
   }
 
-  #route(nodeId: string): Route | undefined {
+  #route(nodeId: string): Survey['routes'][number] | undefined {
     const found = this.store.findNode(nodeId);
     return found && this.surveyOf(nodeId)?.routeTo(found.node.name);
   }
 
   #poll(): void {
     clearTimeout(this.#round);
-    const viewed = [...this.#surveys.values()].filter(({ id }) => this.#viewers.seeBelow(id));
+    const viewed = this.surveys.filter(({ id }) => this.#viewers.seeBelow(id));
     if (viewed.length === 0) return;
     for (const survey of viewed) void survey.ask();
     const servers = viewed.reduce((sum, { routes }) => sum + routes.length, 0);
@@ -228,7 +234,7 @@ export class AddressMonitor implements TopologySource {
     clearTimeout(this.#gathering);
     this.#gathering = undefined;
     const { store } = this;
-    const all = [...this.#surveys.values()].flatMap((survey) => survey.topologies());
+    const all = this.surveys.flatMap((survey) => survey.topologies());
     const before = this.#namespaceStates;
     this.#namespaceStates = this.namespaces
       .map(({ id, problem, podCount }) => `${id} ${problem?.message} ${podCount && 1}`)

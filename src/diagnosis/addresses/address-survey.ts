@@ -14,8 +14,7 @@ import { type Group, groupServers } from '../discovery/grouping/group-servers';
 import type { AddressRecord } from '../discovery/grouping/sighting';
 import type { AddressAccess } from './address-entry';
 import { AddressRoute } from './address-route';
-import type { Survey, SurveyOptions } from './survey';
-import { greetingOf } from './survey';
+import { greetingOf, type SurveyOptions } from './survey';
 
 /** How often to try a server that has never answered or rejects our login, and to listen for sentinels. ms */
 const RETRY_MS = 15_000;
@@ -24,7 +23,7 @@ const RETRY_MS = 15_000;
 const MAX_ROUTES = 1000;
 
 /** Dials the addresses that the user named, and then those that their servers announce. `groupServers` says who is who. */
-export class AddressSurvey implements Survey {
+export class AddressSurvey {
   readonly id: string;
   readonly name: string;
   readonly #routes = new Map<string, AddressRoute>();

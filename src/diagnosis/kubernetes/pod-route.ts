@@ -9,7 +9,6 @@ import { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';
 import { queryNode } from '../../core/redis/queries/query-node';
 import { timeLimits } from '../../core/time-limits';
-import type { Route } from '../addresses/survey';
 import type { LiveAnswer } from '../discovery/grouping/sighting';
 import type { Candidate } from './candidates';
 import type { AskedPod } from './group-pods';
@@ -42,7 +41,7 @@ const RETRY_MS = 15_000;
 const notAsked = (reason: NotAskedReason, cause: string): Answer => ({ kind: 'notAsked', reason, cause });
 
 /** One port of one pod, and the connection to it. A pod that replaces it gets another route. */
-export class PodRoute implements Route, AskedPod {
+export class PodRoute implements AskedPod {
   answer: Answer = { kind: 'pending' };
   lastAnswer: LiveAnswer | undefined;
   greetings: readonly PeerReport[] | undefined;

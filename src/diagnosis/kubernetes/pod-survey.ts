@@ -5,8 +5,7 @@ import type { PodFacts } from '../../core/model/observed/pod-facts';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/cache';
 import { hearSentinels } from '../../core/redis/hear-sentinels';
-import type { Survey, SurveyOptions } from '../addresses/survey';
-import { greetingOf } from '../addresses/survey';
+import { greetingOf, type SurveyOptions } from '../addresses/survey';
 import { addressedTopology } from '../discovery/grouping/addressed-topology';
 import type { NamespaceListing } from './api-types';
 import { type Candidate, candidatesIn, isCandidateAt } from './candidates';
@@ -25,7 +24,7 @@ const AGAIN_MS = { listen: 30_000, secret: 15_000, failed: 5000 };
 const AT_ONCE = 12;
 
 /** Asks the servers in the pods of a namespace, and follows the pods as they come and go. It only reads. */
-export class PodSurvey implements Survey {
+export class PodSurvey {
   readonly id: string;
   readonly name: string;
   /** Why the pods could not be listed the last time. */
@@ -104,6 +103,7 @@ export class PodSurvey implements Survey {
     });
   }
 
+  /** Asks every server. Never rejects. */
   async ask(): Promise<void> {
     this.#listRound ??= this.#relist().finally(() => {
       this.#listRound = undefined;

@@ -3,9 +3,7 @@ import { exec } from '../../core/docker/exec/exec';
 import { readFile } from '../../core/docker/files/files';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
-import type { OwnCertificate, TlsIdentity } from '../../core/redis/tls';
-import type { TlsFilePaths } from '../../core/startup/configuration';
-import type { Startup } from '../../core/startup/read-startup';
+import type { TlsIdentity } from '../../core/redis/tls';
 import { timeLimits } from '../../core/time-limits';
 import type { DiscoveredContainer } from './discovered-container';
 
@@ -30,15 +28,11 @@ export class Certificates {
   of(engine: Engine, one: DiscoveredContainer): Promise<TlsIdentity> {
     const known = this.#read.get(one);
     if (known && this.now() - known.at < FRESH_MS) return known.identity;
-    const { id, name } = one.row.facts;
-    const identity = readIdentity(name, one.startup, (path) => read(engine, id, path));
+    const identity = readIdentity(engine, one);
     this.#read.set(one, { at: this.now(), identity });
     return identity;
   }
 }
-
-/** Returns a file's content. @throws Error with the reason */
-type Read = (path: string) => Promise<string>;
 
 /**
  * The engine cannot copy files that exist only in memory (tmpfs), such as secrets in a swarm. The container reads those
@@ -55,19 +49,23 @@ async function read(engine: Engine, id: string, path: string): Promise<string> {
 /**
  * The certificate's names cannot be predicted from the container's name, so any certificate of the authority is
  * accepted.
+ * @throws Failure
  */
-async function readIdentity(name: string, startup: Startup | undefined, read: Read): Promise<TlsIdentity> {
+async function readIdentity(engine: Engine, { row, startup }: DiscoveredContainer): Promise<TlsIdentity> {
+  const { id, name } = row.facts;
   const files = startup?.tls?.files;
   if (files?.authority === undefined)
     throw new Failure(text('The configuration of {0} does not name a CA certificate', name), {
       next: text('Add this to the server’s configuration file or command line: {0}.', CA),
     });
-  const unknown = text('The CA certificate of {0} could not be read', name);
-  const authority = await demand(files.authority, read, unknown);
-  return files.mutual ? { authority, own: await readOwn(name, files, read) } : { authority };
-}
-
-async function readOwn(name: string, { own }: TlsFilePaths, read: Read): Promise<OwnCertificate> {
+  const demand = (path: string, what: Text): Promise<string> =>
+    read(engine, id, path).catch((error: unknown) => {
+      const next = text('Restore the file at the configured path. The connection is retried automatically.');
+      throw new Failure(what, { why: errorMessage(error), next, cause: error });
+    });
+  const authority = await demand(files.authority, text('The CA certificate of {0} could not be read', name));
+  const { mutual, own } = files;
+  if (!mutual) return { authority };
   if (!own)
     throw new Failure(
       text(
@@ -79,21 +77,8 @@ async function readOwn(name: string, { own }: TlsFilePaths, read: Read): Promise
       },
     );
   const what = text('{0} requires client certificates, but its certificate or key could not be read', name);
-  const [certificate, key] = await Promise.all([
-    demand(own.certificate, read, what),
-    demand(own.key, read, what),
-  ]);
-  return { certificate, key, passphrase: own.passphrase };
-}
-
-/** The content of a file required for the connection. @throws Failure */
-async function demand(path: string, read: Read, what: Text): Promise<string> {
-  try {
-    return await read(path);
-  } catch (error) {
-    const next = text('Restore the file at the configured path. The connection is retried automatically.');
-    throw new Failure(what, { why: errorMessage(error), next, cause: error });
-  }
+  const [certificate, key] = await Promise.all([demand(own.certificate, what), demand(own.key, what)]);
+  return { authority, own: { certificate, key, passphrase: own.passphrase } };
 }
 
 const CA = 'tls-ca-cert-file';

@@ -1,6 +1,7 @@
 import { type ContainerRow, nameBefore } from '../../core/docker/containers/container-row';
 import { serviceOf } from '../../core/model/compose-labels';
 import type { Answer, ContainerFacts } from '../../core/model/snapshot';
+import { getOrCreate } from '../../core/model/util/cache';
 import { SENTINEL_PORT, type Startup } from '../../core/startup/read-startup';
 import { mentionKey } from './grouping/peer-references';
 import { idsIn, kindOfAnswer, type LiveAnswer, publishedPort, type ServerRecord } from './grouping/sighting';
@@ -112,13 +113,11 @@ export class DiscoveredContainer {
     this.foreignPorts.add(port);
   }
 
-  /** Adds the servers on these ports, except those already known. */
+  /** The servers on these ports. Adds those that are not known yet. */
   found(ports: readonly number[], idsOnFile?: readonly string[]): readonly DiscoveredServer[] {
-    const made = ports
-      .filter((port) => !this.servers.has(port))
-      .map((port) => new DiscoveredServer(this, port, idsOnFile));
-    for (const server of made) this.servers.set(server.port, server);
-    return made;
+    return ports.map((port) =>
+      getOrCreate(this.servers, port, () => new DiscoveredServer(this, port, idsOnFile)),
+    );
   }
 }
 

@@ -140,15 +140,15 @@ export class DiscoveryProbes {
     const tools = this.#toolsFor(engine, one);
     const spokenOf = [...one.spokenOf];
     one.spokenOf.clear();
-    const isKnown = one.servers.size > 0 && !one.asleep;
-    const { verdict, servers } = await (isKnown
-      ? attempts(one.row, await mayBeOwn(one.row, spokenOf, tools), tools)
-      : probeContainer(one.row, startup, tools));
-    if (isKnown) return void (await this.#welcome(one, servers, tools));
+    if (one.servers.size > 0 && !one.asleep) {
+      const { servers } = await attempts(one.row, await mayBeOwn(one.row, spokenOf, tools), tools);
+      return this.#welcome(one, servers, tools);
+    }
+    const { verdict, servers } = await probeContainer(one.row, startup, tools);
     one.attempts++;
     if (servers.length > 0) {
       one.awake(servers);
-      return void (await this.#welcome(one, servers, tools));
+      return this.#welcome(one, servers, tools);
     }
     if (startup.isServer && verdict !== 'other') {
       // A server that hangs, keeps crashing or was never started by its script still belongs to its topology.
@@ -174,13 +174,10 @@ export class DiscoveryProbes {
   /** Queries servers that were just discovered. */
   async #welcome(one: DiscoveredContainer, ports: readonly number[], { connect }: ProbeTools): Promise<void> {
     const { now } = this.#options;
-    one.found(ports);
     await Promise.all(
-      ports
-        .flatMap((port) => one.servers.get(port) ?? [])
-        .map(async (server) => {
-          server.take(await queryNode(connect(server.port), { kind: 'unknown' }, now, timeLimits.poll));
-        }),
+      one.found(ports).map(async (server) => {
+        server.take(await queryNode(connect(server.port), { kind: 'unknown' }, now, timeLimits.poll));
+      }),
     );
   }
 

@@ -157,7 +157,7 @@ export class Discovery implements Discoverer {
         if (server) server.topology = id;
       }
     }
-    if (referencedPorts(made, this.#cases.values()) > 0) this.#options.onChange();
+    if (noteMentionedPorts(made, [...this.#cases.values()])) this.#options.onChange();
     return made;
   }
 
@@ -287,28 +287,20 @@ export function isIgnored(name: string, ignore: readonly string[]): boolean {
 /**
  * Tells containers about their ports that servers mention and that have not been probed, as they may belong to further
  * servers.
- * @returns how many containers learned of new ports
+ * @returns whether any of them is new
  */
-function referencedPorts(
+function noteMentionedPorts(
   topologies: readonly TopologySnapshot[],
-  cases: Iterable<DiscoveredContainer>,
-): number {
-  const spoken = topologies.flatMap(({ nodes }) =>
-    nodes
-      .filter(({ container }) => !container)
-      .map((stranger) => ({
-        stranger,
-        homes: new Set(nodes.flatMap(({ container }) => container?.id ?? [])),
-      })),
-  );
-  let told = 0;
-  for (const one of spoken.length > 0 ? cases : []) {
-    if (!one.runs || one.servers.size === 0) continue;
-    const here = spoken.filter(({ stranger, homes }) => isIn(one, stranger, homes));
-    const news = here.filter(({ stranger }) => one.hear(stranger.port));
-    if (news.length > 0) told++;
+  cases: readonly DiscoveredContainer[],
+): boolean {
+  const running = cases.filter(({ runs, servers }) => runs && servers.size > 0);
+  let isAnyNew = false;
+  for (const { nodes } of topologies) {
+    const homes = new Set(nodes.flatMap(({ container }) => container?.id ?? []));
+    for (const stranger of nodes.filter(({ container }) => !container))
+      for (const one of running) if (isIn(one, stranger, homes) && one.hear(stranger.port)) isAnyNew = true;
   }
-  return told;
+  return isAnyNew;
 }
 
 /**

@@ -282,15 +282,11 @@ class Grouping {
     // A replica may announce the address of its master, which is then no further server.
     if (!server && reference.kind === 'replica' && this.#peers.at(reference, from) === from)
       return keyOf(from);
-    const stopped =
-      !server && reference.kind === 'replica' && reference.gone && this.#stopped(reference, from);
-    if (stopped) {
-      this.#peers.note(stopped, reference);
-      return keyOf(stopped);
-    }
-    if (!server) return this.#missingKey({ reference, from });
-    this.#peers.note(server, reference);
-    return keyOf(server);
+    const meant =
+      server ?? (reference.kind === 'replica' && reference.gone && this.#stopped(reference, from));
+    if (!meant) return this.#missingKey({ reference, from });
+    this.#peers.note(meant, reference);
+    return keyOf(meant);
   }
 
   #missingKey(mention: Mention): string {

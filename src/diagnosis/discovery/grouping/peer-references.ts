@@ -1,3 +1,4 @@
+import type { SentinelView } from '../../../core/model/snapshot';
 import type { LiveAnswer } from './sighting';
 
 /** How one node refers to another. */
@@ -59,6 +60,11 @@ const NOT_MEMBERS = ['handshake', 'noaddr'];
 /** The peers that a sentinel mentions, for each master it monitors. */
 export function sentinelMentions(answer: LiveAnswer): SentinelMentions[] {
   if (answer.kind !== 'sentinel') return [];
+  const mention = (
+    kind: PeerReference['kind'],
+    peers: SentinelView['replicas' | 'otherSentinels'],
+  ): PeerReference[] =>
+    peers.map(({ runId: id, ip, port, flags }) => ({ kind, id, ip, port, gone: flags.includes('s_down') }));
   return answer.views.map((view) => ({
     name: view.masterName,
     data: [
@@ -71,21 +77,9 @@ export function sentinelMentions(answer: LiveAnswer): SentinelMentions[] {
         gone: view.flags.includes('s_down'),
         connected: !view.flags.includes('s_down') && !view.flags.includes('disconnected'),
       },
-      ...view.replicas.map(({ runId, ip, port, flags }) => ({
-        kind: 'replica' as const,
-        id: runId,
-        ip,
-        port,
-        gone: flags.includes('s_down'),
-      })),
+      ...mention('replica', view.replicas),
     ],
-    sentinels: view.otherSentinels.map(({ runId, ip, port, flags }) => ({
-      kind: 'sentinel',
-      id: runId,
-      ip,
-      port,
-      gone: flags.includes('s_down'),
-    })),
+    sentinels: mention('sentinel', view.otherSentinels),
   }));
 }
 

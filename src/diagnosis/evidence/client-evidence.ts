@@ -17,15 +17,11 @@ export async function clientEvidence(
   const target = targetTo(node.id);
   const login = await target?.login?.();
   const known = { user: login?.user, needsPassword: login !== undefined };
-  if (target?.passwordInPod)
-    return {
-      ...known,
-      needsPassword: false,
-      passwordInPod: target.passwordInPod,
-      docker: undefined,
-      options: target.clientOptions ?? [],
-    };
-  if (!engine) return { ...known, docker: undefined, options: target?.clientOptions ?? [] };
+  if (!engine) {
+    const { passwordInPod, clientOptions: options = [] } = target ?? {};
+    const inPod = passwordInPod ? { needsPassword: false, passwordInPod } : {};
+    return { ...known, ...inPod, docker: undefined, options };
+  }
   const container = containerOf(node);
   let tls: Pick<TlsFilePaths, 'authority' | 'own'> | undefined;
   if (certified) tls = { authority: `${DATA_DIR}/${CA_CERTIFICATE}`, own: undefined };

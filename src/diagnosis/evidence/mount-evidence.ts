@@ -11,7 +11,7 @@ import {
   type UnreadConfig,
 } from '../../core/model/observed/evidence';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { containerOf, hasContainer } from '../../core/model/topology';
+import { containerOf } from '../../core/model/topology';
 import { askDataEvidence } from '../../core/redis/queries/query-evidence';
 import { imageNamed } from '../../core/startup/images';
 import type { Startup } from '../../core/startup/read-startup';
@@ -84,12 +84,8 @@ export function serversNear(
       facts.id === node.container?.id ||
       mountSources.some((source) => files.some(({ place }) => isBelow(place, source))),
   );
-  return others
-    .filter(hasContainer)
-    .filter(
-      ({ answer, container }) =>
-        answer.kind === 'data' && near.some(({ facts }) => facts.id === container.id),
-    );
+  const ids = new Set<string | undefined>(near.map(({ facts }) => facts.id));
+  return others.filter(({ answer, container }) => answer.kind === 'data' && ids.has(container?.id));
 }
 
 /** Where a server of another topology keeps its data. @throws Failure, NoRoute, NoReply, ServerError */

@@ -355,17 +355,11 @@ function possibleNow(remedy: Remedy, snapshot: TopologySnapshot): Pick<Match, 'r
  * One in which nothing runs has only those that say why.
  */
 function applicable(rules: readonly Rule[], { state, nodes }: TopologySnapshot): readonly Rule[] {
-  const always = rules.filter(({ id }) => MISSING_PARTS.some((rule) => rule.id === id));
-  if (state !== 'complete')
-    return state === 'partial' ? always : rules.filter(({ id }) => id === unfinishedCreation.id);
+  const among = (some: readonly Rule[]): Rule[] =>
+    rules.filter(({ id }) => some.some((one) => one.id === id));
+  if (state !== 'complete') return among(state === 'partial' ? MISSING_PARTS : [unfinishedCreation]);
   const isStopped = nodes.every((n) => n.container?.state === 'exited' || n.container?.state === 'created');
-  return isStopped
-    ? [
-        ...always,
-        ...rules.filter(({ id }) => [setAside.id, exited.id, modulesTwice.id, outOfMemory.id].includes(id)),
-        ...(nodes.some(({ evidence }) => evidence?.fatalLine)
-          ? rules.filter(({ id }) => id === portTaken.id)
-          : []),
-      ]
-    : rules;
+  if (!isStopped) return rules;
+  const ifFatal = nodes.some(({ evidence }) => evidence?.fatalLine) ? [portTaken] : [];
+  return [MISSING_PARTS, [setAside, exited, modulesTwice, outOfMemory], ifFatal].flatMap(among);
 }

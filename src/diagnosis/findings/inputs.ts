@@ -118,57 +118,36 @@ export function gapsIn(snapshot: TopologySnapshot, rules: readonly Rule[]): Gap[
     nodes: nodes.map(({ id }) => id),
     rules: rules.filter(({ needs }) => needs.includes(input)).map(({ id }) => id),
   });
-  const unasked = groupBy(lacking('everyNode', snapshot), (node) => whyNotAsked(node)?.key).map((nodes) =>
+  const gaps = groupBy(lacking('everyNode', snapshot), (node) => whyNotAsked(node)?.key).map((nodes) =>
     gap('everyNode', nodes, text('{0} ({1})', someNames(nodes), whyNotAsked(nodes[0]) ?? '')),
   );
-  const others = (Object.keys(SOURCES) as (keyof typeof SOURCES)[]).flatMap((input) => {
-    const nodes = lacking(input, snapshot);
-    if (nodes.length === 0) return [];
-    if ((input === 'pause' || input === 'keys') && !sourceCan(snapshot, 'probe'))
-      return gap(
-        input,
-        nodes,
-        text('paused writes and keys in the wrong slots (that would put load on the servers)'),
-      );
-    return gap(
-      input,
-      nodes,
-      SOURCES[sourceLacks(input, snapshot) ? 'container' : input].gap(someNames(nodes), nodes),
+  for (const address of snapshot.silentAddresses ?? [])
+    gaps.push(gap('everyNode', [], text('{0} (nothing answers there)', address)));
+  if (snapshot.maybeSentinels) {
+    const reason = text(
+      'sentinels (no message from a sentinel was received on the channel {0})',
+      '__sentinel__:hello',
     );
-  });
-  const silent = (snapshot.silentAddresses ?? []).map((address) =>
-    gap('everyNode', [], text('{0} (nothing answers there)', address)),
-  );
-  const sentinels = snapshot.maybeSentinels
-    ? [
-        gap(
-          'everyNode',
-          [],
-          text(
-            'sentinels (no message from a sentinel was received on the channel {0})',
-            '__sentinel__:hello',
-          ),
-        ),
-      ]
-    : [];
+    gaps.push(gap('everyNode', [], reason));
+  }
   const unknown = servicesOfUnknownUse(snapshot).map((name) => ({ name }));
-  const services =
-    unknown.length > 0
-      ? [
-          {
-            ...gap(
-              'members',
-              [],
-              text(
-                'whether clients write through the Service {0} (it leads to a replica)',
-                someNames(unknown),
-              ),
-            ),
-            rules: [serviceMissesMaster.id],
-          },
-        ]
-      : [];
-  return [...unasked, ...silent, ...sentinels, ...services, ...others];
+  if (unknown.length > 0) {
+    const reason = text(
+      'whether clients write through the Service {0} (it leads to a replica)',
+      someNames(unknown),
+    );
+    gaps.push({ input: 'members', reason, nodes: [], rules: [serviceMissesMaster.id] });
+  }
+  for (const input of Object.keys(SOURCES) as (keyof typeof SOURCES)[]) {
+    const nodes = lacking(input, snapshot);
+    if (nodes.length === 0) continue;
+    const reason =
+      (input === 'pause' || input === 'keys') && !sourceCan(snapshot, 'probe')
+        ? text('paused writes and keys in the wrong slots (that would put load on the servers)')
+        : SOURCES[sourceLacks(input, snapshot) ? 'container' : input].gap(someNames(nodes), nodes);
+    gaps.push(gap(input, nodes, reason));
+  }
+  return gaps;
 }
 
 /** The gaps in one line; undefined if there are none. */

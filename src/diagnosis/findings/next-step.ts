@@ -1,4 +1,4 @@
-import { shellWord } from '../../core/model/quoting';
+import { shellLine } from '../../core/model/quoting';
 import { advise, type Remedy } from '../../core/model/rules/remedy';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { isListed } from '../../core/model/sources';
@@ -12,27 +12,16 @@ import { clientProgram } from '../repair/plans/by-hand';
 
 // For problems whose cause no rule knows: what was ruled out, and a command that shows more.
 
-const shellLine = (words: readonly (string | number)[]): string => words.map(String).map(shellWord).join(' ');
-
 /** The `docker` command for a node's engine. */
 const dockerFor = ({ evidence }: NodeSnapshot): readonly string[] => evidence?.client?.docker ?? ['docker'];
 
 /** redis-cli where a node runs, or else on this machine. */
-const clientOn = (node: NodeSnapshot, ...execOptions: string[]): string[] =>
-  node.container
-    ? [...dockerFor(node), 'exec', ...execOptions, node.container.name, clientProgram(node)]
-    : node.pod
-      ? [
-          ...node.pod.kubectl,
-          'exec',
-          ...execOptions,
-          node.pod.name,
-          '-c',
-          node.pod.container,
-          '--',
-          clientProgram(node),
-        ]
-      : ['redis-cli'];
+function clientOn(node: NodeSnapshot, ...execOptions: string[]): string[] {
+  const { container, pod } = node;
+  if (container) return [...dockerFor(node), 'exec', ...execOptions, container.name, clientProgram(node)];
+  if (!pod) return ['redis-cli'];
+  return [...pod.kubectl, 'exec', ...execOptions, pod.name, '-c', pod.container, '--', clientProgram(node)];
+}
 
 const tlsOptions = ({ tls, evidence }: NodeSnapshot): string[] =>
   tls || evidence?.settings?.port === '0' ? ['--tls', '--insecure'] : [];
@@ -42,20 +31,20 @@ export function commandOn(node: NodeSnapshot, ...command: string[]): string {
   const { client, access } = node.evidence ?? {};
   const asks = client?.needsPassword === true || (access?.unnamed ?? 'open') !== 'open';
   if (node.pod && client?.passwordInPod)
-    return `${podClientLine(node.pod, node, [clientProgram(node)])} ${shellLine(command)}`;
+    return `${podClientLine(node.pod, node, [clientProgram(node)])} ${shellLine(...command)}`;
   const host = isListed(node) ? [] : ['-h', hostOf(node) ?? node.name];
-  return shellLine([
+  return shellLine(
     ...clientOn(node, ...(asks ? ['-it'] : [])),
-    ...(client?.options ?? [...host, '-p', node.port, ...tlsOptions(node)]),
+    ...(client?.options ?? [...host, '-p', String(node.port), ...tlsOptions(node)]),
     ...(asks ? ['--askpass'] : []),
     ...command,
-  ]);
+  );
 }
 
 /** Shows the end of a node's log or, without a container, where that is. */
 export const logCommand = (node: NodeSnapshot): string =>
   node.container
-    ? shellLine([...dockerFor(node), 'logs', '--tail', 50, node.container.name])
+    ? shellLine(...dockerFor(node), 'logs', '--tail', '50', node.container.name)
     : node.pod
       ? logLine(node.pod, ...(node.pod.state === 'restarting' ? ['--previous'] : []))
       : commandOn(node, 'CONFIG', 'GET', 'logfile');
@@ -94,7 +83,7 @@ export function unexplainedLink(link: Link): Remedy {
   const { from, to, dialed } = link;
   const { host, port } = dialed ?? { host: hostOf(to) ?? to.name, port: to.port };
   const tls = handshakeOptions(link) ?? tlsOptions(to);
-  const ping = shellLine([...clientOn(from), '-h', host, '-p', port, ...tls, 'PING']);
+  const ping = shellLine(...clientOn(from), '-h', host, '-p', String(port), ...tls, 'PING');
   const next = isListed(from)
     ? tryCommand(ping)
     : text('Next, run this on the machine of {0}: {1}', from.name, ping);

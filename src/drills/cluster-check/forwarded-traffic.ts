@@ -1,5 +1,5 @@
 import { type Bytes, keyName, stemOf, strayKey } from '../../core/model/slots/key-names';
-import type { ExchangeListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
+import type { ConnectionListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
 import type { Incident, RefusedCommand, Sender } from './finding';
 import type { KeyPositions } from './key-positions';
 import { isHousekeeping } from './server-traffic';
@@ -34,8 +34,8 @@ export class ForwardedTraffic {
     return [...this.#refused.values()];
   }
 
-  /** @returns the listener for a new connection, and what to call when that has ended */
-  open(): ExchangeListener & { end(): void } {
+  /** @returns the listener for a new connection */
+  open(): ConnectionListener {
     const batches = new Batches(this.#positions, this.#report);
     return {
       onCommand: (command) => {
@@ -49,7 +49,8 @@ export class ForwardedTraffic {
         batches.answered();
       },
       onUnknown: () => batches.end(),
-      end: () => batches.end(),
+      onClientEnd: () => batches.end(),
+      onServerEnd: () => batches.end(),
     };
   }
 

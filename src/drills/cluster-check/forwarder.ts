@@ -85,10 +85,7 @@ export async function openCheckForwarder(
         throw error;
       }
     },
-    onConnection() {
-      const { end, ...listener } = traffic.open();
-      return { ...listener, onClientEnd: end, onServerEnd: end, onClose: end };
-    },
+    onConnection: () => traffic.open(),
     onError: (error) => log.warn(`forwarding to ${node.name}: ${errorMessage(error)}`),
   });
   const listen = (port: number): Promise<number> =>

@@ -71,7 +71,6 @@ export class ForwardedConnection {
       this.#noteClientEnd();
       // What the client sent last may still be on its way.
       server.end(() => server.destroy());
-      this.#listener.onClose(Date.now());
     });
     const onServerEnd = (): void => {
       if (this.#isSilent || this.#hasServerEnded) return;

@@ -50,7 +50,6 @@ export class ClientOptions {
       onUnknown() {},
       onClientEnd() {},
       onServerEnd() {},
-      onClose() {},
     };
   }
 

@@ -69,7 +69,6 @@ export interface ConnectionListener extends ExchangeListener {
   onServerEnd(at: number): void;
   /** The forwarder stops reading from the client because the server takes no more, or continues. */
   onPause?(isPaused: boolean): void;
-  onClose(at: number): void;
 }
 
 export interface NewConnection {

@@ -204,8 +204,6 @@ export class ConnectionLog implements ConnectionListener {
     this.#interrupt(at);
   }
 
-  onClose(): void {}
-
   get #seemsAbandoned(): boolean {
     return this.#connection.left?.wasAwaited === false;
   }

@@ -179,7 +179,7 @@ function forwarded(chunks: readonly (string | number)[], library = 'ioredis'): s
     if (typeof chunk === 'string') conversation.fromClient(Buffer.from(chunk), 0);
     else conversation.fromServer(Buffer.from('+OK\r\n'.repeat(chunk)), 0);
   }
-  listener.end();
+  listener.onClientEnd(0);
   return briefly(tally.findings);
 }
 

@@ -16,7 +16,6 @@ const listenerOf = (heard: string[]): ConnectionListener => ({
   onUnknown: () => heard.push('unknown'),
   onClientEnd: () => heard.push('client end'),
   onServerEnd: () => heard.push('server end'),
-  onClose: () => heard.push('close'),
 });
 
 async function forwardTo(serve: (socket: Socket) => void, isHidden = false) {
@@ -49,7 +48,7 @@ test('passes on the last reply and the end of a connection', async () => {
   const { heard, client } = await forwardTo((socket) => socket.once('data', () => socket.end('+OK\r\n')));
   client.write('QUIT\r\n');
   expect(String(await buffer(client))).toBe('+OK\r\n');
-  await vi.waitFor(() => expect(heard).toEqual(['quit', 'value', 'server end', 'client end', 'close']));
+  await vi.waitFor(() => expect(heard).toEqual(['quit', 'value', 'server end', 'client end']));
 });
 
 test('a silent connection stays open, and its commands are still seen', async () => {
@@ -58,7 +57,8 @@ test('a silent connection stays open, and its commands are still seen', async ()
   client.write('PING\r\n');
   await vi.waitFor(() => expect(heard).toEqual(['server end', 'ping']));
   client.end();
-  await vi.waitFor(() => expect(heard.at(-1)).toBe('close'));
+  await once(client, 'close');
+  expect(heard.at(-1)).toBe('client end');
 });
 
 test.each(['client', 'server'])(

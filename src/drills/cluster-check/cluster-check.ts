@@ -78,7 +78,7 @@ export async function startClusterCheck(
     close();
     throw explained(text('The commands sent to {0} cannot be recorded', topology.name), error);
   }
-  const commands = (): number => [...recorders.values()].reduce((sum, one) => sum + one.commands, 0);
+  const commands = (): number => [...recorders.values()].reduce((sum, one) => sum + one.traffic.commands, 0);
   const stop = async (operation: OperationContext): Promise<ClusterCheck> => {
     operation.step(text('Reading the rest of the recording'));
     operation.signal.addEventListener('abort', close);
@@ -96,7 +96,7 @@ export async function startClusterCheck(
       ({ name }) => !recorders.has(name),
     );
     const haveRun = await Promise.all(unrecorded.map((node) => hasRunSince(app, node, beganAt)));
-    const isCleanup = [...recorders.values()].some((one) => one.flushesLookLikeCleanup);
+    const isCleanup = [...recorders.values()].some((one) => one.traffic.flushesLookLikeCleanup);
     const forwarded = traffic?.commands ?? 0;
     return {
       commands: commands(),

@@ -23,10 +23,10 @@ export class Recorder {
   /** Resolves with the cause when the recording ends, also after {@link close}. */
   readonly ended: Promise<unknown>;
   readonly positions: KeyPositions;
+  readonly traffic: ServerTraffic;
   readonly #stream: Duplex;
   /** For questions, whose replies must not wait behind the backlog. */
   readonly #connection: NodeConnection;
-  readonly #traffic: ServerTraffic;
   /** Who waits for the replies that are due on the stream, in order. */
   readonly #waiting: ((refusal?: ServerError) => void)[] = [];
   readonly #timer: NodeJS.Timeout;
@@ -41,7 +41,7 @@ export class Recorder {
     this.#stream = stream;
     this.#connection = connection;
     this.positions = positions;
-    this.#traffic = traffic;
+    this.traffic = traffic;
     stream.pause().removeAllListeners('data');
     this.#timer = setInterval(() => {
       // A server that is busy with a script refuses, and is asked again.
@@ -73,14 +73,6 @@ export class Recorder {
       (recorder ?? connection).close();
       throw error;
     }
-  }
-
-  get commands(): number {
-    return this.#traffic.commands;
-  }
-
-  get flushesLookLikeCleanup(): boolean {
-    return this.#traffic.flushesLookLikeCleanup;
   }
 
   /** Resolves when all that the server has executed so far is judged. @throws why the recording broke off */
@@ -128,7 +120,7 @@ export class Recorder {
       const keys = command && keysOf(command, this.positions);
       const index = command && !keys ? unknown.push(command) - 1 : 0;
       const judge = (answers: readonly Bytes[][]): void =>
-        command ? this.#traffic.add(command, keys ?? answers[index] ?? []) : this.#takeReply(event);
+        command ? this.traffic.add(command, keys ?? answers[index] ?? []) : this.#takeReply(event);
       if (unknown.length === 0) judge([]);
       else later.push(judge);
     }
@@ -155,7 +147,7 @@ export class Recorder {
 
   #takeReply(event: MonitorEvent): void {
     if (event.kind === 'unknown') throw new Error('a line of MONITOR was not understood');
-    if (event.kind === 'clients') this.#traffic.listed(event.clients);
+    if (event.kind === 'clients') this.traffic.listed(event.clients);
     this.#waiting.shift()?.(event.kind === 'reply' ? event.refusal : undefined);
   }
 }

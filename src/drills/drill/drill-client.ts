@@ -9,6 +9,7 @@ import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, nodeAt, observedRole, sentinelNodes } from '../../core/model/topology';
+import { getOrCreate } from '../../core/model/util/cache';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { NoRoute, overNetwork } from '../../core/redis/dial';
@@ -252,12 +253,10 @@ export class ClientConnections {
 
   /** The connection to a node. @throws Failure when the node is gone */
   to(id: string, name: string): NodeConnection {
-    const present = this.#connections.get(id);
-    if (present) return present;
-    const target = targetOf(this.#monitor, { id, name });
-    const made = new NodeConnection(this.#throughContainers ? target : overNetwork(target));
-    this.#connections.set(id, made);
-    return made;
+    return getOrCreate(this.#connections, id, () => {
+      const target = targetOf(this.#monitor, { id, name });
+      return new NodeConnection(this.#throughContainers ? target : overNetwork(target));
+    });
   }
 
   close(): void {

@@ -1,7 +1,7 @@
 import { FAULTS, type Fault } from '../../core/model/observed/drill-report';
 import { isText, type Text } from '../../core/model/text';
-import { isRecord } from '../../core/model/util/json';
-import { areProgramPositions, type ProgramPosition } from '../programs/forwarded/program-positions';
+import { each, isString, listOf, objectWith, oneOf, optional } from '../../core/model/util/guards';
+import type { ProgramPosition } from '../programs/forwarded/program-positions';
 
 /** `starting`: a program was started for the drill, and does not work yet. `fault`: the fault has taken effect. */
 export const DRILL_STAGES = ['starting', 'preparing', 'fault', 'recovery', 'checking'] as const;
@@ -26,10 +26,12 @@ export interface RunningDrill {
   readonly programs?: readonly ProgramPosition[];
 }
 
+const isPosition = objectWith({ ...each(isString, 'name', 'library', 'host'), nodes: listOf(isString) });
+
 /** Whether a value read from a message is a running drill. */
-export const isRunningDrill = (v: unknown): v is RunningDrill =>
-  isRecord(v) &&
-  FAULTS.some((fault) => fault === v.fault) &&
-  (v.stage === undefined || DRILL_STAGES.some((stage) => stage === v.stage)) &&
-  (v.activity === undefined || isText(v.activity)) &&
-  (v.programs === undefined || areProgramPositions(v.programs));
+export const isRunningDrill = objectWith<RunningDrill>({
+  fault: oneOf(FAULTS),
+  stage: optional(oneOf(DRILL_STAGES)),
+  activity: optional(isText),
+  programs: optional(listOf(isPosition)),
+});

@@ -163,12 +163,13 @@ export class Conversation {
     this.#onFrameEnd?.(this.#replies.position, isReply ? oldest : undefined);
   }
 
-  #takeReply({ type, code, word, isNull, count, scalar }: Readonly<Frame>): void {
-    if (type === '-' || type === '!') this.#answer('error', code);
+  #takeReply(frame: Readonly<Frame>): void {
+    const { type, code, word, isNull } = frame;
+    if (type === '-' || type === '!') this.#answer('error', { code });
     else if (word === 'QUEUED' && type === '+') this.#answer('queued');
     else {
       this.#applyState(this.#oldestName, type);
-      this.#answer(isNull ? 'null' : 'value', code, count, scalar);
+      this.#answer(isNull ? 'null' : 'value', frame);
     }
   }
 
@@ -204,7 +205,7 @@ export class Conversation {
     }
   }
 
-  #answer(kind: ForwardedReply['kind'], code?: string, count?: number, scalar?: Frame['scalar']): void {
+  #answer(kind: ForwardedReply['kind'], frame?: Partial<Frame>): void {
     const command = this.#waiting[this.#head];
     if (!command) throw new ProtocolError('the server sent a reply to no command');
     this.#confirmed = 0;
@@ -212,21 +213,15 @@ export class Conversation {
       this.#waiting = this.#waiting.slice(this.#head);
       this.#head = 0;
     }
-    this.#report(command, kind, code, count, scalar);
+    this.#report(command, kind, frame);
   }
 
-  #report(
-    command: CommandSummary,
-    kind: ForwardedReply['kind'],
-    code?: string,
-    replicas?: number,
-    scalar?: Frame['scalar'],
-  ): void {
+  #report(command: CommandSummary, kind: ForwardedReply['kind'], frame?: Partial<Frame>): void {
     this.#listener.onReply(command, {
       kind,
-      code,
-      replicas,
-      scalar,
+      code: frame?.code,
+      replicas: frame?.count,
+      scalar: frame?.scalar,
       isSubscribed: this.#isSubscribed,
       at: this.#now,
     });

@@ -1,5 +1,4 @@
 import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
-import { isRecord } from '../../../core/model/util/json';
 import type { ProgramRecord } from '../sampled/program-log';
 import type { ProgramTraffic } from './program-traffic';
 
@@ -34,14 +33,11 @@ export const forwardedPositions = (programs: readonly ProgramTraffic[], now: num
 export const sampledPositions = (records: readonly ProgramRecord[]): ProgramPosition[] =>
   records
     .map(({ program, served, connections }) => {
-      const uses = [...new Set(served.map(({ node }) => node))].map((node) => {
-        const spans = served.filter((span) => span.node === node);
-        return {
-          node,
-          first: Math.min(...spans.map(({ seenAt }) => seenAt)),
-          last: Math.max(...spans.map(({ to }) => to)),
-        };
-      });
+      const uses = [...Map.groupBy(served, ({ node }) => node)].map(([node, spans]) => ({
+        node,
+        first: Math.min(...spans.map(({ seenAt }) => seenAt)),
+        last: Math.max(...spans.map(({ to }) => to)),
+      }));
       const current = uses.filter(({ last }) => !uses.some(({ first }) => first > last));
       return {
         ...program,
@@ -50,13 +46,3 @@ export const sampledPositions = (records: readonly ProgramRecord[]): ProgramPosi
       };
     })
     .filter(isPlaced);
-
-/** Whether a value read from a message is a list of positions. */
-export const areProgramPositions = (v: unknown): v is readonly ProgramPosition[] =>
-  Array.isArray(v) &&
-  v.every(
-    (one) =>
-      isRecord(one) &&
-      Array.isArray(one.nodes) &&
-      [one.name, one.library, one.host, ...one.nodes].every((word) => typeof word === 'string'),
-  );

@@ -88,6 +88,17 @@ interface Tracked {
   readonly oldNodes: Set<string>;
 }
 
+export const emptyRecord = (program: ProgramIdentity): Tracked => ({
+  program,
+  served: [],
+  refused: [],
+  connections: new Map(),
+  consumers: new Map(),
+  mostConnections: 0,
+  usualRates: new Map(),
+  oldNodes: new Set(),
+});
+
 interface LastSample extends KnownSample {
   readonly blame: RefusalBlame<Tracked>;
 }
@@ -209,17 +220,7 @@ export class ProgramLog {
   }
 
   #tracked(program: ProgramIdentity): Tracked {
-    const key = programKey(program);
-    return getOrCreate(this.#programs, key, () => ({
-      program,
-      served: [],
-      refused: [],
-      connections: new Map(),
-      consumers: new Map(),
-      mostConnections: 0,
-      usualRates: new Map(),
-      oldNodes: new Set(),
-    }));
+    return getOrCreate(this.#programs, programKey(program), () => emptyRecord(program));
   }
 }
 

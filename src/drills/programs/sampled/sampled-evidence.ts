@@ -1,4 +1,5 @@
 import type { ProgramIdentity, ProgramImpact, Refusal } from '../../../core/model/observed/program-impact';
+import { getOrCreate } from '../../../core/model/util/cache';
 import type { ProgramEvidence, Wait, WorkEvidence } from '../evidence';
 import { SUBSCRIPTION } from '../forwarded/connection-work';
 import { type DroppedWrites, LINGER_MS } from '../forwarded/dropped-writes';
@@ -8,7 +9,7 @@ import { NOTICED_MS, wasObserved } from '../program-impact';
 import type { CommandStatsTrackers } from './command-stats-trackers';
 import { type JoinedRecord, joinAcrossVersions, mayContinueAsLookalike } from './mixed-versions';
 import { JOINED_MS } from './node-sample';
-import type { ProgramLog, ProgramRecord, RefusedSpan, Span } from './program-log';
+import { emptyRecord, type ProgramLog, type ProgramRecord, type RefusedSpan, type Span } from './program-log';
 import {
   GONE_MS,
   hasMoved,
@@ -31,7 +32,7 @@ export function sampledEvidence(
 ): ProgramEvidence[] {
   const all = new Map(records.map((record) => [programKey(record.program), record]));
   for (const { program } of dropped)
-    if (!all.has(programKey(program))) all.set(programKey(program), { ...UNLISTED, program });
+    getOrCreate(all, programKey(program), () => ({ ...emptyRecord(program), mostConnections: 1 }));
   const programs = joinAcrossVersions([...all.values()], period).map((record) => ({
     record,
     keys: record.listedAs.map(programKey),
@@ -69,16 +70,6 @@ const isPartOf = (one: ProgramIdentity, other: ProgramIdentity): boolean =>
   keyWithoutLibrary(one) === keyWithoutLibrary(other) &&
   one.library !== other.library &&
   (one.library === '' || other.library.split(' ').includes(one.library));
-
-const UNLISTED = {
-  served: [],
-  refused: [],
-  connections: new Map(),
-  consumers: new Map(),
-  mostConnections: 1,
-  usualRates: new Map(),
-  oldNodes: new Set<string>(),
-};
 
 /** How long a program must be served to count as steady: longer than the commands of its start take. ms */
 const STEADY_MS = 1500;
@@ -263,9 +254,7 @@ function totals(refusals: readonly RefusedSpan[]): Refusal[] {
 function rateBefore({ served, usualRates }: ProgramRecord, at: number): number | undefined {
   const before = served.filter(({ from, part }) => from <= at && part !== SUBSCRIPTION);
   if (before.some(({ commands }) => commands === undefined)) return undefined;
-  const nodes = [...new Set(before.map(({ node }) => node))];
-  const rate = nodes.reduce((sum, name) => {
-    const spans = before.filter(({ node }) => node === name);
+  const rate = [...Map.groupBy(before, ({ node }) => node)].reduce((sum, [name, spans]) => {
     const ms = Math.max(...spans.map(({ to }) => to)) - Math.min(...spans.map(({ from }) => from));
     const commands = spans.reduce((total, span) => total + (span.commands ?? 0), 0);
     return sum + (ms > 0 ? (commands * 1000) / ms : (usualRates.get(name) ?? 0));

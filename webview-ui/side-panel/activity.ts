@@ -330,7 +330,7 @@ function folded(words: string): string {
   return `${/^.{20,}(?=[.;] |[。；])/.exec(start)?.[0] ?? start.replace(/ \S{0,20}$/, '')}…`;
 }
 
-/** An entry. It expands to show the rest of a long text, and its steps with times relative to their cause. */
+/** An entry. It expands to show the rest of a long text, its details, and its steps with times relative to their cause. */
 function entryItem(
   entry: TimelineEntry,
   isOpen: boolean,
@@ -339,7 +339,7 @@ function entryItem(
   toggle: () => void,
   { showDrill, ask }: PageActions,
 ): VNode {
-  const { id, severity, what, drill, programs, moves } = entry;
+  const { id, severity, what, details, drill, programs, moves } = entry;
   const at = filedAt(entry);
   const steps = mainSteps(entry);
   const report = drill ?? programs;
@@ -350,7 +350,7 @@ function entryItem(
     'li',
     { key: id, class: `entry ${SEVERITIES[severity]}`, 'data-entry': id },
     icon(entryIcon(entry)),
-    steps.length === 0 && short === whole
+    steps.length === 0 && !details && short === whole
       ? el('p', { class: 'what' }, ...said)
       : el(
           'button',
@@ -365,6 +365,7 @@ function entryItem(
           icon(isOpen ? 'chevron-down' : 'chevron-right', 'sign'),
         ),
     el('time', { datetime: new Date(at).toISOString(), title: fullTime(at) }, fullTime(at).slice(11, 16)),
+    ...(isOpen ? detailLines(entry) : []),
     report &&
       el(
         'button',
@@ -398,22 +399,32 @@ const stepsId = ({ id }: TimelineEntry): string => `steps ${id}`.replace(/\s/g, 
 const stepList = (entry: TimelineEntry): VNode =>
   el('ol', { key: 'steps', class: 'steps', id: stepsId(entry) }, ...mainSteps(entry).map(stepItem));
 
-const stepItem = ({ id, offsetMs, severity, what }: TimelineStep): VNode =>
+const detailLines = ({ details = [] }: Pick<TimelineEntry, 'details'>): VNode[] =>
+  details.map((detail, i) =>
+    el('p', { key: `detail ${i}`, class: 'below' }, ...withWholeNames(localize(detail))),
+  );
+
+const stepItem = ({ id, offsetMs, severity, what, details }: TimelineStep): VNode =>
   el(
     'li',
     { key: id, class: SEVERITIES[severity] },
     el('i', { class: 'b' }),
     el('span', {}, ...withWholeNames(localize(what))),
     el('span', { class: 'n' }, afterCause(offsetMs)),
+    ...detailLines({ details }),
   );
 
-/** Entries as plain text in the order shown, each followed by its steps. */
+/** Entries as plain text in the order shown, each followed by its details and steps. */
 function asText(entries: readonly TimelineEntry[]): string {
+  const indented = (by: number, { details = [] }: Pick<TimelineEntry, 'details'>): string[] =>
+    details.map((detail) => `${' '.repeat(by)}${localize(detail)}`);
   const lines = entries.flatMap((entry) => [
     `${fullTime(filedAt(entry))}  ${localize(entry.what)}`,
-    ...(entry.steps ?? []).map(
-      (step) => `    ${afterCause(step.offsetMs).padStart(12)}  ${localize(step.what)}`,
-    ),
+    ...indented(4, entry),
+    ...(entry.steps ?? []).flatMap((step) => [
+      `    ${afterCause(step.offsetMs).padStart(12)}  ${localize(step.what)}`,
+      ...indented(20, step),
+    ]),
   ]);
   return `${lines.join('\n')}\n`;
 }

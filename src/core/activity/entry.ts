@@ -16,7 +16,8 @@ export type Severity = (typeof SEVERITIES)[number];
 /** What an operation did, which decides its icon. */
 export type Topic = 'add' | 'remove' | 'start' | 'stop' | 'restart' | 'pause' | 'slots' | 'data';
 
-export interface TimelineStep extends Pick<TimelineEntry, 'kind' | 'severity' | 'what' | 'nodes'> {
+export interface TimelineStep
+  extends Pick<TimelineEntry, 'kind' | 'severity' | 'what' | 'details' | 'nodes'> {
   /** Unique within its entry. */
   readonly id: string;
   /** ms after the start of the entry. */
@@ -34,13 +35,15 @@ export interface TimelineEntry {
   readonly kind: TimelineKind;
   readonly severity: Severity;
   readonly what: Text;
+  /** Sentences that explain it, shown once it is opened. */
+  readonly details?: readonly Text[];
   /** Ids of the nodes it is about. */
   readonly nodes: readonly string[];
   /** A stored entry may have a topic that is unknown here. */
   readonly topic?: Topic;
   /** Ids of a failed master and of the node that replaced it, if the entry is about that. */
   readonly takeover?: { readonly from: string; readonly to: string };
-  /** Details to expand, in chronological order. */
+  /** Shown once it is opened, in chronological order. */
   readonly steps?: readonly TimelineStep[];
   /** What a failure drill measured, if the entry is about one. */
   readonly drill?: DrillReport;

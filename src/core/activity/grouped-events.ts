@@ -179,14 +179,17 @@ function placed(step: ReportedEvent, { promoted, steps }: Failover): ReportedEve
   return at(Math.min(note.at, (agreed?.note ?? promoted).at - 1));
 }
 
+const wordsOf = (event: ReportedEvent): Pick<TimelineEntry, 'severity' | 'what' | 'details' | 'nodes'> => {
+  const { severity, details, nodes } = event.note;
+  return { severity, what: eventText(event), ...(details?.length && { details }), nodes };
+};
+
 const stepsSince = (at: number, steps: readonly EventGroup[number][]): TimelineEntry['steps'] =>
   steps.map((step) => ({
     id: step.id,
     offsetMs: Math.round(step.note.at - at),
     kind: step.note.kind,
-    severity: step.note.severity,
-    what: eventText(step),
-    nodes: step.note.nodes,
+    ...wordsOf(step),
   }));
 
 /** The failover as one entry with its steps, whose times are relative to the first one. */
@@ -311,7 +314,7 @@ export function gatheredEntry(id: string, group: EventGroup): TimelineEntry {
   const unfolds = lead ? steps.length > 0 : more.length > 0;
   const event = lead ?? (unfolds ? undefined : only);
   const head = event
-    ? { severity: event.note.severity, what: eventText(event), nodes: event.note.nodes }
+    ? wordsOf(event)
     : { severity: worst(steps), what: sameOfAll(steps), nodes: steps.flatMap((t) => t.note.nodes) };
   const drill = group.find((t) => t.note.drill)?.note.drill;
   const programs = group.find((t) => t.note.programs)?.note.programs;

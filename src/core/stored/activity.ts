@@ -11,6 +11,7 @@ const EVENT = {
   kind: oneOf(TIMELINE_KINDS),
   severity: oneOf(SEVERITIES),
   what: isText,
+  details: optional(listOf((one) => isText(one))),
   nodes: listOf(isString),
 };
 

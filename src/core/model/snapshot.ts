@@ -5,6 +5,7 @@ import type { UnfinishedChange } from './observed/unfinished-change';
 import type { SlotRange } from './slot-ranges';
 import type { Shape, Spec } from './spec';
 import type { Text } from './text';
+import type { WriteCount } from './write-count';
 
 /** The role a node was created for, from its labels. */
 export type IntendedRole = 'master' | 'replica' | 'sentinel';
@@ -254,6 +255,11 @@ export interface NodeSnapshot {
   /** Discovered nodes that use TLS: `mutual` if they also require a client certificate. */
   readonly tls?: 'server' | 'mutual';
   readonly answer: Answer;
+  /**
+   * Set on a master that another node has replaced, unless it has certainly accepted no write that the other lacks: the
+   * writes that it discards when it becomes a replica. They are counted only while this process polls it.
+   */
+  readonly soleWrites?: WriteCount | undefined;
   /** Only in snapshots for views (health/shown-state.ts): it is slow, and `answer` is its last one. */
   readonly isSlow?: true;
   /** What findings need beyond the answer; only in examined snapshots (diagnosis/evidence/diagnostics.ts). */

@@ -8,6 +8,7 @@ import { type Engine, request, TimedOut, within } from './engine';
 import { LABEL } from './labels';
 import { readNdjson } from './ndjson';
 import { APPLIED_VOLUME } from './records/applied-records';
+import { PARTITION_VOLUME } from './records/partition-records';
 import { RESTORE_VOLUME } from './records/restore-records';
 
 interface EventHandlers {
@@ -148,6 +149,7 @@ class EventWatch {
   private take(line: unknown): void {
     // A topology's spec or data is being changed, which need not touch any container.
     if (isNewVolume(line, APPLIED_VOLUME, RESTORE_VOLUME)) this.handlers.onConnected();
+    if (isAboutVolume(line, PARTITION_VOLUME)) this.handlers.onConnected();
     if (isNewVolume(line, LEASE_VOLUME)) this.handlers.onLease?.();
     const read = readEngineEvent(line);
     if (!read) return;
@@ -183,8 +185,11 @@ export interface EngineEvent {
   readonly time?: number;
 }
 
-function isNewVolume(line: unknown, ...prefixes: string[]): boolean {
-  if (!isRecord(line) || line.Type !== 'volume' || line.Action !== 'create') return false;
+const isNewVolume = (line: unknown, ...prefixes: string[]): boolean =>
+  isRecord(line) && line.Action === 'create' && isAboutVolume(line, ...prefixes);
+
+function isAboutVolume(line: unknown, ...prefixes: string[]): boolean {
+  if (!isRecord(line) || line.Type !== 'volume') return false;
   // Docker has the volume's name in the actor's id, Podman in its attributes.
   return prefixes.some((name) => JSON.stringify(line.Actor ?? '').includes(name));
 }

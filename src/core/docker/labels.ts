@@ -35,6 +35,8 @@ export const LABEL = {
   restoring: `${PREFIX}restoring`,
   /** On the volumes that record what was done to take a server down safely (take-down-records.ts), as JSON. */
   takeDown: `${PREFIX}take-down`,
+  /** On the volumes that record a partition (partition-records.ts). */
+  partition: `${PREFIX}partition`,
   /** On a backup's volumes, which belong to no topology: its id, its name, and the name of its topology. */
   saved: `${PREFIX}saved`,
   savedName: `${PREFIX}saved-name`,

@@ -1,5 +1,6 @@
 import type { Failure } from './failure';
 import type { NodeEvidence } from './observed/evidence';
+import type { Partition } from './observed/partition';
 import type { PodFacts } from './observed/pod-facts';
 import type { UnfinishedChange } from './observed/unfinished-change';
 import type { SlotRange } from './slot-ranges';
@@ -51,6 +52,8 @@ export interface ContainerFacts {
    * meet there, `ip` is 127.0.0.1. `cutOffFrom` names the holder if that stopped while this node kept running.
    */
   readonly sharedNetwork?: { readonly holder: string; readonly ip: string | undefined } | undefined;
+  /** Where programs in it reach its server while a partition keeps that off 127.0.0.1. */
+  readonly loopback?: string;
   readonly volumeName: string | undefined;
   /** The machine that it is on, if the engine is a Swarm. */
   readonly machine?: string | undefined;
@@ -404,6 +407,7 @@ export interface TopologySnapshot {
   readonly unfinishedRestore?: UnfinishedRestore | undefined;
   /** A restore has locked clients out of some of its nodes, whether it is still running or not. */
   readonly hasLockout?: boolean;
+  readonly partition?: Partition | undefined;
   /** Absent if nothing is missing. */
   readonly missing?: MissingParts | undefined;
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */

@@ -29,7 +29,7 @@ export interface Reachable extends Pick<NodeSnapshot, 'name' | 'port'> {
 
 type ContainerRoutes = Pick<
   ContainerFacts,
-  'id' | 'ip' | 'publishedPort' | 'publishedOn' | 'networkId' | 'machine' | 'sharedNetwork'
+  'id' | 'ip' | 'publishedPort' | 'publishedOn' | 'networkId' | 'machine' | 'sharedNetwork' | 'loopback'
 >;
 
 /**
@@ -45,7 +45,7 @@ export function serverTarget(
 ): Target {
   // Nothing proves who listens at an address outside the engine, so it is not dialed.
   if (!node.container) return { key: node.name, name: node.name, published: undefined, tunnel: undefined };
-  const { id, networkId, publishedPort, publishedOn = '', machine } = node.container;
+  const { id, networkId, publishedPort, publishedOn = '', machine, loopback } = node.container;
   const ip = addressInNetwork(node.container);
   // Published on another machine's loopback address. On this machine, that port may belong to something else.
   const hidden = !engine.local && isLoopback(publishedOn);
@@ -53,7 +53,7 @@ export function serverTarget(
   const host = isThere && !EVERY_ADDRESS.includes(publishedOn) ? publishedOn : engine.portHost;
   const inContainer = hostInContainer(node.port, node.container);
   return {
-    key: `${id} ${ip} ${publishedPort}`,
+    key: `${id} ${ip} ${publishedPort}${loopback ? ` ${loopback}` : ''}`,
     name: node.name,
     published: publishedPort === undefined || hidden ? undefined : { host, port: publishedPort },
     address: engine.local && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,

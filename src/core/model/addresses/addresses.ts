@@ -66,9 +66,13 @@ export const isPublic = (address: string): boolean => !isLoopback(address) && !N
  */
 export function hostInContainer(
   port: number,
-  { ip, publishedPort = port }: Partial<Pick<ContainerFacts, 'ip' | 'publishedPort'>> = {},
+  {
+    ip,
+    publishedPort = port,
+    loopback,
+  }: Partial<Pick<ContainerFacts, 'ip' | 'publishedPort' | 'loopback'>> = {},
 ): string | undefined {
-  return ip !== undefined && isLoopback(ip) && publishedPort !== port ? ip : undefined;
+  return ip !== undefined && isLoopback(ip) && publishedPort !== port ? ip : loopback;
 }
 
 /** The host name nodes announce to clients on the engine's machine, where every port is published. */

@@ -6,6 +6,7 @@ import { LABEL } from '../../docker/labels';
 import { listTopologyNetworks } from '../../docker/networks/networks';
 import { markStranded } from '../../docker/networks/shared-network';
 import { appliedRecordsIn } from '../../docker/records/applied-records';
+import { readPartitions, withPartition } from '../../docker/records/partition-records';
 import { type RestoreRecord, restoreRecordsIn } from '../../docker/records/restore-records';
 import { readTemporary, type Temporary, wasMarked } from '../../docker/records/temporary-marks';
 import {
@@ -77,6 +78,7 @@ export class Listing {
   #engine: Engine | undefined;
   #applied: ReadonlyMap<string, AppliedRecord> = new Map();
   #restores: readonly RestoreRecord[] = [];
+  #partitionVolumes: readonly VolumeRow[] = [];
   /** Whether the next listing has to read the volumes, with the records and backups that they stand for. */
   #areVolumesDue = true;
   /** Whether the next listing has to look for the topologies of runs, even if no container suggests that there are any. */
@@ -270,6 +272,7 @@ export class Listing {
     await this.#marks.read(engine, listed);
     await readExercises(listVolumes, store, listed);
     const gaps = await this.#remains.findGaps(engine, listed);
+    const partitions = await readPartitions(engine, this.#partitionVolumes, listed);
     if (this.#engine !== engine) return;
     const rows = this.#exits.correct(listed, askedAt);
     discovery.look(discovery.enabled ? rows : [], this.#curious || isLookedAt());
@@ -297,7 +300,7 @@ export class Listing {
     store.setTopologies(
       all.map((topology) => ({
         ...withRestore(
-          topology,
+          withPartition(topology, partitions.get(topology.id)),
           this.#work.interruptedRestoreOf(topology),
           this.#work.hasLockout(topology.id),
         ),
@@ -328,6 +331,7 @@ export class Listing {
     this.#remains.update({ volumes });
     this.#applied = appliedRecordsIn(all);
     this.#restores = restoreRecordsIn(all);
+    this.#partitionVolumes = withLabel(all, LABEL.partition);
     return volumes;
   }
 

@@ -95,6 +95,7 @@ export interface PageUpdate {
   readonly joining?: TopologySnapshot['joining'];
   readonly exercise?: TopologySnapshot['exercise'];
   readonly activities?: TopologySnapshot['activities'];
+  readonly partition?: TopologySnapshot['partition'];
 }
 
 /** Messages from the extension to the page. */

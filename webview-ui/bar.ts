@@ -127,8 +127,8 @@ function stateButton(scene: Scene): Child {
   const { snapshot, health, migration, act, runningAction, trouble } = scene;
   // The header offers to start a topology that is stopped as a whole.
   if (snapshot.state !== 'complete' || trouble || isStopped(snapshot)) return undefined;
-  // A drill brings back the node that it has broken.
-  if (scene.runningDrill) return undefined;
+  // A drill brings back the node that it has broken. A partition has to be healed first, which the header offers.
+  if (scene.runningDrill || snapshot.partition) return undefined;
   const disabled = runningAction()?.kind === 'running';
   const call = (action: TopologyAction) => () => act.call({ name: 'topology', action });
   const next = (action: TopologyAction): VNode =>

@@ -22,6 +22,13 @@ import {
 import { crowdedSlot, lookAtHeat } from './snapshots/heat';
 import { fiveMinutes } from './snapshots/history';
 import { NOW } from './snapshots/nodes';
+import {
+  clusterSplitBrain,
+  cutOffReplica,
+  cutOffSentinel,
+  largePartition,
+  splitBrain,
+} from './snapshots/partition';
 import { copying, replication, withNode } from './snapshots/replication';
 import { midFailover, sentinel } from './snapshots/sentinel';
 import { cutOff, notAsked, onMachines, paused, stopped, unreachable } from './snapshots/states';
@@ -81,6 +88,11 @@ const STATES: Readonly<Record<string, State>> = {
   'mid-failover': { snapshot: midFailover },
   'no-master': { snapshot: () => withNode(sentinel(), 'sessions-6379', stopped) },
   'cut-off': { snapshot: () => withNode(replication(), 'cache-6379', cutOff) },
+  'split-brain': { snapshot: splitBrain },
+  'cluster-split-brain': { snapshot: clusterSplitBrain },
+  'partitioned-replica': { snapshot: cutOffReplica, pollTopology: showFindings },
+  'partitioned-sentinel': { snapshot: cutOffSentinel },
+  'large-partition': { snapshot: largePartition },
   cluster: { snapshot: cluster },
   programs: { snapshot: cluster, pollTopology: (o) => o.send({ kind: 'programs', programs: connected }) },
   alone: { snapshot: () => replication(0) },

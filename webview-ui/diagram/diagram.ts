@@ -1,6 +1,7 @@
 import { isStopped } from '../../src/core/model/capabilities';
 import { currentStep } from '../../src/core/model/exercise-steps';
 import { reportsMasterDown } from '../../src/core/model/health/outage';
+import { splitOf } from '../../src/core/model/health/sides';
 import { SLOT_COUNT, type SlotRange, uniteSlots } from '../../src/core/model/slot-ranges';
 import { keySlot } from '../../src/core/model/slots/key-slot';
 import { isReadOnly } from '../../src/core/model/sources';
@@ -24,6 +25,7 @@ import { slotLabel } from '../slots/words';
 import type { Scene } from '../state/scene';
 import { heading, iconButton, textButton } from '../widgets/controls';
 import { onNodeKey } from './keys';
+import { partitionDiagram } from './partition';
 import { sentinelDiagram } from './sentinels';
 import { shardRows } from './shard';
 import { GAP, slotBands } from './slot-bands';
@@ -54,8 +56,13 @@ export function diagram(scene: Scene): VNode {
     kind: 'small',
     pressed: asTable,
   });
-  const children =
-    shape === 'cluster' && !asTable
+  const split = asTable ? undefined : splitOf(snapshot);
+  const children = split
+    ? [
+        heading('shape-title', t('What each side believes'), undefined, toggle),
+        partitionDiagram(split, scene),
+      ]
+    : shape === 'cluster' && !asTable
       ? cluster(scene, toggle)
       : [
           heading(

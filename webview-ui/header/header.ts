@@ -2,8 +2,9 @@ import { isStopped } from '../../src/core/model/capabilities';
 import { formatBytes } from '../../src/core/model/format';
 import { isBeingRemoved } from '../../src/core/model/health/explained';
 import { failoverCourses } from '../../src/core/model/health/failover-progress';
-import { isBeingDemoted, troubles } from '../../src/core/model/health/node-health';
+import { isAboutToFollow, isBeingDemoted, troubles } from '../../src/core/model/health/node-health';
 import { isAlarm } from '../../src/core/model/health/shown-state';
+import { splitOf } from '../../src/core/model/health/sides';
 import { openSlots } from '../../src/core/model/slots/slot-owners';
 import type { Answer, TopologyState } from '../../src/core/model/snapshot';
 import { lagBytes, observedRole, rightfulMaster } from '../../src/core/model/topology';
@@ -22,6 +23,7 @@ import { type IconName, icon } from '../widgets/icons';
 import { connectCell } from './connect';
 import { drillHeader } from './drill';
 import { exerciseSentence, taskInHeader } from './exercise';
+import { partitionHeader } from './partition';
 import { cell, type Header, type Tone, told } from './parts';
 
 const SIGNS: Readonly<Record<Tone, IconName>> = {
@@ -62,6 +64,8 @@ function content(scene: Scene): Header {
   if (isBeingRemoved(snapshot)) return { tone: 'busy', says: whole, cells: told() };
   if (snapshot.state !== 'complete') return unfinished(snapshot.state, scene);
   if (scene.runningDrill) return drillHeader(scene.runningDrill, scene);
+  const split = splitOf(snapshot);
+  if (split) return partitionHeader(split, scene);
   const moving = migrationHeader(openSlots(snapshot), scene);
   if (moving) return scene.migration.progress ? withProblem(moving, scene) : moving;
   if (outage) {
@@ -198,7 +202,7 @@ const troubleOf = ({ findings, health, snapshot, isExplained }: Scene, whole: st
   if (isExplained) return whole;
   const [worst] = findings.filter((f) => f.severity !== 'info');
   if (worst && health.level !== 'off') return localize(worst.what);
-  const demoted = snapshot.nodes.find((node) => isBeingDemoted(node, snapshot));
+  const demoted = snapshot.nodes.find((node) => isAboutToFollow(node, snapshot));
   if (demoted)
     return t(
       '{0} is master, {1} will become a replica shortly',

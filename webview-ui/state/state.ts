@@ -130,6 +130,7 @@ function merge(snapshot: TopologySnapshot, update: PageUpdate): TopologySnapshot
     joining: update.joining ?? [],
     exercise: update.exercise,
     activities: update.activities,
+    partition: update.partition,
   };
 }
 

@@ -1,9 +1,10 @@
 import { plainNextStart } from '../../compose/projects/plain-next-start';
+import { type Split, splitOf } from '../../core/model/health/sides';
 import { topologyHealth } from '../../core/model/health/topology-health';
 import { CLIENT_PLACES, type ClientAccess, type Verdict } from '../../core/model/observed/client-access';
 import type { FailoverCondition, Gap } from '../../core/model/rules/examination';
 import { repairText } from '../../core/model/rules/repair-text';
-import type { Finding } from '../../core/model/rules/rule';
+import { type Finding, idsOf } from '../../core/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { hostOf, lagBytes, masterOf, observedRole, ownSlots } from '../../core/model/topology';
@@ -21,6 +22,7 @@ export function plainTopology(
   { level, sentence }: Health = topologyHealth(topology),
   translate?: Translate,
 ) {
+  const split = splitOf(topology);
   return {
     id: topology.id,
     name: topology.name,
@@ -29,7 +31,17 @@ export function plainTopology(
     ...plainOrigin(topology),
     health: { level, sentence: render(sentence, translate) },
     nodes: topology.nodes.map((node) => plainNode(node, topology)),
+    ...(split && { partition: plainPartition(split) }),
   };
+}
+
+function plainPartition(split: Split) {
+  const sides = split.sides.map(({ nodes, masters, down }) => ({
+    nodeIds: idsOf(nodes),
+    masterIds: idsOf(masters),
+    downIds: idsOf(down),
+  }));
+  return { since: new Date(split.since).toISOString(), sides };
 }
 
 function plainNode(node: NodeSnapshot, topology: TopologySnapshot) {

@@ -1,6 +1,7 @@
 import { startCaveat } from '../../compose/describe-start';
 import { discoveredCapabilities } from '../../core/model/capabilities';
 import { describeInRow, describeNode } from '../../core/model/health/describe';
+import { splitOf } from '../../core/model/health/sides';
 import { isToldIn } from '../../core/model/health/topology-health';
 import { someNames } from '../../core/model/node-names';
 import type { ClientAccess, ClientPlace } from '../../core/model/observed/client-access';
@@ -121,6 +122,7 @@ function nextStep(status: Status): string[] {
       `Give the password with ${PASSWORD_SOURCES}.`,
       forExample(commandWords([...typed, '--ask-password'])),
     ];
+  if (splitOf(topology)) return nextCommand('To heal the partition', 'heal', name);
   if (canRepair(status))
     return nextCommand(next?.patch ? 'To see the repair and its patch' : 'To see the repair', 'repair', name);
   if (isReadOnly(topology) || health.level === 'ok') return [];

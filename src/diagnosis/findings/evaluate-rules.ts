@@ -1,3 +1,4 @@
+import { splitOf } from '../../core/model/health/sides';
 import { advise, type Remedy } from '../../core/model/rules/remedy';
 import type { Finding, Rule } from '../../core/model/rules/rule';
 import { evidenceLine, type Match } from '../../core/model/rules/rule';
@@ -37,6 +38,7 @@ import {
 import { exited, notListening, restarting } from './containers/exits';
 import { machineAway, machineStopped, vitalMachine } from './containers/machines';
 import { MISSING_PARTS } from './containers/missing-parts';
+import { partitioned } from './containers/partition';
 import { sharedData } from './containers/shared-data';
 import { unfinishedAddition, unfinishedChange, unfinishedCreation } from './containers/unfinished-work';
 import { expectedFindings } from './expected-in-exercise';
@@ -132,6 +134,7 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     unfinishedCreation,
     unfinishedAddition,
     unfinishedChange,
+    partitioned,
     setAside,
     exited,
     restarting,
@@ -352,12 +355,18 @@ function possibleNow(remedy: Remedy, snapshot: TopologySnapshot): Pick<Match, 'r
 
 /**
  * An unfinished topology has no other finding than that, and a partial one only those about what it lacks.
- * One in which nothing runs has only those that say why.
+ * One in which nothing runs has only those that say why. During a partition, the rules about the links between nodes
+ * would blame their settings, and offer repairs that do harm.
  */
-function applicable(rules: readonly Rule[], { state, nodes }: TopologySnapshot): readonly Rule[] {
+function applicable(rules: readonly Rule[], snapshot: TopologySnapshot): readonly Rule[] {
+  const { state, nodes } = snapshot;
   const among = (some: readonly Rule[]): Rule[] =>
     rules.filter(({ id }) => some.some((one) => one.id === id));
   if (state !== 'complete') return among(state === 'partial' ? MISSING_PARTS : [unfinishedCreation]);
+  if (splitOf(snapshot))
+    return [RULES.containers ?? [], RULES.machines ?? [], RULES.clients ?? [], [tooFewGoodReplicas]].flatMap(
+      among,
+    );
   const isStopped = nodes.every((n) => n.container?.state === 'exited' || n.container?.state === 'created');
   if (!isStopped) return rules;
   const ifFatal = nodes.some(({ evidence }) => evidence?.fatalLine) ? [portTaken] : [];

@@ -14,6 +14,7 @@ import { type Text, text } from '../text';
 import { lagBytes, masterOf, observedRole, ownSlots } from '../topology';
 import { containerHealth, nodeHealth, wasStopped, whyNotAsked, withoutClock } from './node-health';
 import { shownOutage } from './shown-state';
+import { splitOf } from './sides';
 import { seriousIn } from './topology-health';
 
 /** Describes a node in a few words: its current role and the one number that matters for it. */
@@ -128,6 +129,8 @@ export function describeTopologyInRow(
   if (level === 'off') return text('stopped');
   if (level === 'pending' && snapshot.nodes.some((node) => node.isSlow)) return text('slow to reply');
   if (level === 'pending') return describeProgress(snapshot) ?? text('not checked yet');
+  const split = splitOf(snapshot);
+  if (split) return split.rivals.length > 0 ? text('split brain') : text('partitioned');
   const outage = shownOutage(snapshot);
   if (outage) {
     if (outage.isFailingOver) return text('failing over');

@@ -1,7 +1,8 @@
-import { isFailing, isDown as isOutOfReach } from '../answers/peer-reports';
+import { hasLostEveryone, isFailing, isDown as isOutOfReach, isUnchecked } from '../answers/peer-reports';
+import { isMajority } from '../sizes';
 import type { ClusterPeer, ClusterView, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { mastersOf, nodeAt, observedRole, viewsOf } from '../topology';
+import { mastersOf, nodeAt, observedRole, peersById, viewsOf } from '../topology';
 import { oncePer } from '../util/cache';
 import { sentinelViews } from './node-health';
 
@@ -35,8 +36,23 @@ function clusterCourses(snapshot: TopologySnapshot): readonly FailoverCourse[] {
   );
   const failing = new Map<string, ClusterPeer>();
   for (const { view } of speakers) for (const peer of failingOf(view)) failing.set(peer.id, peer);
-  return [...failing.values()].map((peer) => courseOf(peer, speakers, snapshot));
+  return [...failing.values()]
+    .filter((peer) => !isServing(snapshot, peer.ip, peer.port) || hasCandidate(peer, speakers))
+    .map((peer) => courseOf(peer, speakers, snapshot));
 }
+
+/** Whether a master is running. Those who suspect it may then be the ones that are cut off, and able to do nothing. */
+function isServing(snapshot: TopologySnapshot, ip: string, port: number): boolean {
+  const node = nodeAt(snapshot, ip, port);
+  return node !== undefined && (observedRole(node) === 'master' || isUnchecked(node, snapshot));
+}
+
+/** Whether one of its own replicas has learned that a majority considers a master failed. Only then does it seek votes. */
+const hasCandidate = ({ id }: ClusterPeer, speakers: readonly Speaker[]): boolean =>
+  speakers.some(({ view }) => {
+    const peers = peersById(view);
+    return peers.get(view.myId)?.masterId === id && peers.get(id)?.flags.includes('fail');
+  });
 
 /** Masters with slots that a node considers down. */
 const failingOf = oncePer((view: ClusterView): readonly ClusterPeer[] =>
@@ -94,8 +110,11 @@ const STAGE_OF: Readonly<Record<string, number>> = {
  */
 function sentinelCourse(snapshot: TopologySnapshot): readonly FailoverCourse[] {
   const said = sentinelViews(snapshot);
-  const leader = said.find(({ view }) => view.failoverState !== undefined);
-  const agreed = said.find(({ view }) => view.flags.includes('o_down'));
+  const able = said.filter(
+    ({ view }) => !isServing(snapshot, view.masterIp, view.masterPort) || canReplace(view),
+  );
+  const leader = able.find(({ view }) => view.failoverState !== undefined);
+  const agreed = able.find(({ view }) => view.flags.includes('o_down'));
   const about = (leader ?? agreed)?.view;
   if (!about || isWaitingToRetry(snapshot)) return [];
   const down = said.filter(({ view }) => view.flags.some((f) => f === 's_down' || f === 'o_down'));
@@ -121,6 +140,16 @@ function sentinelCourse(snapshot: TopologySnapshot): readonly FailoverCourse[] {
       stages: stagesAt(now, stages),
     },
   ];
+}
+
+/** Whether a sentinel has been elected, or reaches enough others for that and a replica to promote. */
+function canReplace(view: SentinelView): boolean {
+  const { failoverState = 'wait_start', otherSentinels } = view;
+  const reached = otherSentinels.filter(({ flags }) => !isOutOfReach(flags));
+  return (
+    !hasLostEveryone(view) &&
+    (failoverState !== 'wait_start' || isMajority(reached.length + 1, otherSentinels.length + 1))
+  );
 }
 
 /** Sentinels are asked one by one, so the leader of a failover that has just begun can be missed. ms */

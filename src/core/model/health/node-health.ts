@@ -19,9 +19,11 @@ import { type Text, type TextArg, text } from '../text';
 import { isAt, knows, masterOf, nodeAt, observedRole, sentinelsMaster, viewsOf } from '../topology';
 import { deepEqual } from '../util/deep-equal';
 import { groupBy, mostCommon } from '../util/group-by';
+import { hasMasterAcross } from './describe-split';
 import { fullSyncOf } from './full-sync';
 import { isInLoop } from './replica-chains';
 import { lastingLag } from './replica-lag';
+import { isCutOff, splitOf, successorOf } from './sides';
 
 export const health = (level: Level, sentence: Text): Health => ({ level, sentence });
 
@@ -85,6 +87,23 @@ export const isBeingChecked = ({ nodes }: TopologySnapshot): boolean =>
 export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
   const stopped = containerHealth(node);
   if (stopped) return stopped;
+  const own = answerHealth(node, snapshot);
+  return (observedRole(node) && healthInPartition(node, own, snapshot)) ?? own;
+}
+
+/** Undefined if there is no partition, or if the node's own answer says more. */
+function healthInPartition(node: NodeSnapshot, own: Health, snapshot: TopologySnapshot): Health | undefined {
+  const split = splitOf(snapshot);
+  if (!split) return undefined;
+  const successor = successorOf(node, split);
+  if (successor) return health('error', text('does not know that {0} replaced it', successor.name));
+  if (hasMasterAcross(node, split, snapshot)) return health('warning', text('cut off from its master'));
+  if (viewsOf(node)[0]?.quorumVerdict.startsWith('NOQUORUM'))
+    return health('warning', text('too few sentinels on its side'));
+  return own.level === 'ok' && isCutOff(node, split) ? health('warning', text('cut off')) : undefined;
+}
+
+function answerHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
   const { answer } = node;
   switch (answer.kind) {
     case 'pending':
@@ -158,7 +177,7 @@ function clusterSetup(node: NodeSnapshot, { nodes }: TopologySnapshot): Text {
 }
 
 function masterHealth(node: NodeSnapshot, server: ServerFacts, snapshot: TopologySnapshot): Health {
-  if (isBeingDemoted(node, snapshot)) return health('warning', text('will become a replica shortly'));
+  if (isAboutToFollow(node, snapshot)) return health('warning', text('will become a replica shortly'));
   const refusal = writeRefusal(server);
   return refusal ? health('error', text('rejects writes ({0})', refusal)) : health('ok', text('master'));
 }
@@ -182,6 +201,23 @@ export function isBeingDemoted(node: NodeSnapshot, snapshot: TopologySnapshot): 
       answer.kind === 'sentinel' &&
       !answer.tilt &&
       answer.views[0]?.replicas.some(({ ip, port }) => isAt(node, ip, port)),
+  );
+}
+
+/** For this long after its start, the sentinels may still consider a node down. */
+const JUST_STARTED_SECONDS = 5;
+
+/** Whether the sentinels can also reach a node that {@link isBeingDemoted}. Behind a partition, it stays a master. */
+export function isAboutToFollow(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
+  if (!isBeingDemoted(node, snapshot) || successorOf(node, splitOf(snapshot))) return false;
+  const uptime = 'server' in node.answer ? node.answer.server.uptimeSeconds : undefined;
+  return (
+    (uptime ?? Infinity) < JUST_STARTED_SECONDS ||
+    snapshot.nodes.some((one) =>
+      viewsOf(one)[0]?.replicas.some(
+        ({ ip, port, flags }) => isAt(node, ip, port) && !flags.includes('s_down'),
+      ),
+    )
   );
 }
 

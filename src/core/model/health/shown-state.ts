@@ -7,6 +7,7 @@ import type { Shard } from '../topology';
 import { areMastersExplained, explainNode, explainsFinding, hasFailed, isBeingRemoved } from './explained';
 import { isSilent, troubles, worse } from './node-health';
 import { healthDuring, type Outage, outageOf } from './outage';
+import { splitOf } from './sides';
 import { diagnosedHealth, seriousIn, topologyHealth } from './topology-health';
 
 /** A topology as the tree, the status bar and the dashboard show it: without what its operations explain. */
@@ -40,11 +41,12 @@ export const isInTransition = oncePerSnapshot(
     snapshot.activities !== undefined &&
     (snapshot.state === 'creating' ||
       isBeingRemoved(snapshot) ||
-      (snapshot.state === 'complete' && areMastersExplained(snapshot))),
+      (snapshot.state === 'complete' && !splitOf(snapshot) && areMastersExplained(snapshot))),
 );
 
+/** What an outage promises, such as a failover, may not hold behind a partition, which is shown instead. */
 export const shownOutage = oncePerSnapshot((snapshot: TopologySnapshot): Outage | undefined =>
-  isInTransition(snapshot) ? undefined : outageOf(snapshot),
+  isInTransition(snapshot) || splitOf(snapshot) ? undefined : outageOf(snapshot),
 );
 
 export function shownNodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
@@ -63,6 +65,7 @@ export function shownState(snapshot: TopologySnapshot, all: readonly Finding[]):
   const slow = snapshot.nodes.filter((node) => node.isSlow);
   if (slow.length === 0 || state.doing || snapshot.state !== 'complete') return state;
   const hasProblem =
+    splitOf(snapshot) !== undefined ||
     seriousIn(state.findings).length > 0 ||
     snapshot.nodes.some(
       (node) => hasFailed(node, snapshot) || isAlarm(shownNodeHealth(node, snapshot).level),

@@ -22,21 +22,23 @@ import {
   topologyStructure,
 } from '../topology';
 import { describeMissing } from './describe-missing';
+import { describeSplit, hurtsClients, splitHeadline } from './describe-split';
 import {
   containerHealth,
   health,
+  isAboutToFollow,
   isBeingChecked,
-  isBeingDemoted,
   isMerelyUnasked,
   isSilent,
   nodeHealth,
   troubles,
   worse,
 } from './node-health';
+import { splitOf } from './sides';
 
 function replicationHealth(snapshot: TopologySnapshot): Health {
   const data = dataNodes(snapshot);
-  const masters = data.filter((n) => observedRole(n) === 'master' && !isBeingDemoted(n, snapshot));
+  const masters = data.filter((n) => observedRole(n) === 'master' && !isAboutToFollow(n, snapshot));
   const trouble = troubles(data, snapshot);
   const master = masters[0] ?? data.find((n) => isMasterElsewhere(n, snapshot));
   if (!master) {
@@ -94,6 +96,13 @@ export function topologyHealth(snapshot: TopologySnapshot): Health {
 }
 
 function healthOfAsked(snapshot: TopologySnapshot): Health {
+  const split = splitOf(snapshot);
+  if (split) {
+    const sentence = describeSplit(split);
+    const { texts } = troubles(snapshot.nodes.filter(isSilent), snapshot);
+    const level = !isBeingChecked(snapshot) && hurtsClients(split, snapshot) ? 'error' : 'warning';
+    return health(level, joinTexts([sentence, ...texts], '; ') ?? sentence);
+  }
   const found = healthSoFar(snapshot);
   const progress = describeProgress(snapshot);
   if (progress && (found.level === 'ok' || (isBeingWired(snapshot) && found.level !== 'off')))
@@ -200,13 +209,19 @@ export const needsRepair = (topology: TopologySnapshot, findings: readonly Findi
 
 /** The findings that affect a node's mark, worst first. Only a cause makes it an error. */
 function marksOn(nodeId: string, findings: readonly Finding[]): { level: Level; finding: Finding }[] {
-  return findings
-    .filter(({ severity, nodes }) => severity !== 'info' && nodes.includes(nodeId))
-    .map((finding) => ({
-      level: finding.severity === 'error' && !finding.causedBy ? ('error' as const) : ('warning' as const),
-      finding,
-    }))
-    .sort((a, b) => Number(b.level === 'error') - Number(a.level === 'error'));
+  return (
+    findings
+      // The health of each node already says what a partition does to it.
+      .filter(
+        ({ rule, severity, nodes }) =>
+          severity !== 'info' && rule !== 'partitioned' && nodes.includes(nodeId),
+      )
+      .map((finding) => ({
+        level: finding.severity === 'error' && !finding.causedBy ? ('error' as const) : ('warning' as const),
+        finding,
+      }))
+      .sort((a, b) => Number(b.level === 'error') - Number(a.level === 'error'))
+  );
 }
 
 /** A node's mark, which is the same in every view. */
@@ -233,6 +248,12 @@ export const isToldIn = (findings: readonly Finding[], { id, name, answer }: Nod
 export function diagnosedHealth(snapshot: TopologySnapshot, findings: readonly Finding[]): Health {
   const plain = topologyHealth(snapshot);
   const [worst, ...lesser] = groupAlike(seriousIn(findings), snapshot.nodes);
+  if (splitOf(snapshot)) {
+    // The snapshot tells the partition better than its finding does, which may be a round behind.
+    const others = seriousIn(findings).filter(({ rule }) => rule !== 'partitioned');
+    const level = others.some(({ severity }) => severity === 'error') ? 'error' : plain.level;
+    return others.length > 0 ? health(level, andMore(plain.sentence, others.length)) : plain;
+  }
   if (!worst || isStale(worst[0], plain.level) || snapshot.state !== 'complete') return plain;
   const level = worst[0].severity === 'error' ? 'error' : 'warning';
   // An error that no finding explains yet comes first.
@@ -255,6 +276,8 @@ const isStale = ({ rule }: Finding, level: Level): boolean =>
 
 /** {@link diagnosedHealth}, reduced to the worst. */
 export function shortDiagnosis(snapshot: TopologySnapshot, findings: readonly Finding[]): Text {
+  const split = splitOf(snapshot);
+  if (split) return splitHeadline(split);
   const [worst, ...more] = seriousIn(findings);
   const { level, sentence } = topologyHealth(snapshot);
   if (!worst || isStale(worst, level) || (level === 'error' && worst.severity !== 'error')) return sentence;

@@ -64,6 +64,7 @@ export type RuleId =
   | 'out-of-memory'
   | 'outdated-at-start'
   | 'owner-away'
+  | 'partitioned'
   | 'parts-removed'
   | 'paused'
   | 'pod-not-checked'

@@ -1,6 +1,7 @@
 import { changedSecretOf } from '../../../core/model/answers/refusals';
 import { isBeingWired } from '../../../core/model/exercise-steps';
 import { isBeingChecked } from '../../../core/model/health/node-health';
+import { splitOf } from '../../../core/model/health/sides';
 import type { FailoverCondition } from '../../../core/model/rules/examination';
 import type { Finding } from '../../../core/model/rules/rule';
 import { SLOT_COUNT } from '../../../core/model/slot-ranges';
@@ -57,6 +58,9 @@ function judge(
       reason: text('the pods have different passwords'),
       findings: [],
     };
+  // Whether a failover would work then depends on which node fails, and most rules are not evaluated.
+  if (splitOf(snapshot))
+    return { id, what, outcome: 'notChecked', reason: text('the network is partitioned'), findings: [] };
   const against = findings.filter(
     (f) =>
       f.severity !== 'info' && rules.some((rule) => rule === f.rule) && (concerns?.(f, snapshot) ?? true),

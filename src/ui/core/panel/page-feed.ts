@@ -165,8 +165,34 @@ export class PageFeed {
  * later, which may be a secret, is not sent by accident. The spec is never sent.
  */
 export function forPage(topology: TopologySnapshot): PageSnapshot {
-  const { id, name, origin, shape, engine, state, nodes, joining, exercise, activities, revision } = topology;
-  return { id, name, origin, shape, engine, state, nodes, joining, exercise, activities, revision };
+  const {
+    id,
+    name,
+    origin,
+    shape,
+    engine,
+    state,
+    nodes,
+    joining,
+    exercise,
+    activities,
+    partition,
+    revision,
+  } = topology;
+  return {
+    id,
+    name,
+    origin,
+    shape,
+    engine,
+    state,
+    nodes,
+    joining,
+    exercise,
+    activities,
+    partition,
+    revision,
+  };
 }
 
 /**
@@ -184,10 +210,11 @@ export function diff(before: PageSnapshot, after: PageSnapshot): PageUpdate | un
     before.state === after.state &&
     deepEqual(before.joining, after.joining) &&
     deepEqual(before.exercise, after.exercise) &&
+    deepEqual(before.partition, after.partition) &&
     deepEqual(before.activities, after.activities);
   if (nodes.length === 0 && sameOrder && sameFrame) return undefined;
-  const { revision, name, shape, state, joining, exercise, activities } = after;
-  return { revision, name, shape, state, nodes, order, joining, exercise, activities };
+  const { revision, name, shape, state, joining, exercise, activities, partition } = after;
+  return { revision, name, shape, state, nodes, order, joining, exercise, activities, partition };
 }
 
 /** Polling reuses the object of a view that did not change, so comparing identities is enough. */

@@ -28,6 +28,7 @@ import {
   shownOutage,
   shownState,
 } from '../../../core/model/health/shown-state';
+import { isCutOff, splitOf } from '../../../core/model/health/sides';
 import { levelWithFindings, needsRepair } from '../../../core/model/health/topology-health';
 import { nameWithin } from '../../../core/model/node-names';
 import { type Finding, repairableFindings } from '../../../core/model/rules/rule';
@@ -40,6 +41,7 @@ import type {
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
+import { joinTexts, text } from '../../../core/model/text';
 import {
   addressOf,
   observedRole,
@@ -197,7 +199,8 @@ function nodeRow(
   const explained = explainNode(node, topology);
   // The lag of a healthy replica is not drawn, and would have its row sent again after every write.
   const whole = localize(explained ?? describeNode(node, topology, { withLag: false }));
-  const short = explained ?? describeInRow(node);
+  const mark = isCutOff(node, splitOf(topology)) ? text('cut off') : undefined;
+  const short = explained ?? joinTexts([describeInRow(node) ?? [], mark ?? []].flat(), ' · ');
   const can = nodeCapabilities(kind, node, topology);
   const { level } = shownNodeHealth(node, topology);
   return {

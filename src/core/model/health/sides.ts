@@ -1,0 +1,140 @@
+import { isFailing, peerReportsIn } from '../answers/peer-reports';
+import { isStopped } from '../capabilities';
+import { slotsInBoth } from '../slot-ranges';
+import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import {
+  epochOf,
+  masterOf,
+  nodeAt,
+  observedRole,
+  ownSlots,
+  peersOf,
+  rightfulMaster,
+  viewsOf,
+} from '../topology';
+import { oncePer } from '../util/cache';
+
+/** The nodes of a partition that reach each other, and what they report. */
+export interface Side {
+  readonly nodes: readonly NodeSnapshot[];
+  /** The nodes that they take for masters, on either side. */
+  readonly masters: readonly NodeSnapshot[];
+  /** The nodes that they consider down. */
+  readonly down: readonly NodeSnapshot[];
+  /** How many of the sentinels, or of the cluster's masters, respond on this side. Undefined without any. */
+  readonly votes: { readonly here: number; readonly all: number } | undefined;
+}
+
+/** Two masters for the same data, one on each side. */
+export interface Rivals {
+  readonly masters: readonly [NodeSnapshot, NodeSnapshot];
+  /** The one that the other has replaced, if the nodes tell. */
+  readonly old: NodeSnapshot | undefined;
+}
+
+/** A recorded partition, as the nodes experience it. */
+export interface Split {
+  /** The smaller side comes first, and is the one that is called cut off. */
+  readonly sides: readonly [Side, Side];
+  readonly rivals: readonly Rivals[];
+  /** ms since 1970 */
+  readonly since: number;
+  readonly isUnfinished?: true | undefined;
+}
+
+/** Undefined if no partition is recorded, or if there is nothing that it could keep apart. */
+export const splitOf = oncePer((snapshot: TopologySnapshot): Split | undefined => {
+  const { partition, nodes, state } = snapshot;
+  if (!partition || state !== 'complete' || isStopped(snapshot)) return undefined;
+  const { chosen, rest } = Object.groupBy(nodes, ({ id }) =>
+    partition.nodes.includes(id) ? 'chosen' : 'rest',
+  );
+  if (!chosen || !rest) return undefined;
+  const [few, many] = chosen.length <= rest.length ? [chosen, rest] : [rest, chosen];
+  return {
+    sides: [sideOf(few, snapshot), sideOf(many, snapshot)],
+    rivals: rivalsAmong(few, many, snapshot),
+    since: partition.since,
+    isUnfinished: partition.isUnfinished,
+  };
+});
+
+export const isCutOff = (node: NodeSnapshot, split: Split | undefined): boolean =>
+  split?.sides[0].nodes.some(({ id }) => id === node.id) ?? false;
+
+/** The master that has replaced this one on the other side. */
+export const successorOf = (node: NodeSnapshot, split: Split | undefined): NodeSnapshot | undefined =>
+  split?.rivals.find(({ old }) => old?.id === node.id)?.masters.find(({ id }) => id !== node.id);
+
+interface Address {
+  readonly ip: string;
+  readonly port: number;
+}
+
+const isMaster = (node: NodeSnapshot): boolean => observedRole(node) === 'master';
+
+function sideOf(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Side {
+  // In a large cluster, each node repeats what the others say.
+  const named = (said: (node: NodeSnapshot) => readonly Address[]): NodeSnapshot[] => {
+    const addresses = new Map(nodes.flatMap(said).map((one) => [`${one.ip}:${one.port}`, one]));
+    const found = new Set(addresses.values().map(({ ip, port }) => nodeAt(snapshot, ip, port)));
+    return snapshot.nodes.filter((node) => found.has(node));
+  };
+  const isCluster = snapshot.shape === 'cluster';
+  const masters = isCluster
+    ? named((node) => peersOf(node).filter(({ slots }) => slots.length > 0))
+    : snapshot.nodes.filter((one) => nodes.some((node) => masterNamedBy(node, snapshot) === one));
+  const voters = isCluster ? masters : snapshot.nodes.filter(({ intended }) => intended === 'sentinel');
+  const here = voters.filter((node) => nodes.includes(node) && observedRole(node)).length;
+  return {
+    nodes,
+    masters,
+    down: named(suspectsOf),
+    votes: voters.length > 0 ? { here, all: voters.length } : undefined,
+  };
+}
+
+/** Outside a cluster. A replica of a replica names no master. */
+function masterNamedBy(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
+  const [view] = viewsOf(node);
+  if (view) return nodeAt(snapshot, view.masterIp, view.masterPort);
+  const named = isMaster(node) ? node : masterOf(node, snapshot);
+  return named && observedRole(named) !== 'replica' ? named : undefined;
+}
+
+/** Sentinels and cluster nodes lose a connection at once, but consider a node down only after their timeout. */
+function suspectsOf(node: NodeSnapshot): readonly Address[] {
+  const [view] = viewsOf(node);
+  if (view)
+    return [
+      { ip: view.masterIp, port: view.masterPort, flags: view.flags },
+      ...view.replicas,
+      ...view.otherSentinels,
+    ].filter(({ flags }) => flags.includes('s_down'));
+  const peers = peersOf(node);
+  return peers.length > 0 ? peers.filter(isFailing) : peerReportsIn(node.answer).filter(({ isUp }) => !isUp);
+}
+
+function rivalsAmong(
+  few: readonly NodeSnapshot[],
+  many: readonly NodeSnapshot[],
+  snapshot: TopologySnapshot,
+): Rivals[] {
+  return few.filter(isMaster).flatMap((one) =>
+    many.filter(isMaster).flatMap((other): Rivals[] => {
+      const masters = [one, other] as const;
+      if (snapshot.shape === 'cluster')
+        return slotsInBoth(ownSlots(one), ownSlots(other)).length > 0
+          ? [{ masters, old: epochOf(one) < epochOf(other) ? one : other }]
+          : [];
+      const heir = continues(one, other) ? one : continues(other, one) ? other : rightfulMaster(snapshot);
+      return [{ masters, old: heir && masters.find((node) => node !== heir) }];
+    }),
+  );
+}
+
+/** Whether a node was promoted from the history that another one still writes. */
+const continues = ({ answer }: NodeSnapshot, { answer: other }: NodeSnapshot): boolean =>
+  answer.kind === 'data' &&
+  other.kind === 'data' &&
+  answer.replication.former?.id === other.replication.replicationId;

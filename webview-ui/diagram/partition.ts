@@ -1,0 +1,108 @@
+import { namesOn } from '../../src/core/model/health/describe-split';
+import { type Side, type Split, successorOf } from '../../src/core/model/health/sides';
+import { isMajority } from '../../src/core/model/sizes';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { membersOf, type Shard } from '../../src/core/model/topology';
+import { describeWrites } from '../../src/core/model/write-count';
+import { localize, t } from '../l10n';
+import { type Child, el, type VNode } from '../rendering/elements';
+import { tintClass } from '../slots/tints';
+import type { Scene } from '../state/scene';
+import { withWholeNames } from '../widgets/whole-names';
+import { nodeCard } from './node-card';
+import { shardRows } from './shard';
+import { tiles } from './tiles';
+
+/** A side with more shards than this shows them as tiles. */
+const MAX_SHARDS = 6;
+
+/** The two sides of a partition, each with what it believes and its nodes, and the line between them. */
+export function partitionDiagram(split: Split, scene: Scene): VNode {
+  const [few, many] = split.sides;
+  return el(
+    'div',
+    { key: 'partition', class: 'partition' },
+    side('few', t('Cut off'), few, split, scene),
+    el('p', { class: 'cut-line' }, el('span', {}, t('Only clients cross this line'))),
+    side('many', t('The other nodes'), many, split, scene),
+  );
+}
+
+function side(key: string, title: string, of: Side, split: Split, scene: Scene): VNode {
+  const { snapshot, structure } = scene;
+  const isHere = (node: NodeSnapshot | undefined): boolean => of.nodes.some((one) => one === node);
+  const shards = structure.shards
+    .map((shard, i): Shard & { readonly tint: string } => ({
+      key: shard.key,
+      master: isHere(shard.master) ? shard.master : undefined,
+      replicas: shard.replicas.filter(isHere),
+      tint: tintClass(snapshot.shape === 'cluster' ? i : 0),
+    }))
+    .filter((shard) => membersOf(shard).length > 0);
+  const sentinels = structure.sentinels.filter(isHere);
+  return el(
+    'div',
+    { key, class: 'side', role: 'group', 'aria-labelledby': `side-${key}` },
+    el('div', { class: 'beliefs' }, el('h3', { id: `side-${key}` }, title), beliefs(of, split, scene)),
+    el(
+      'div',
+      { class: 'members' },
+      ...(shards.length > MAX_SHARDS
+        ? [tiles({ ...scene, structure: { shards, sentinels } })]
+        : shards.map((shard) =>
+            el('div', { key: shard.key, class: `shard ${shard.tint}` }, shardRows([shard], scene)),
+          )),
+      ...of.nodes.map((node) => soleWrites(node, split)),
+      sentinels.length > 0 &&
+        el(
+          'ul',
+          { key: 'sentinels', class: 'watchmen o0', 'aria-label': t('Sentinels') },
+          ...sentinels.map((node) => nodeCard(node, scene)),
+        ),
+    ),
+  );
+}
+
+const namesOf = (nodes: readonly NodeSnapshot[]): string => localize(namesOn(nodes)) || t('none');
+
+function beliefs({ masters, down, votes }: Side, { rivals }: Split, { snapshot }: Scene): VNode {
+  const isCluster = snapshot.shape === 'cluster';
+  const row = (label: string, words: string, kind?: string): Child[] => [
+    el('dt', {}, label),
+    el('dd', { class: kind }, ...withWholeNames(words)),
+  ];
+  // Of many masters, those matter about which the sides disagree.
+  const disputed = rivals.flatMap((pair) => pair.masters);
+  const ordered = masters.toSorted((a, b) => Number(disputed.includes(b)) - Number(disputed.includes(a)));
+  const count =
+    votes &&
+    (isCluster
+      ? t('{0} of {1} masters', votes.here, votes.all)
+      : t('{0} of {1} sentinels', votes.here, votes.all));
+  return el(
+    'dl',
+    {},
+    ...row(isCluster ? t('Masters') : t('Master'), namesOf(ordered), 'believed'),
+    ...row(t('Thinks down'), namesOf(down)),
+    ...(count
+      ? row(
+          t('Votes'),
+          isMajority(votes.here, votes.all) ? t('{0}: a majority', count) : t('{0}: no majority', count),
+        )
+      : []),
+  );
+}
+
+/** The count changes every second, so it is no live region. */
+function soleWrites(node: NodeSnapshot, split: Split): Child {
+  const successor = successorOf(node, split);
+  if (!node.soleWrites || !successor) return undefined;
+  return el(
+    'p',
+    { key: `writes ${node.id}`, class: 'sole-writes' },
+    el('strong', {}, localize(describeWrites(node.soleWrites))),
+    ...withWholeNames(
+      t('Only {0} has them. It discards them when it becomes a replica of {1}.', node.name, successor.name),
+    ),
+  );
+}

@@ -163,6 +163,10 @@ export interface TestTopology {
   stop(node: string, options?: ChangeOptions): Promise<void>;
   /** Restarts a node, which may save its data first. A master without persistence fails over beforehand. */
   restart(node: string, options?: ChangeOptions): Promise<void>;
+  /** Cuts nodes off from the others, while clients still reach both sides. Needs Docker. `nodes`: as in {@link kill}. */
+  partition(...nodes: readonly string[]): Promise<void>;
+  /** Ends the partition. A master that was replaced meanwhile discards the writes that only it has. */
+  heal(options?: ChangeOptions): Promise<void>;
   /** Moves slots of a cluster while clients keep working. */
   reshard(request: ReshardRequest, options?: ChangeOptions): Promise<ReshardResult>;
   /** Changes its size, settings or image while clients keep working. Another image is rolled out node by node. */

@@ -46,6 +46,8 @@ function withMethods(properties: TestTopology, keeper: KeeperProcess): TestTopol
     start: method('start'),
     stop: method('stop'),
     restart: method('restart'),
+    partition: method('partition'),
+    heal: method('heal'),
     reshard: method('reshard'),
     apply: method('apply'),
     drill: method('drill'),

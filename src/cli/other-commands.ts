@@ -17,5 +17,6 @@ export * as lifecycleCommands from './topologies/lifecycle';
 export * as logsCommands from './topologies/logs';
 export * as migrationCommands from './topologies/migration';
 export * as nodesCommands from './topologies/nodes';
+export * as partitionCommands from './topologies/partition';
 export * as scalingCommands from './topologies/scaling';
 export * as trafficCommands from './topologies/traffic';

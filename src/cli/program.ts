@@ -25,6 +25,7 @@ const FEATURES: readonly Feature[] = [
   ['cli', other('redisCliCommands')],
   ['logs', other('logsCommands')],
   ['start stop restart kill pause unpause', other('nodesCommands')],
+  ['partition heal', other('partitionCommands')],
   ['failover', other('failoverCommands')],
   ['reshard rebalance', other('migrationCommands')],
   ['add remove-node', other('scalingCommands')],

@@ -7,6 +7,7 @@ import { listBackupVolumes, removeVolume } from '../core/docker/volumes/volumes'
 import { TopologyBusy } from '../core/locks/topology-locks';
 import { beginWork, isWorkOn, revokeWork } from '../core/locks/work-lease';
 import { isStopped } from '../core/model/capabilities';
+import { assertPossible } from '../core/model/conditions';
 import { Cancelled, errorMessage, Failure, withCause } from '../core/model/failure';
 import { LockLost, type OperationContext } from '../core/model/operation-context';
 import type { Effects, TopologySnapshot } from '../core/model/snapshot';
@@ -42,6 +43,8 @@ interface Shown<T> {
   readonly startsNodes?: boolean;
   /** True if it leaves nothing in the topology that the user would miss, so that runs may still reuse or remove it. */
   readonly leavesNothing?: boolean;
+  /** Set if it may lock a topology that is partitioned. So may removals, and operations that leave nothing. */
+  readonly duringPartition?: boolean;
   /**
    * The timeline entry, which also collects the engine events of the topology's nodes. Without it, the operation writes
    * to the timeline itself.
@@ -65,6 +68,7 @@ export async function runOperation<O extends OperationContext, T>(
     exclusive = true,
     startsNodes,
     leavesNothing = false,
+    duringPartition = leavesNothing || effects?.removesAll,
     entry,
   }: Shown<T>,
   operation: O,
@@ -92,9 +96,11 @@ export async function runOperation<O extends OperationContext, T>(
     for (const note of await endLeftLockouts(monitor, topology.id)) (operation.onRemark ?? app.notify)(note);
   };
   const told = async (own: O): Promise<T> => {
-    if (startsNodes || effects?.starts) await closeSentinels(monitor, topology.id);
     // Other operations only read, or inject a fault.
     const changesNodes = exclusive === true || startsNodes;
+    if ((changesNodes || effects?.starts) && !duringPartition)
+      assertPossible(monitor.store.get(topology.id) ?? topology, 'change');
+    if (startsNodes || effects?.starts) await closeSentinels(monitor, topology.id);
     await admitClients();
     const result = await (entry
       ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => acted(own))

@@ -26,6 +26,7 @@ export const ACTION_NAMES: Readonly<Record<UserAction, string>> = {
   failover: '“failover”',
   getCaCertificate: '“redis-topology-lab env”',
   getPassword: '“redis-topology-lab env”',
+  heal: '“heal”',
   openEndpoint: '“run --endpoint --drill freeze -- PROGRAM”',
   publishOn: '--publish-on',
   readSecrets: '--read-secrets',

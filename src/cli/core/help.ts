@@ -27,6 +27,8 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     kill: 'end nodes at once, like a crash',
     pause: 'freeze nodes',
     unpause: 'let paused nodes continue',
+    partition: 'cut nodes off from the others, but not from clients',
+    heal: 'end a partition',
   },
   'Test your programs:': {
     run: 'run a program with a topology of its own',

@@ -174,6 +174,7 @@ const ACTIVITIES: Readonly<Record<string, Activity>> = {
   restart: 'start',
   kill: 'kill',
   pause: 'pause',
+  partition: 'partition',
   failover: 'failOver',
   reshard: 'moveSlots',
   rebalance: 'moveSlots',

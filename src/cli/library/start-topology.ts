@@ -41,6 +41,7 @@ import { proposeFailover } from '../../topologies/failover/failover';
 import { openTopology } from '../../topologies/find-topologies';
 import { loadedTopology } from '../../topologies/loaded-topology';
 import { LOG_LINES, logLines, readNodeLogs } from '../../topologies/nodes/node-logs';
+import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
 import { proposeReshard } from '../../topologies/slots/migration';
 import type { NodeActionName } from '../../topologies/start-stop/node-actions';
 import { proposeNodeAction } from '../../topologies/start-stop/propose-node-action';
@@ -232,6 +233,14 @@ function testTopology(
     start: act('start'),
     stop: act('stop'),
     restart: act('restart'),
+    partition: (...nodes) =>
+      run(async (topology) => void (await proposePartition(app, topology, nodes.map(String)).run(operation))),
+    heal: ({ acceptLoss } = {}) =>
+      run((topology) =>
+        withoutBackups(app, topology, operation, async () => {
+          await proposeHeal(app, topology).run({ ...operation, acceptLoss });
+        }),
+      ),
     reshard: (request, { acceptLoss } = {}) =>
       runLoaded('moveSlots', async (topology) =>
         plainReshard(
@@ -300,21 +309,31 @@ async function record(
   return { stop: () => (result ??= inWords(stop)) };
 }
 
-/** Deletes the backup that a version change takes: nothing of a test's topology may outlive it. */
-async function applyChanges(
+const applyChanges = (
   app: ClosableApplication,
   topology: TopologySnapshot,
   changes: TopologyChanges,
   operation: OperationContext,
-): Promise<ApplyResult> {
+): Promise<ApplyResult> =>
+  withoutBackups(app, topology, operation, async () => {
+    const proposal = await proposeApply(app, topology, changeRequest(changes), operation);
+    const { backup: _, ...result } = plainApplied(await proposal.run(operation), inCommands);
+    return result;
+  });
+
+/** Deletes the backups that `act` takes: nothing of a test's topology may outlive it. */
+async function withoutBackups<T>(
+  app: ClosableApplication,
+  topology: TopologySnapshot,
+  operation: OperationContext,
+  act: () => Promise<T>,
+): Promise<T> {
   const engine = await app.monitor.connect();
   const backups = async (): Promise<Backup[]> =>
     (await listBackups(engine)).saved.filter((backup) => backup.topology.id === topology.id);
   const before = new Set((await backups()).map(({ id }) => id));
   try {
-    const proposal = await proposeApply(app, topology, changeRequest(changes), operation);
-    const { backup: _, ...result } = plainApplied(await proposal.run(operation), inCommands);
-    return result;
+    return await act();
   } finally {
     const taken = (await backups()).filter(({ id }) => !before.has(id));
     await deleteBackups(app.monitor, taken, operation);

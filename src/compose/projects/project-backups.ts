@@ -280,7 +280,7 @@ export class ProjectBackups {
       if (await hasData(loaded))
         this.#made.push({
           of: name,
-          backup: await backUpNode(monitor, topology, node, this.operation, loaded),
+          backup: await backUpNode(monitor, topology, node, this.operation, { standIn: loaded }),
         });
     } finally {
       await loaded.end();

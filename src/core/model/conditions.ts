@@ -31,6 +31,9 @@ export type Activity =
   | 'start'
   | 'kill'
   | 'pause'
+  | 'partition'
+  /** Any other operation that locks the topology, or starts nodes. */
+  | 'change'
   /** Until clients can use it, when nothing else is going to start or connect its nodes. */
   | 'wait'
   | 'repair'
@@ -62,6 +65,7 @@ interface Condition {
 const NEED_A_SERVER: readonly Activity[] = [
   'runCli',
   'pause',
+  'partition',
   'wait',
   'failOver',
   'drill',
@@ -74,7 +78,13 @@ const NEED_A_SERVER: readonly Activity[] = [
   'export',
 ];
 
-const NEED_A_FINISHED_TOPOLOGY: readonly Activity[] = ['moveSlots', 'addNodes', 'removeNode', 'apply'];
+const NEED_A_FINISHED_TOPOLOGY: readonly Activity[] = [
+  'partition',
+  'moveSlots',
+  'addNodes',
+  'removeNode',
+  'apply',
+];
 
 const USE_THE_DATA: readonly Activity[] = ['failOver', 'drill', 'sendTraffic', 'backUp', 'restore', 'export'];
 
@@ -130,8 +140,28 @@ const CONDITIONS: readonly Condition[] = [
     describe: ({ origin, name }) =>
       origin === 'discovered' && text('{0} was created elsewhere, so it cannot be changed here', name),
     next: text('Change it with the tool that created it.'),
-    refuses: ['addNodes', 'removeNode', 'apply'],
+    refuses: ['partition', 'addNodes', 'removeNode', 'apply'],
     warns: [],
+  },
+  {
+    // Each side may have a master with writes of its own, and only healing keeps both.
+    describe: ({ name, partition }) => partition && text('{0} is partitioned', name),
+    next: text('Use {0} first.', userAction('heal')),
+    refuses: [
+      ...NEED_A_FINISHED_TOPOLOGY,
+      'change',
+      'bringUp',
+      'start',
+      'pause',
+      'wait',
+      'repair',
+      'failOver',
+      'drill',
+      'backUp',
+      'restore',
+      'export',
+    ],
+    warns: ['explain', 'verify'],
   },
   {
     describe: (topology) => hasNoContainers(topology) && !topology.missing && notFinished(topology),
@@ -215,7 +245,7 @@ const CONDITIONS: readonly Condition[] = [
       return stopped.length > 1 && text('These nodes are stopped: {0}', stopped.join(', '));
     },
     ...startable,
-    refuses: ['export'],
+    refuses: ['export', 'partition'],
     warns: ['addNodes', 'apply', 'drill'],
     outlastsRepair: true,
   },
@@ -241,7 +271,7 @@ const CONDITIONS: readonly Condition[] = [
     },
     next: text('Finish or undo that with {0}.', userAction('repair')),
     remedy: 'openDashboard',
-    refuses: ['addNodes', 'removeNode', 'apply'],
+    refuses: ['partition', 'addNodes', 'removeNode', 'apply'],
     warns: [],
   },
   {
@@ -255,7 +285,7 @@ const CONDITIONS: readonly Condition[] = [
       openSlots(topology).length > 0 && text('Slots of {0} are being migrated', topology.name),
     next: text('If the migration was interrupted, finish it with {0}.', userAction('repair')),
     remedy: 'finishMigration',
-    refuses: ['moveSlots', 'restore'],
+    refuses: ['moveSlots', 'restore', 'partition'],
     warns: ['apply', 'failOver', 'drill', 'addNodes', 'removeNode'],
   },
   {
@@ -274,7 +304,8 @@ function firstThat(
   activity: Activity,
 ): Failure | undefined {
   // An interrupted change may have stopped a node itself, and is continued by applying it again.
-  if (activity === 'apply' && topology.unfinishedChange && topology.nodes.length > 0) return undefined;
+  const isContinued = activity === 'apply' && topology.unfinishedChange && topology.nodes.length > 0;
+  if (isContinued && !topology.partition) return undefined;
   return firstOf(
     CONDITIONS.filter((condition) => condition[rule].includes(activity)),
     topology,

@@ -17,6 +17,7 @@ const TITLES = {
   failover: text('Failover…'),
   getCaCertificate: text('Export CA Certificate…'),
   getPassword: text('Copy Password'),
+  heal: text('Heal Partition'),
   openEndpoint: text('Open Endpoint'),
   publishOn: text('the setting redisTopologyLab.container.publishOn'),
   readSecrets: text('Add from Kubernetes…'),

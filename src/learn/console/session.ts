@@ -261,7 +261,7 @@ export class ConsoleSession {
     effects: { readonly exclusive: boolean; readonly leavesNothing: boolean },
     act: (operation: OperationContext) => Promise<T>,
   ): Promise<T> {
-    const shown = { doing: text('A command in the console'), ...effects };
+    const shown = { doing: text('A command in the console'), duringPartition: true, ...effects };
     const run = () => runOperation(this.#app, topology, shown, { signal, step: () => {} }, act);
     return effects.exclusive ? this.#inTurn(run, signal) : run();
   }

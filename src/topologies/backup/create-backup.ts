@@ -99,7 +99,7 @@ export async function createBackup(
 
 /**
  * Backs up one node before its data is replaced.
- * @param standIn for a stopped node: a temporary server that has loaded its files
+ * @param options `standIn` for a stopped node: a temporary server that has loaded its files
  * @throws Failure, Cancelled
  */
 export async function backUpNode(
@@ -107,17 +107,24 @@ export async function backUpNode(
   topology: TopologySnapshot,
   node: NodeSnapshot,
   operation: OperationContext,
-  standIn?: TemporaryServer,
+  { standIn, isPaused }: Pick<Sources, 'standIn' | 'isPaused'> = {},
 ): Promise<Backup> {
   const { saved } = await listBackups(await monitor.connect(), operation.signal);
   const name = nameBeforeRestore(node.name, monitor.now(), saved);
   const source = standIn ? { ...node, container: { ...containerOf(node), id: standIn.containerId } } : node;
-  return createBackup(monitor, topology.id, name, operation, { topology, masters: [source], standIn });
+  return createBackup(monitor, topology.id, name, operation, {
+    topology,
+    masters: [source],
+    standIn,
+    isPaused,
+  });
 }
 
 interface Sources extends DataMasters {
   /** Answers for the only node. */
   readonly standIn?: TemporaryServer | undefined;
+  /** The caller has paused their writes, which must stay so. */
+  readonly isPaused?: boolean | undefined;
   /** Opens a connection that can read the data, while the usual login cannot. */
   readonly connect?: (node: NodeSnapshot) => NodeConnection;
 }
@@ -157,7 +164,7 @@ function describe(
 async function copyDumpFiles(
   monitor: ServerAccess,
   engine: Engine,
-  { topology, masters, standIn, connect }: Sources,
+  { topology, masters, standIn, isPaused, connect }: Sources,
   { id, name }: Pick<Backup, 'id' | 'name'>,
   operation: OperationContext,
 ): Promise<BackupShard[]> {
@@ -165,7 +172,7 @@ async function copyDumpFiles(
     (node): SavingMaster => ({
       name: node.name,
       connection: standIn?.connection ?? connect?.(node) ?? ownConnection(monitor, node),
-      isReplica: observedRole(node) === 'replica',
+      needsNoPause: isPaused || observedRole(node) === 'replica',
     }),
   );
   let files: DumpFile[] = [];

@@ -11,19 +11,21 @@ const RENEW_MS = 1000;
 
 const ANSWER_MS = 5000;
 
+type PausedNode = Pick<MigrationNode, 'name' | 'control'>;
+
 /** How many callers need the pause of each node, which has only one. */
-const holders = new WeakMap<MigrationNode, number>();
+const holders = new WeakMap<PausedNode, number>();
 
 /** A server does not let us pause its clients. */
 export class PauseRefused extends Failure {}
 
 /**
- * Runs `act` while a Valkey master holds back the writes of its clients.
+ * Runs `act` while a master holds back the writes of its clients.
  * @param act gets a function that says whether the pause has lasted without a gap
  * @throws PauseRefused; Failure if the master does not respond; whatever `act` throws
  */
 export async function withWritesPaused<T>(
-  node: MigrationNode,
+  node: PausedNode,
   act: (isUnbroken: () => boolean) => Promise<T>,
 ): Promise<T> {
   const { name, control } = node;

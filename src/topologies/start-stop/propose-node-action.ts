@@ -172,6 +172,8 @@ export async function proposeActionOn(
   action: NodeActionName,
   chosen: readonly ChosenNode[],
 ): Promise<Proposal<NodesChanged>> {
+  if (action !== 'kill' && action !== 'unpause')
+    for (const { topology } of chosen) assertPossible(topology, 'change');
   const nodes = chosen.map(({ node }) => node);
   const { doing, done, changed } = describeAction(action, chosen, (names) => text('{0}', names.join(', ')));
   const { warnings, ...options } = await consequencesOf(app.monitor, action, nodes);

@@ -178,6 +178,7 @@ async function runningNodes(app: Application, id: string): Promise<Running> {
   assertRunning(topology);
   if (topology.state !== 'complete' || interruptedDrillNotes(app, id).length > 0)
     throw notAsNew(topology.name, 'a node is missing, or a drill was interrupted');
+  if (topology.partition) throw notAsNew(topology.name, 'it is partitioned');
   return { spec: existing(topology.spec), nodes: await nodeHandles(app.monitor, topology) };
 }
 

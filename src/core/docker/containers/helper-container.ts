@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DATA_DIR } from '../../model/config/node-paths';
 import { throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
-import { text } from '../../model/text';
+import { type Text, text } from '../../model/text';
 import { type Engine, request } from '../engine';
 import { isAlreadyDone, isNotFound, isRefusal } from '../engine-errors';
 import { Demultiplexer } from '../exec/demux';
@@ -13,7 +13,7 @@ import { listHelperContainers, removeContainer, requestContainer, startContainer
 import { requestContainerList } from './list-containers';
 
 /**
- * Runs a short program from an image in a temporary container without network access.
+ * Runs a short program from an image in a temporary container, by default without network access.
  * @returns its exit code and all of its output
  * @throws Failure, Cancelled
  */
@@ -25,17 +25,21 @@ export async function runOnce(
     readonly labels: Readonly<Record<string, string>>;
     /** The id of a container whose volumes it may read. */
     readonly volumesFrom?: string;
+    /** The id of a running container whose network it may configure, and what it is called if that fails. */
+    readonly network?: { readonly of: string; readonly what: Text };
   },
   signal?: AbortSignal,
 ): Promise<{ exitCode: number; output: string }> {
-  const what = text('Image {0} could not be tested', image);
+  const { network } = program;
+  const what = network?.what ?? text('Image {0} could not be tested', image);
   throwIfCancelled(signal);
   const id = await requestContainer(engine, what, {
     Image: image,
     Entrypoint: [...program.entrypoint],
     Cmd: [],
     Labels: { ...program.labels },
-    NetworkDisabled: true,
+    NetworkDisabled: !network,
+    ...(network && { User: '0' }),
     // The engine removes the container itself, so nothing is left behind if the window crashes.
     HostConfig: {
       NetworkMode: 'none',
@@ -44,6 +48,7 @@ export async function runOnce(
       AutoRemove: true,
       // Replaces the volume that the image may declare, which Podman would leave behind.
       Tmpfs: { [DATA_DIR]: '' },
+      ...(network && { NetworkMode: `container:${network.of}`, CapAdd: ['NET_ADMIN'] }),
       ...(program.volumesFrom && {
         VolumesFrom: [`${program.volumesFrom}:ro`],
         Tmpfs: {},

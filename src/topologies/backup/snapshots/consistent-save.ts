@@ -13,8 +13,8 @@ import { pauseWrites, type WritePause } from '../../nodes/pause-writes';
 import { NotYet, waitUntil } from '../../nodes/wait';
 
 export interface SavingMaster extends Server {
-  /** Set for a replica that is saved by itself. It has no writes to pause. */
-  readonly isReplica?: boolean;
+  /** Set for a replica that is saved by itself, and for a master whose writes are paused already. */
+  readonly needsNoPause?: boolean;
 }
 
 /** A server runs one save or rewrite at a time, so a current one has to finish first. In ms. */
@@ -64,7 +64,7 @@ async function whileWritesPause<T>(
   act: () => Promise<T>,
 ): Promise<T> {
   const asked = await Promise.allSettled(
-    masters.filter(({ isReplica }) => !isReplica).map((master) => pauseWrites(master, 'pause', log)),
+    masters.filter(({ needsNoPause }) => !needsNoPause).map((master) => pauseWrites(master, 'pause', log)),
   );
   const holds = asked.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
   try {

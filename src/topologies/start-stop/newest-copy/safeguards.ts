@@ -55,7 +55,7 @@ export async function backUpDoubtful(
         await operation.proveLock?.();
         const judged = reader.judged(node.id);
         const source = judged && !loaded ? withReply(node, judged) : node;
-        const { name } = await backUpNode(monitor, reader.topology, source, operation, loaded);
+        const { name } = await backUpNode(monitor, reader.topology, source, operation, { standIn: loaded });
         say(text('The previous data of {0} is in the backup “{1}”.', node.name, name));
       }
     } catch (error) {
@@ -109,7 +109,7 @@ export async function backUpStrandedKeys(
       for await (const { keys } of scanKeys(server, operation.signal))
         stranded += keys.filter((key) => !isOwn(keySlotOfBytes(key))).length;
       if (stranded === 0) continue;
-      const { name } = await backUpNode(monitor, topology, node, operation, server);
+      const { name } = await backUpNode(monitor, topology, node, operation, { standIn: server });
       const what = text(
         '{0} had keys in slots that it does not own, which its server deletes when it starts (keys: {1}). They are in the backup “{2}”.',
         node.name,

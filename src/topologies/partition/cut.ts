@@ -1,0 +1,208 @@
+/** Makes and removes a partition, and leaves all else to the servers. The caller holds the topology's lock. */
+
+import { inspectContainer } from '../../core/docker/containers/containers';
+import { type Engine, isBuiltIn } from '../../core/docker/engine';
+import { replaceFile } from '../../core/docker/files/file-owners';
+import { readPlainFile } from '../../core/docker/files/files';
+import {
+  type CutNode,
+  hasSavedCut,
+  isSameRun,
+  markPartitionComplete,
+  markPartitionUnfinished,
+  readPartitionRecord,
+  removePartitionRecord,
+  SIDE_DOOR,
+  writePartitionRecord,
+} from '../../core/docker/records/partition-records';
+import { withSetting } from '../../core/model/config/edit';
+import { DATA_CONF } from '../../core/model/config/node-paths';
+import { errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { namesOf } from '../../core/model/node-names';
+import { areSeparated } from '../../core/model/observed/partition';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { addressOf, parseClientList } from '../../core/model/parse/client-list';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { containerOf, hostOf, isUp, masterOf, observedRole } from '../../core/model/topology';
+import type { NodeControl } from '../../core/monitor/roles';
+import type { NodeConnection } from '../../core/redis/connection';
+import { explained, failWith, isServerTrouble, ownConnection } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
+import type { PartitionPlan } from './plan-partition';
+import { assertRoutable, removeRouteSetters, setRoutes } from './routes';
+
+/** What a plan cannot know. It changes nothing. @throws Failure, Cancelled */
+export async function checkPartition(
+  monitor: NodeControl,
+  { nodes, bindTo }: PartitionPlan,
+  { signal }: OperationContext,
+): Promise<void> {
+  const engine = await monitor.connect();
+  if (await isBuiltIn(engine))
+    throw new Failure(
+      text('The built-in engine cannot partition nodes, because they all use the network of this machine'),
+      {
+        next: text('Create the topology on a single Docker engine.'),
+      },
+    );
+  if (bindTo === undefined) await settleAll(nodes.map((node) => assertRoutable(engine, node, signal)));
+}
+
+/** Cuts nodes off from the others. @throws Failure, Cancelled; the nodes are then connected, or the record remains */
+export async function cutOff(
+  monitor: NodeControl,
+  plan: PartitionPlan,
+  operation: OperationContext,
+): Promise<void> {
+  const { topology, nodes, others, bindTo } = plan;
+  const engine = await monitor.connect();
+  const what = text('{0} could not be cut off', namesOf(nodes));
+  await checkPartition(monitor, plan, operation);
+  const bind =
+    bindTo === undefined ? undefined : await bindOf(monitor, existing(nodes[0])).catch(failWith(what));
+  const blocked = bindTo === undefined ? others.map((node) => existing(hostOf(node))) : [];
+  const cut = await settleAll(nodes.map((node) => presentRun(engine, node)));
+  throwIfCancelled(operation.signal);
+  await operation.proveLock?.();
+  try {
+    await writePartitionRecord(engine, topology, { since: monitor.now(), nodes: cut, blocked, bind });
+    operation.step(text('Cutting off {0}', namesOf(nodes)));
+    await settleAll(
+      nodes.map(async (node) => {
+        if (bindTo !== undefined) return leaveLoopback(monitor, node, bindTo);
+        await setRoutes(engine, topology, containerOf(node).id, 'add', blocked);
+        // Routes stop only what a node sends. Until its master misses an acknowledgment, writes would still arrive.
+        if (others.some((other) => other === masterOf(node, topology)))
+          await (await monitor.connectionTo(node.id)).run(['CLIENT', 'KILL', 'TYPE', 'master']);
+      }),
+    );
+    operation.step(text('Recording the partition'));
+    throwIfCancelled(operation.signal);
+    await markPartitionComplete(engine, topology);
+  } catch (error) {
+    if (!(error instanceof LockLost))
+      await reconnect(monitor, topology.id, operation).catch((failed: unknown) =>
+        monitor.log.warn(`undoing the partition of ${topology.name}: ${errorMessage(failed)}`),
+      );
+    throw explained(what, error);
+  } finally {
+    await monitor.relistAfterwards();
+  }
+}
+
+async function presentRun(engine: Engine, node: NodeSnapshot): Promise<CutNode> {
+  const container = containerOf(node).id;
+  return { id: node.id, container, startedAt: (await inspectContainer(engine, container)).State.StartedAt };
+}
+
+async function bindOf(monitor: NodeControl, { id }: NodeSnapshot): Promise<string> {
+  const reply = await (await monitor.connectionTo(id)).run(['CONFIG', 'GET', 'bind']);
+  return String(Array.isArray(reply) ? reply[1] : reply);
+}
+
+/** The shared connection is replaced whenever a listing notices that the server has moved to or from its side door. */
+async function onOwnConnection(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  act: (connection: NodeConnection) => Promise<unknown>,
+): Promise<void> {
+  const connection = ownConnection(monitor, node);
+  await act(connection).finally(() => connection.close());
+}
+
+const leaveLoopback = (monitor: NodeControl, node: NodeSnapshot, ip: string): Promise<void> =>
+  onOwnConnection(monitor, node, async (connection) => {
+    // With the dash, a server that has saved this setting also starts if the address has changed since.
+    await connection.run(['CONFIG', 'SET', 'bind', `-${ip} ${SIDE_DOOR}`]);
+    await connection.run(['CLIENT', 'KILL', 'LADDR', `127.0.0.1:${node.port}`]);
+    const replicas = await connection.run(['CLIENT', 'LIST', 'TYPE', 'replica']);
+    if (String(replicas).trim() !== '')
+      throw new Failure(text('{0} could not be cut off', node.name), { why: 'a replica is still connected' });
+  });
+
+/**
+ * Removes a topology's partition, also an unfinished one. A master that was replaced then discards its writes.
+ * @throws Failure; the record then remains, and running it again continues
+ */
+export async function reconnect(
+  monitor: NodeControl,
+  topologyId: string,
+  { step, proveLock }: Pick<OperationContext, 'step' | 'proveLock'>,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const record = await readPartitionRecord(engine, topologyId);
+  if (!record) return;
+  try {
+    const topology = await monitor.query(topologyId, { relist: true });
+    const { bind, blocked } = record;
+    const dead = bind === undefined ? await deadConnections(monitor, topology) : [];
+    await proveLock?.();
+    await settleAll([markPartitionUnfinished(engine, topologyId), removeRouteSetters(engine, topologyId)]);
+    step(text('Reconnecting the nodes'));
+    await settleAll(
+      record.nodes.map(async (cut) => {
+        const node = topology.nodes.find(({ id }) => id === cut.id);
+        if (bind !== undefined) return node && restoreBind(monitor, engine, node, bind);
+        if (await isSameRun(engine, cut)) await setRoutes(engine, topology, cut.container, 'del', blocked);
+      }),
+    );
+    await settleAll(dead.map((close) => close()));
+    step(text('Removing the record of the partition'));
+    await removePartitionRecord(engine, topologyId);
+  } finally {
+    await monitor.relistAfterwards();
+  }
+}
+
+/** The server comes first, so that no CONFIG REWRITE can put the setting back into the file. */
+async function restoreBind(
+  monitor: NodeControl,
+  engine: Engine,
+  node: NodeSnapshot,
+  bind: string,
+): Promise<void> {
+  const { id } = containerOf(node);
+  if (isUp(node))
+    await onOwnConnection(monitor, node, (connection) =>
+      connection.run(['CONFIG', 'SET', 'bind', bind]),
+    ).catch(failWith(text('{0} could not be reconnected', node.name)));
+  const file = await readPlainFile(engine, id, DATA_CONF);
+  // latin1 preserves every byte: a password may not be valid UTF-8.
+  const conf = file?.content.toString('latin1') ?? '';
+  if (file && hasSavedCut(conf))
+    await replaceFile(
+      engine,
+      id,
+      DATA_CONF,
+      file,
+      Buffer.from(withSetting(conf, { name: 'bind', value: bind }), 'latin1'),
+    );
+}
+
+/**
+ * TCP retries ever more rarely, so a connection across the partition could stay silent for as long again as that has lasted.
+ * @returns for each node a function that closes those it has now, which makes the servers connect anew
+ */
+function deadConnections(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+): Promise<(() => Promise<unknown>)[]> {
+  return settleAll(
+    topology.nodes.filter(observedRole).map(async (node) => {
+      // They also end by themselves, so a node that stops responding is no reason to keep the partition.
+      const skip = (error: unknown): string => {
+        if (!isServerTrouble(error)) throw error;
+        monitor.log.warn(`${node.name}: closing connections across the partition: ${errorMessage(error)}`);
+        return '';
+      };
+      const across = topology.nodes.filter((other) => areSeparated(topology, node, other)).map(hostOf);
+      const connection = await monitor.connectionTo(node.id);
+      const kills = parseClientList(String(await connection.run(['CLIENT', 'LIST']).catch(skip)))
+        .map(addressOf)
+        .filter((address) => across.some((ip) => address.startsWith(`${ip}:`)))
+        .map((address) => ['CLIENT', 'KILL', 'ADDR', address]);
+      return async () => kills.length > 0 && connection.batch(kills).catch(skip);
+    }),
+  );
+}

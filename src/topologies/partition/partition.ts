@@ -1,0 +1,137 @@
+import type { Application } from '../../core/application';
+import { namesOf } from '../../core/model/node-names';
+import { isPartitioned } from '../../core/model/observed/partition';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
+import { joinTexts, type Text, text } from '../../core/model/text';
+import { observedRole } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+import { describeWrites } from '../../core/model/write-count';
+import { selectNode } from '../../core/select-node';
+import type { Proposal } from '../proposal';
+import { runOperation } from '../run-operation';
+import { checkPartition, cutOff } from './cut';
+import { planHeal, type Stake } from './plan-heal';
+import { planPartition } from './plan-partition';
+import { type Healed, refuseUnseenLoss, runHeal } from './run-heal';
+
+export interface Partitioned {
+  /** The names of the nodes that are cut off. */
+  readonly nodes: readonly string[];
+  readonly summary: Text;
+}
+
+/**
+ * Plans to cut nodes off from the others, while clients still reach all of them.
+ * @param wanted names, ids or roles
+ * @throws Failure
+ */
+export function proposePartition(
+  app: Application,
+  topology: TopologySnapshot,
+  wanted: readonly string[],
+): Proposal<Partitioned> {
+  if (isReadOnly(topology)) throw readOnlyFailure();
+  const ids = wanted.map((one) => selectNode(topology, one).id);
+  const plan = planPartition(topology, ids);
+  const names = namesOf(plan.nodes);
+  const planned = { ...topology, partition: { nodes: ids, since: 0 } };
+  const summary = text('Cut off {0} from the other nodes. Clients still reach both sides.', names);
+  const shown = {
+    doing: text('Cutting off {0}', names),
+    entry: { nodes: ids, gathers: [], ended: () => ({ severity: 'warning' as const, what: summary }) },
+  };
+  return {
+    title: text('Cut off {0} from the other nodes?', names),
+    remarks: [
+      text('Clients still reach both sides, until you use {0}.', userAction('heal')),
+      ...planHeal(planned)
+        .stakes.filter(({ node }) => observedRole(node) === 'master')
+        .map(({ node }) =>
+          text(
+            'The other side can replace {0}, which then discards the writes that it accepts meanwhile.',
+            node.name,
+          ),
+        ),
+    ],
+    lines: [
+      plan.bindTo === undefined
+        ? text('Remove the routes from {0} to {1}', names, namesOf(plan.others))
+        : text('Make {0} stop listening on 127.0.0.1, where the other nodes reach it', names),
+    ],
+    check: (operation) => checkPartition(app.monitor, plan, operation),
+    run: (operation) =>
+      runOperation(app, topology, shown, operation, async (own) => {
+        await cutOff(
+          app.monitor,
+          planPartition(await app.monitor.query(topology.id, { retry: true }), ids),
+          own,
+        );
+        return { nodes: plan.nodes.map(({ name }) => name), summary };
+      }),
+  };
+}
+
+export interface HealOutcome extends Healed {
+  readonly summary: Text;
+}
+
+/** Plans to end a partition. What a node will discard is backed up first. @throws Failure */
+export function proposeHeal(app: Application, topology: TopologySnapshot): Proposal<HealOutcome> {
+  if (isReadOnly(topology)) throw readOnlyFailure();
+  const nothing = text('Nothing to do: {0} is not partitioned.', topology.name);
+  if (!topology.partition) {
+    const run = async (): Promise<HealOutcome> => ({ nodes: [], backups: [], remarks: [], summary: nothing });
+    return { title: nothing, remarks: [], lines: [], run };
+  }
+  const cut = topology.nodes.filter((node) => isPartitioned(topology, node));
+  const plan = planHeal(topology);
+  const saved = plan.stakes.filter(({ needsBackup }) => needsBackup);
+  const masters = plan.stakes.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
+  const ended = ({ summary, remarks }: HealOutcome) => ({
+    severity: remarks.length > 0 ? ('warning' as const) : ('good' as const),
+    what: joinTexts([summary, ...remarks], ' ') ?? summary,
+  });
+  const shown = {
+    doing: text('Healing the partition of {0}', topology.name),
+    duringPartition: true,
+    entry: { nodes: cut.map(({ id }) => id), gathers: [], ended },
+  };
+  const about = (nodes: readonly NodeSnapshot[], line: (names: string) => Text): Text[] =>
+    nodes.length > 0 ? [line(namesOf(nodes))] : [];
+  return {
+    title: text('Heal the partition of {0}?', topology.name),
+    remarks: saved.map(describeStake),
+    lines: [
+      ...about(masters, (names) => text('Pause writes on {0} until the nodes agree on their masters', names)),
+      ...about(
+        saved.map(({ node }) => node),
+        (names) => text('Back up the data of {0}', names),
+      ),
+      ...about(cut, (names) => text('Reconnect {0} to the other nodes', names)),
+    ],
+    check: async (operation) => refuseUnseenLoss(plan, operation),
+    run: (operation) =>
+      runOperation(app, topology, shown, operation, async (own) => {
+        const healed = await runHeal(app.monitor, topology.id, own);
+        const done = text(
+          'Healed the partition: {0} can reach the other nodes again.',
+          healed.nodes.join(', '),
+        );
+        return { ...healed, summary: healed.nodes.length > 0 ? done : nothing };
+      }),
+  };
+}
+
+const describeStake = ({ node, winner }: Stake): Text =>
+  winner
+    ? text(
+        '{0} will copy {1}, and discard {2} that only it has. Its data is backed up first.',
+        node.name,
+        winner.name,
+        describeWrites(node.soleWrites ?? { least: 0 }),
+      )
+    : text(
+        'If the other side has begun to replace {0}, it will discard its latest writes. Its data is then kept in a backup.',
+        node.name,
+      );

@@ -1,0 +1,58 @@
+import { assertPossible } from '../../core/model/conditions';
+import { Failure } from '../../core/model/failure';
+import { machinesOf } from '../../core/model/machines';
+import { namesOf } from '../../core/model/node-names';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { observedRole } from '../../core/model/topology';
+import { userAction } from '../../core/model/user-actions';
+
+export interface PartitionPlan {
+  readonly topology: TopologySnapshot;
+  /** The nodes to cut off. */
+  readonly nodes: readonly NodeSnapshot[];
+  readonly others: readonly NodeSnapshot[];
+  /**
+   * Set if all nodes meet at 127.0.0.1 in one network, where no route can separate them: the address at which clients
+   * arrive. A master that listens only there is cut off, because it never dials other nodes itself.
+   */
+  readonly bindTo: string | undefined;
+}
+
+/** @param ids the nodes that are to reach each other, but not the rest @throws Failure if that cannot be done */
+export function planPartition(topology: TopologySnapshot, ids: readonly string[]): PartitionPlan {
+  assertPossible(topology, 'partition');
+  const { name } = topology;
+  if (machinesOf(topology.nodes).length > 0)
+    throw new Failure(text('{0} is on a Swarm, where nodes cannot be partitioned', name), {
+      next: text('Create the topology on a single Docker engine.'),
+    });
+  const nodes = topology.nodes.filter(({ id }) => ids.includes(id));
+  const others = topology.nodes.filter(({ id }) => !ids.includes(id));
+  const [first] = nodes;
+  if (!first || others.length === 0)
+    throw new Failure(text('A partition needs nodes on both sides'), {
+      next: text('Choose some, but not all, of these: {0}.', namesOf(topology.nodes)),
+    });
+  const silent = topology.nodes.filter((node) => observedRole(node) === undefined);
+  if (silent.length > 0)
+    throw new Failure(
+      text('A partition needs all nodes, but these are not responding: {0}', namesOf(silent)),
+      {
+        next: text('{0} shows the cause.', userAction('showStatus')),
+        remedies: ['openDashboard'],
+        about: topology.id,
+      },
+    );
+  const shared = first.container?.sharedNetwork;
+  if (shared && (nodes.length > 1 || observedRole(first) !== 'master'))
+    throw new Failure(
+      text('The nodes of {0} share one network, so only its master can be cut off, alone', name),
+      {
+        next: text(
+          'To cut off other nodes, create a topology whose clients are in containers (clients: containers).',
+        ),
+      },
+    );
+  return { topology, nodes, others, bindTo: shared && (shared.ip ?? '') };
+}

@@ -153,15 +153,28 @@ const cancelDrillCall = z.object({ name: z.literal('cancelDrill') });
 
 export type CancelDrillCall = z.infer<typeof cancelDrillCall>;
 
+/** Takes these entries about lost data out of the header. */
+const dismissCall = z.object({ name: z.literal('dismissLosses'), entries: z.array(z.string()) });
+
+export type DismissCall = z.infer<typeof dismissCall>;
+
 /** Runs a remedy offered with a failed call. */
 const remedyCall = z.object({ name: z.literal('remedy'), id: z.number() });
 
 /** A call that the extension handles for a topology. */
-export type HostCall = CommandCall | QueryCall | MigrationCall | ConsoleCall | CancelDrillCall;
+export type HostCall = CommandCall | QueryCall | MigrationCall | ConsoleCall | CancelDrillCall | DismissCall;
 
 export type PageCall = HostCall | z.infer<typeof remedyCall>;
 
-const pageCall = z.union([commandCall, queryCall, migrationCall, consoleCall, cancelDrillCall, remedyCall]);
+const pageCall = z.union([
+  commandCall,
+  queryCall,
+  migrationCall,
+  consoleCall,
+  cancelDrillCall,
+  dismissCall,
+  remedyCall,
+]);
 
 /** Undefined if it is malformed or not one of ours. */
 export const parsePageCall = (call: unknown): PageCall | undefined => pageCall.safeParse(call).data;

@@ -23,6 +23,7 @@ import { type IconName, icon } from '../widgets/icons';
 import { connectCell } from './connect';
 import { drillHeader } from './drill';
 import { exerciseSentence, taskInHeader } from './exercise';
+import { lossLine } from './loss';
 import { partitionHeader } from './partition';
 import { cell, type Header, type Tone, told } from './parts';
 
@@ -38,13 +39,17 @@ const SIGNS: Readonly<Record<Tone, IconName>> = {
 /** The current state: one sentence and one row of figures. It only grows if its words need more lines. */
 export function header(scene: Scene): VNode {
   const { tone, sign = SIGNS[tone], says, title = says, aside = [], cells } = content(scene);
+  const loss = lossLine(scene);
+  // The servers are well again, but a check mark would say that nothing has happened.
+  const isMarred = loss !== undefined && tone === 'ok';
   return el(
     'section',
-    { key: 'header', class: `header ${tone}`, 'aria-label': t('State') },
-    icon(sign, 'sign'),
+    { key: 'header', class: `header ${isMarred ? 'warning' : tone}`, 'aria-label': t('State') },
+    icon(isMarred ? SIGNS.warning : sign, 'sign'),
     el('p', { key: 'says', class: 'says', role: 'status', title }, says),
     el('div', { key: 'aside', class: 'aside' }, ...aside),
     cells,
+    loss,
   );
 }
 

@@ -30,6 +30,7 @@ import type {
   CallResult,
   CancelDrillCall,
   CommandCall,
+  DismissCall,
   MigrationCall,
   MigrationStatus,
   QueryCall,
@@ -115,7 +116,7 @@ export interface PageActions {
   readonly toTerminal: (nodeName: string, line?: string) => void;
   readonly call: (call: CommandCall) => void;
   /** Sends a question or a migration action and returns the reply. Never rejects: errors are part of the reply. */
-  readonly ask: (question: QueryCall | MigrationCall | CancelDrillCall) => Promise<CallResult>;
+  readonly ask: (question: QueryCall | MigrationCall | CancelDrillCall | DismissCall) => Promise<CallResult>;
   /** Renders again after a change of state that only the page has, such as a filter or the zoom. */
   readonly redraw: () => void;
 }

@@ -45,6 +45,8 @@ export interface TimelineEntry {
   readonly takeover?: { readonly from: string; readonly to: string };
   /** Shown once it is opened, in chronological order. */
   readonly steps?: readonly TimelineStep[];
+  /** Set if it tells of lost data. The dashboard's header shows it until the user has seen it. */
+  readonly loss?: 'new' | 'seen';
   /** What a failure drill measured, if the entry is about one. */
   readonly drill?: DrillReport;
   /** What an event meant for the user's programs, if the entry is about that. */

@@ -323,7 +323,17 @@ export function gatheredEntry(id: string, group: EventGroup): TimelineEntry {
   const topic = event?.note.kind === 'operation' && topicOf(event.note);
   const kind = (event ?? only)?.note.kind ?? 'engine';
   const result = lead?.note.insteadOf?.includes(UNDER_WAY) && { resultAt: Math.round(lead.lastSaid) };
-  const entry = { id, at, ...result, kind, ...head, ...reports, ...(topic && { topic }) };
+  const loss = event?.note.loss;
+  const entry = {
+    id,
+    at,
+    ...result,
+    kind,
+    ...head,
+    ...reports,
+    ...(topic && { topic }),
+    ...(loss && { loss }),
+  };
   if (!unfolds) return entry;
   return { ...entry, steps: stepsSince(at, steps) };
 }

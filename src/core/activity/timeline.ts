@@ -19,6 +19,7 @@ import {
 import { History } from './history';
 import { isPartOf, type KeptEntry, uniteEntries } from './kept-entry';
 import {
+  isTrouble,
   observationOf,
   type ReportedEvent,
   reportEvent,
@@ -52,7 +53,7 @@ interface Item {
   /** All events that the entry is made of, also those of a failover. */
   events: readonly TimelineEvent[];
   /** Set for entries that another window, or an earlier session, made. */
-  readonly kept?: KeptEntry;
+  kept?: KeptEntry;
   revision: number;
 }
 
@@ -137,6 +138,27 @@ export class Timeline {
     if (!this.#partOfFailover(event)) this.#alone(event);
     this.#history.add(event);
     this.#trim(event.at);
+  }
+
+  /** Notes that the user has seen these losses, also for other windows. */
+  dismiss(ids: readonly string[]): void {
+    for (const item of this.#items) {
+      if (item.entry.loss !== 'new' || !ids.includes(item.entry.id)) continue;
+      item.entry = { ...item.entry, loss: 'seen' };
+      item.revision = ++this.#revision;
+      item.kept &&= { ...item.kept, entry: item.entry, revision: item.kept.revision + 1 };
+    }
+  }
+
+  /** Whether the last failover away from a master began although nobody suspected it. */
+  wasRequested(master: string): boolean {
+    const begun = this.#history
+      .since(0)
+      .findLast(({ part }) => part?.role === 'begin' && part.old === master);
+    return (
+      begun?.part !== undefined &&
+      !this.#history.leadingTo(begun.part.shard, master, begun.at).some(isTrouble)
+    );
   }
 
   /** Closes what entries have left open, also those of other windows. Call it only while the topology is healthy. */

@@ -112,6 +112,12 @@ export class Timelines {
     });
     this.#unsubscribe = [
       source.store.subscribe((change) => this.#saw(change)),
+      source.store.onLoss(({ topology: { id, shape }, loss }) =>
+        this.#withRules(({ lossEvent }) => {
+          const wasRequested = shape === 'sentinel' && this.#timeline(id).wasRequested(loss.node);
+          this.#observe(id, [lossEvent(loss, shape, wasRequested)]);
+        }),
+      ),
       source.onEvent?.((event) => this.#happened(event)) ?? (() => {}),
       source.onAttention(() => this.#listen()),
     ];
@@ -154,6 +160,12 @@ export class Timelines {
       const told = { ...note, ...ended, at: this.#source.now(), state: 'told', insteadOf: [UNDER_WAY] };
       this.#add(topologyId, [told]);
     };
+  }
+
+  /** Takes these entries about lost data out of the dashboard's header. */
+  dismiss(topologyId: string, ids: readonly string[]): void {
+    this.#timelines.get(topologyId)?.dismiss(ids);
+    this.#changed.emit(topologyId);
   }
 
   /** Resolves when all that has been observed is in the timelines. */

@@ -74,6 +74,20 @@ export interface ReplicaSeen {
   readonly delay?: { readonly offset: number; readonly since: number; readonly ms: number };
 }
 
+/** What tells how much a server has written. losses/write-history.ts compares two readings. */
+export interface WriteCounters {
+  /** Calls of commands that write, also those from its master; undefined if it does not tell. */
+  readonly commands: number | undefined;
+  /** Changes to keys since the last save. Expiry and eviction do not count. */
+  readonly changes: number;
+  /** Differs between two readings if a save may have reset `changes`. */
+  readonly lastSave: string;
+  /** `master_repl_offset`, which a former master keeps until it has copied another. */
+  readonly offset: number;
+  /** It found no key on disk when it started. Only true of a server that has not copied a master since. */
+  readonly hasLoadedNothing: boolean;
+}
+
 export interface ServerFacts {
   readonly version: string;
   readonly product: 'redis' | 'valkey';
@@ -110,6 +124,8 @@ export interface ServerFacts {
   readonly sampleTraffic?: { readonly rate: number; readonly hotKey: boolean };
   /** Set on one master if the topology has sample data. */
   readonly hasSampleData?: boolean;
+  /** Set in the answer of a data node. */
+  readonly writes?: WriteCounters;
 }
 
 /** The replication history a node continued under a new replication id when its master changed (`master_replid2`). */

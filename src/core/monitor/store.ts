@@ -1,8 +1,11 @@
 import type { Backup } from '../model/backup';
 import type { Failure } from '../model/failure';
+import type { DataLoss } from '../model/losses/data-loss';
+import { LossWatch } from '../model/losses/loss-watch';
 import type { InterruptedDrill } from '../model/observed/interrupted-drill';
 import type { ExerciseProgress, JoiningNode, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';
+import { getOrCreate } from '../model/util/cache';
 import { deepEqual } from '../model/util/deep-equal';
 import { Emitter } from '../model/util/emitter';
 import { Activities } from './activities';
@@ -41,6 +44,10 @@ export class Store {
   readonly #progressed = new Emitter<string>();
   /** Reports the id of a topology whose nodes' answers have changed the progress of its exercise. */
   readonly onProgress = this.#progressed.subscribe;
+  readonly #lossWatches = new Map<string, LossWatch>();
+  readonly #lost = new Emitter<{ readonly topology: TopologySnapshot; readonly loss: DataLoss }>();
+  /** Reports data that the nodes' answers show to be lost. */
+  readonly onLoss = this.#lost.subscribe;
   readonly activities = new Activities((id) => {
     const before = this.#topologies.get(id);
     if (!before) return;
@@ -122,7 +129,8 @@ export class Store {
   setTopologies(topologies: readonly TopologySnapshot[], complete = true): void {
     const listed = topologies.map((t) => this.#withExercise(t));
     for (const topology of listed) this.activities.compare(this.get(topology.id), topology);
-    this.#topologies = new Map(listed.map((t) => [t.id, this.#withActivities(t)]));
+    this.#topologies = new Map(listed.map((t) => [t.id, this.#watched(this.#withActivities(t), false)]));
+    for (const id of this.#lossWatches.keys()) if (!this.#topologies.has(id)) this.#lossWatches.delete(id);
     this.#listed ||= complete;
     this.#changes.emit({ kind: 'list' });
   }
@@ -149,6 +157,7 @@ export class Store {
   /** Clears everything before switching to another engine. */
   clear(): void {
     this.#topologies = new Map();
+    this.#lossWatches.clear();
     this.#saved = [];
     this.#hasUnfinishedBackups = false;
     this.#interruptedDrills = [];
@@ -162,7 +171,7 @@ export class Store {
     if (!before || changed.length === 0) return;
     const byId = new Map(changed.map((n) => [n.id, n]));
     const nodes = before.nodes.map((n) => byId.get(n.id) ?? n);
-    const after = { ...before, nodes, revision: before.revision + 1 };
+    const after = this.#watched({ ...before, nodes, revision: before.revision + 1 }, true);
     const progress = before.exercise && this.advanceExercise(before.exercise, after);
     if (progress) this.#exercises.set(id, progress);
     this.#topologies = new Map(this.#topologies).set(id, this.#withExercise(after));
@@ -190,6 +199,20 @@ export class Store {
       this.#withExercise({ ...before, revision: before.revision + 1 }),
     );
     this.#changes.emit({ kind: 'list' });
+  }
+
+  /** Reports what a topology has lost, and gives its replaced masters their count of writes. */
+  #watched(topology: TopologySnapshot, isPoll: boolean): TopologySnapshot {
+    const watch = getOrCreate(this.#lossWatches, topology.id, () => new LossWatch());
+    const circumstances = { now: Date.now(), backups: this.#saved, drills: this.#liveDrills };
+    const { losses, soleWrites } = watch.see(topology, isPoll, circumstances);
+    for (const loss of losses) this.#lost.emit({ topology, loss });
+    const isCurrent = (node: NodeSnapshot): boolean => deepEqual(node.soleWrites, soleWrites.get(node.id));
+    if (topology.nodes.every(isCurrent)) return topology;
+    const nodes = topology.nodes.map((node) =>
+      isCurrent(node) ? node : { ...node, soleWrites: soleWrites.get(node.id) },
+    );
+    return { ...topology, nodes };
   }
 
   #withActivities(topology: TopologySnapshot): TopologySnapshot {

@@ -1,5 +1,7 @@
 import { CommandRate, programCalls } from '../model/health/command-rate';
 import { isInternal, isUndecided, parseClientList } from '../model/parse/client-list';
+import { KNOWN_WAITING } from '../model/parse/command-flags';
+import { writeCounters } from '../model/parse/info';
 import { SENDER_KEY, type Traffic, trafficOfSender } from '../model/sample-traffic';
 import { includesSlot } from '../model/slot-ranges';
 import { keySlot } from '../model/slots/key-slot';
@@ -37,14 +39,18 @@ const CONNECTIONS = { few: 100, most: 1000 };
 /** Polling, sentinels and replicas stay below this many commands per second. */
 const BACKGROUND_RATE = 20;
 
+/** Besides writes, a master passes on messages and the frames of transactions. */
+const PASSED_ON: ReadonlySet<string> = new Set(['publish', 'spublish', 'multi', 'exec']);
+
 const SENDER_SLOT = keySlot(SENDER_KEY);
 
 /** Tells how much programs use one server process, apart from what Topology Lab and other nodes do there. */
 export class UsageMeter {
   readonly #rate = new CommandRate();
-  /** Besides writes, a master passes on messages and the frames of transactions. */
-  readonly #replicated = new Set(['publish', 'spublish', 'multi', 'exec']);
-  readonly #classified = new Set(['ping', ...this.#replicated]);
+  /** The commands that a master passes on. */
+  readonly #replicated = new Set(PASSED_ON);
+  readonly #classified = new Set(['ping', ...PASSED_ON]);
+  #hidesCommands = false;
   #listing: Listing = { internal: 1, sentinels: 0 };
   #listedAt = Number.NEGATIVE_INFINITY;
   /** The server's counters at the last listing; undefined if that has to be repeated. */
@@ -60,9 +66,12 @@ export class UsageMeter {
     const clients = await this.#countClients(poll, accepted, ask);
     const { sentinels, traffic, hasSampleData } = this.#listing;
     let rate: number | undefined;
+    let commands: number | undefined;
     if (typeof stats === 'string') {
       const calls = programCalls(stats);
-      const replicated = info.get('role') === 'slave' ? await this.#findReplicated(calls, ask) : undefined;
+      await this.#classify(calls, ask);
+      commands = this.#countWrites(calls);
+      const replicated = info.get('role') === 'slave' ? this.#replicated : undefined;
       rate = this.#rate.update({ at, calls, accepted, clients, sentinels, replicated });
     }
     // Until there are two readings, only the server's own figure tells whether it is busy.
@@ -73,6 +82,7 @@ export class UsageMeter {
       opsPerSecond: rate ?? (isBusy ? server.opsPerSecond : 0),
       ...(traffic && { sampleTraffic: traffic }),
       ...(hasSampleData && { hasSampleData }),
+      ...(stats !== undefined && { writes: writeCounters(info, server.keys, commands) }),
     };
   }
 
@@ -93,8 +103,7 @@ export class UsageMeter {
       ...(hasSenderSlot ? [['MEMORY', 'USAGE', SENDER_KEY]] : []),
     ]);
     if (list instanceof ServerError) {
-      // The command is renamed or denied. Asking again would fill the server's ACL LOG.
-      this.#isRefused = list.code === 'NOPERM' || list.code === 'ERR';
+      this.#isRefused = isDenied(list);
       return estimate;
     }
     // As in connected_clients.
@@ -112,18 +121,34 @@ export class UsageMeter {
   }
 
   /** Asks once for each command whether it writes. */
-  async #findReplicated(calls: ReadonlyMap<string, number>, ask: Ask): Promise<ReadonlySet<string>> {
+  async #classify(calls: ReadonlyMap<string, number>, ask: Ask): Promise<void> {
     const names = [...calls.keys()].filter((name) => !this.#classified.has(name));
-    if (names.length === 0) return this.#replicated;
+    if (names.length === 0 || this.#hidesCommands) return;
     const [described] = await ask([['COMMAND', 'INFO', ...names]]);
+    if (described instanceof ServerError) {
+      this.#hidesCommands = isDenied(described);
+      return;
+    }
     for (const [i, name] of names.entries()) {
       this.#classified.add(name);
       const [, , flags] = itemsIn(itemsIn(described)[i]);
       if (itemsIn(flags).includes('write')) this.#replicated.add(name);
     }
-    return this.#replicated;
+  }
+
+  /** Commands that wait for data mostly find none, and what they took from a replaced master is still on the new one. */
+  #countWrites(calls: ReadonlyMap<string, number>): number | undefined {
+    let sum = 0;
+    for (const [name, count] of calls) {
+      if (!this.#classified.has(name)) return undefined;
+      if (this.#replicated.has(name) && !PASSED_ON.has(name) && !KNOWN_WAITING.has(name)) sum += count;
+    }
+    return sum;
   }
 }
+
+/** The command is renamed or denied. Asking again would fill the server's ACL LOG. */
+const isDenied = ({ code }: ServerError): boolean => code === 'NOPERM' || code === 'ERR';
 
 /** Any other node would redirect us, and count that among the errors that its clients get. */
 function mayHoldSenderKey({ info, server, cluster }: Poll): boolean {

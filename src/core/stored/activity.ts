@@ -20,6 +20,7 @@ export const isTimelineEntry = objectWith<TimelineEntry>({
   ...EVENT,
   at: isNumber,
   resultAt: optional(isNumber),
+  loss: optional(oneOf(['new', 'seen'])),
   drill: optional(isDrillReport),
   programs: optional(isProgramsReport),
   moves: optional(areMoves),

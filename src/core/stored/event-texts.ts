@@ -94,6 +94,42 @@ const EVENT_TEXTS = {
   promotionTimedOut: text('the chosen replica did not become master in time'),
   masterBack: text('the master is back'),
 
+  // Lost data, its causes, and what limits it
+  discarded: text('{0} discarded {1} that it had acknowledged'),
+  mayBeDiscarded: text('{0} may have discarded {1} that it had acknowledged'),
+  keptInBackup: text('{0}; the backup "{1}" has its data'),
+  lostInCrash: text('{2} took over without {1} that {0} had acknowledged'),
+  mayBeLostInCrash: text('{0} failed while clients wrote; whether its last writes reached {1} is unknown'),
+  lostAtRestart: text('{0} restarted without {1} that it had acknowledged'),
+  allEmptied: text('All nodes went from {1} keys to 0, because {0} restarted empty'),
+  emptied: text('{0} went from {1} keys to 0, because it restarted empty'),
+  causeTwoMasters: text(
+    '{0} accepted writes while {1} was master too (a split brain), and replaced its data with a copy when it became a replica.',
+  ),
+  causeRequest: text(
+    'SENTINEL FAILOVER promoted {1} without stopping {0}, which accepted writes until it became a replica.',
+  ),
+  causeCrash: text(
+    'Replication is asynchronous: {0} acknowledged writes without waiting for {1}, which was promoted with what it had received.',
+  ),
+  causeStale: text(
+    '{0} loaded an older snapshot and stayed master, so no replica could keep the later writes.',
+  ),
+  causeEmpty: text('{0} found no data on disk and stayed master, and replicas copy even an empty master.'),
+  limitMinReplicas: text(
+    'With min-replicas-to-write 1, a master without replicas refuses writes after min-replicas-max-lag seconds.',
+  ),
+  limitNodeTimeout: text(
+    'A master that is cut off from the majority refuses writes after cluster-node-timeout.',
+  ),
+  limitPause: text(
+    'min-replicas-to-write 1 shortens that time, and CLIENT PAUSE WRITE until the old master is a replica prevents the loss.',
+  ),
+  limitLag: text(
+    'With min-replicas-to-write 1, min-replicas-max-lag limits how far replicas may lag, and WAIT tells a client whether they have its write.',
+  ),
+  limitPersistence: text('With appendonly yes, a master loads its writes again when it restarts.'),
+
   // The headline of a failover
   becameMaster: text('{0} became master'),
   newMasterAfter: text('{0} → {1}: a new master after {2}'),

@@ -8,7 +8,7 @@ import { type Bounds, type Copy, endOf, implicationsOf, type Position, UNKNOWN_C
 type Replication = MasterFacts | ReplicaFacts;
 
 /** Where its present stream took over from the one before. */
-const forkOf = ({ former }: Replication): Position[] =>
+export const forkOf = ({ former }: Replication): Position[] =>
   former && !former.mayBeDropped ? [{ replicationId: former.id, offset: former.until - 1 }] : [];
 
 /** A replica that has no position reports the offset 1. */

@@ -5,6 +5,7 @@ import type {
   ReplicaSeen,
   ServerFacts,
   SyncProgress,
+  WriteCounters,
 } from '../snapshot';
 import { mayHaveMoreThanKeys } from './beside-keys';
 
@@ -56,6 +57,22 @@ export function serverFacts(info: ReadonlyMap<string, string>): ServerFacts {
     connectedClients: number(info, 'connected_clients'),
     appendOnlyFile: info.get('aof_enabled') === '1',
     ...limitsIn(info, keys),
+  };
+}
+
+/** @param commands how many write commands the server has run */
+export function writeCounters(info: Info, keys: number, commands: number | undefined): WriteCounters {
+  const changes = number(info, 'rdb_changes_since_last_save');
+  const loaded = given(info, 'rdb_last_load_keys_loaded');
+  const found = (loaded ?? 0) + number(info, 'rdb_last_load_keys_expired');
+  // Only the keys of a snapshot are counted as loaded, and only since Redis 7.
+  const isCounted = loaded !== undefined && info.get('aof_enabled') !== '1';
+  return {
+    commands,
+    changes,
+    lastSave: `${info.get('rdb_last_save_time')} ${info.get('rdb_saves')} ${info.get('rdb_bgsave_in_progress')}`,
+    offset: number(info, 'master_repl_offset'),
+    hasLoadedNothing: found === 0 && (isCounted || keys + changes + number(info, 'expired_keys') === 0),
   };
 }
 

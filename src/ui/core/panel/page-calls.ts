@@ -38,6 +38,8 @@ export async function runPageCall(
 async function answer(context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> {
   if (call.name === 'console') return runConsoleCall(context, topologyId, call);
   if (call.name === 'cancelDrill') return runningDrills.cancel(topologyId);
+  if (call.name === 'dismissLosses')
+    return (context.sessions.byAddress(topologyId) ?? context).timeline.dismiss(topologyId, call.entries);
   if (call.name === 'slotStats') return slotHeat(context.monitor, topologyId);
   if (call.name === 'nodeDetails') return nodeDetails(context, topologyId, call.node);
   if (call.name === 'estimateMigration') return estimateMigration(context.monitor, topologyId, call.moves);

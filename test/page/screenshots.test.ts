@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import type { TimelineEntry } from '../../src/core/activity/entry';
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
 import type { Finding } from '../../src/core/model/rules/rule';
 import { text } from '../../src/core/model/text';
@@ -19,6 +20,7 @@ import {
   programs,
   sentinelDrill,
 } from './snapshots/drill';
+import { fullResync, notElected, wonByPriority } from './snapshots/explained';
 import { crowdedSlot, lookAtHeat } from './snapshots/heat';
 import { fiveMinutes } from './snapshots/history';
 import { NOW } from './snapshots/nodes';
@@ -80,6 +82,10 @@ interface State {
 
 const showFindings = (o: Opened) => header(o).locator('button[aria-pressed]').click();
 const showNode = (o: Opened) => shape(o).locator('[data-node]').first().click();
+const showEntry = (entry: TimelineEntry) => async (o: Opened) => {
+  await o.send({ kind: 'timeline', changed: [entry], removed: happened.map(({ id }) => id) });
+  await o.page.locator(`[data-entry=${entry.id}]`).waitFor();
+};
 const showDrill = (drill: DrillReport) => (o: Opened) => o.send({ kind: 'open', drill: drill.at });
 
 const STATES: Readonly<Record<string, State>> = {
@@ -127,6 +133,9 @@ const STATES: Readonly<Record<string, State>> = {
   },
   copying: { snapshot: copying },
   'cluster-failover': { snapshot: clusterFailover },
+  resynchronized: { snapshot: sentinel, pollTopology: showEntry(fullResync) },
+  'won-by-priority': { snapshot: sentinel, pollTopology: showEntry(wonByPriority) },
+  'not-elected': { snapshot: sentinel, pollTopology: showEntry(notElected) },
   heat: { snapshot: cluster, pollTopology: (o) => lookAtHeat(o, crowdedSlot) },
   node: { snapshot: cluster, pollTopology: showNode },
   table: {

@@ -4,6 +4,7 @@ import type { TimelineEntry } from '../../src/core/activity/entry';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, facts, node, sidePanel, throughputChart } from './parts';
 import { cluster } from './snapshots/cluster';
+import { fullResync, wonByPriority } from './snapshots/explained';
 import { fiveMinutes } from './snapshots/history';
 import { NOW } from './snapshots/nodes';
 import { replication, withNode } from './snapshots/replication';
@@ -62,6 +63,20 @@ test('a failover unfolds into its steps, with times after its cause; a pin of th
   expect(await o.page.evaluate(() => document.activeElement?.className)).toContain('unfold');
   await o.page.keyboard.press('Enter');
   expect(await steps.count()).toBe(0);
+  await o.close();
+});
+
+test('an entry gives its reasons, and those of its steps, only once it is opened', async () => {
+  const o = await open();
+  await o.show(sentinel(), {}, { timeline: [wonByPriority, fullResync] });
+  const reasons = o.page.locator('p.below');
+  expect(await reasons.count()).toBe(0);
+  for (const entry of await sidePanel(o).locator('.unfold').all()) await entry.click();
+  await expect
+    .poll(async () => (await reasons.allTextContents()).join())
+    .toContain('Its replica-priority is 10');
+  expect((await reasons.allTextContents()).join()).toContain('refused a partial one');
+  expect(await o.offences()).toEqual([]);
   await o.close();
 });
 

@@ -4,17 +4,16 @@ import { isBeingWired } from '../model/exercise-steps';
 import { type SlotRange, slotsWithout, uniteSlots } from '../model/slot-ranges';
 import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { eventWords } from '../stored/event-texts';
+import { electionEvents } from './cluster-elections';
 import {
   clusterViewEvents,
-  NEVER_SEEN,
-  type NodeChange,
-  type NodeState,
   nodeEvent,
   replicationEvents,
   shardOf,
   sightingOf,
   slotEvents,
 } from './node-changes';
+import { NEVER_SEEN, type NodeChange, type NodeState } from './node-state';
 import type { TimelineEvent } from './timeline-event';
 
 /** After a longer gap between two answers, it is unknown when changes in between happened. ms */
@@ -119,6 +118,7 @@ export class ChangeDetector {
       this.#nodes.set(node.id, now);
       const events = [
         ...(before.reach === 'silent' ? [this.#answersAgain(change)] : []),
+        ...(now.election ? electionEvents(change, shardOf(snapshot, now.election.old)) : []),
         ...replicationEvents(change),
         ...(snapshot.shape === 'cluster' ? this.#clusterNotes(change) : []),
       ];

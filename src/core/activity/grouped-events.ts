@@ -218,6 +218,12 @@ const isDetachment = ({ steps, old }: Failover): boolean =>
     part?.role === 'promotion' ? part.oldIsMaster : part?.role === 'follows' && part.node !== old,
   );
 
+function suspicionName({ kind, about }: TimelineEvent): string {
+  if (about === 'cluster') return 'CLUSTERDOWN';
+  if (about.startsWith('agreed ')) return kind === 'sentinel' ? 'ODOWN' : 'FAIL';
+  return kind === 'sentinel' ? 'SDOWN' : 'PFAIL';
+}
+
 function headline(f: Failover, sorted: EventGroup): { what: Text; severity: Severity } {
   if (f.result) return { what: f.result.what, severity: f.result.severity };
   const old = f.old === undefined ? undefined : nameOf(f.old);
@@ -226,6 +232,10 @@ function headline(f: Failover, sorted: EventGroup): { what: Text; severity: Seve
     const first = sorted.find(({ note }) => isTrouble(note) || note.part?.role === 'begin');
     const took = formatDuration(f.promoted.at - (first?.note ?? f.promoted).at);
     if (old === undefined) return { what: eventWords('becameMaster', now), severity: 'info' };
+    // The outage began an unknown time before the servers suspected it.
+    const sign = first?.note.part?.role === 'suspicion' ? suspicionName(first.note) : undefined;
+    if (hasCause(f) && sign)
+      return { what: eventWords('newMasterSince', old, now, took, sign), severity: 'warning' };
     if (hasCause(f)) return { what: eventWords('newMasterAfter', old, now, took), severity: 'warning' };
     if (isDetachment(f)) return { what: eventWords('detached', now, old), severity: 'warning' };
     // If its beginning was not seen, all we know is that it happened between two rounds.

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LogEntry } from '../model/observed/evidence';
 import { getOrCreate } from '../model/util/cache';
-import type { TimelineEvent } from './timeline-event';
+import type { TimelineEvent, Witness } from './timeline-event';
 
 /** The pauses before a log is read again: an engine stores a line a moment after the server has written it. ms */
 const RETRIES_MS = [100, 400] as const;
@@ -11,18 +11,24 @@ type ReadLog = (nodeId: string) => Promise<readonly LogEntry[] | undefined>;
 
 /**
  * Gives events the times at which their servers logged them. Messages and answers carry no such time, and arrive late and
- * in any order on a busy machine. Events wait here until their logs have been read.
+ * in any order on a busy machine. Events wait here until their logs have been read, and they have been explained.
  */
 export class LogTimes {
   readonly #read: ReadLog;
   readonly #onDated: (topologyId: string, events: readonly TimelineEvent[]) => void;
+  readonly #servers: (topologyId: string) => Omit<Witness, 'logOf'>;
   readonly #waiting = new Map<string, TimelineEvent[]>();
   readonly #running = new Map<string, Promise<void>>();
   /** When each sentinel logged the last of its messages, which arrive in the order of its log. */
   readonly #heardUntil = new Map<string, number>();
 
   /** @param onDated gets events in the order in which they happened */
-  constructor(read: ReadLog, onDated: (topologyId: string, events: readonly TimelineEvent[]) => void) {
+  constructor(
+    read: ReadLog,
+    onDated: (topologyId: string, events: readonly TimelineEvent[]) => void,
+    servers: (topologyId: string) => Omit<Witness, 'logOf'>,
+  ) {
+    this.#servers = servers;
     this.#read = read;
     this.#onDated = onDated;
   }
@@ -49,16 +55,21 @@ export class LogTimes {
         const events = this.#waiting.get(topologyId);
         if (!events) return;
         this.#waiting.delete(topologyId);
+        const witness = { ...this.#servers(topologyId), logOf: this.#reader() };
         const nodes = new Set(events.map(({ logged }) => logged?.node));
         const dated = [...nodes].map((id) =>
           this.#date(
             id,
             events.filter(({ logged }) => logged?.node === id),
+            witness,
           ),
         );
+        const explained = (await Promise.all(dated))
+          .flat()
+          .map(async ({ explain, ...event }) => (explain ? explain(event, witness) : event));
         this.#onDated(
           topologyId,
-          (await Promise.all(dated)).flat().sort((a, b) => a.at - b.at),
+          (await Promise.all(explained)).flat().sort((a, b) => a.at - b.at),
         );
       }
     } finally {
@@ -66,33 +77,55 @@ export class LogTimes {
     }
   }
 
+  /** The events of one batch share what has been read. */
+  #reader(): Witness['logOf'] {
+    const readings = new Map<string, ReturnType<ReadLog>[]>();
+    return async (nodeId, isComplete = () => true) => {
+      const read = getOrCreate(readings, nodeId, () => [this.#read(nodeId)]);
+      for (let attempt = read.length - 1; ; attempt++) {
+        const log = await read[attempt];
+        const pause = RETRIES_MS[attempt];
+        if (!log || pause === undefined || isComplete(log)) return log;
+        read[attempt + 1] ??= sleep(pause).then(() => this.#read(nodeId));
+      }
+    };
+  }
+
   async #date(
     nodeId: string | undefined,
     events: readonly TimelineEvent[],
+    { logOf }: Witness,
   ): Promise<readonly TimelineEvent[]> {
     if (nodeId === undefined) return events;
-    for (let attempt = 0; ; attempt++) {
-      const log = await this.#read(nodeId);
-      if (!log) return events;
-      let heardUntil = this.#heardUntil.get(nodeId) ?? 0;
-      const dated = events.map((event) => {
+    let heardUntil = 0;
+    const datedBy = (log: readonly LogEntry[]): TimelineEvent[] => {
+      heardUntil = this.#heardUntil.get(nodeId) ?? 0;
+      return events.map((event) => {
         const at = loggedAt(event, log, heardUntil);
         if (at === undefined) return event;
         if (event.kind === 'sentinel') heardUntil = at - DRIFT_MS;
         return { ...event, at, isExact: true };
       });
-      const pause = RETRIES_MS[attempt];
-      if (pause === undefined || dated.every(({ isExact }) => isExact)) {
-        if (heardUntil > 0) this.#heardUntil.set(nodeId, heardUntil);
-        return dated;
-      }
-      await sleep(pause);
-    }
+    };
+    const log = await logOf(nodeId, (lines) => datedBy(lines).every(({ isExact }) => isExact));
+    const dated = datedBy(log ?? []);
+    if (heardUntil > 0) this.#heardUntil.set(nodeId, heardUntil);
+    return dated;
   }
 }
 
+/** Looks for something that is about to arrive, as long as for a line of a log. */
+export async function soon<T>(look: () => T | undefined): Promise<T | undefined> {
+  for (const pause of RETRIES_MS) {
+    const found = look();
+    if (found !== undefined) return found;
+    await sleep(pause);
+  }
+  return look();
+}
+
 /** By how much our idea of a server's clock may change between two readings of its log, ms. */
-const DRIFT_MS = 100;
+export const DRIFT_MS = 100;
 
 /** A node's answer is put together from several replies, so a line may be later than the time in the first. ms */
 const LATER_MS = 1000;

@@ -1,58 +1,14 @@
 import { fullSyncOf } from '../model/health/full-sync';
 import { type SlotRange, slotsInBoth, slotsWithout } from '../model/slot-ranges';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { masterOf, nodeAt, observedRole, ownSlots, peersOf, selfPeer } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
+import { electionOf } from './cluster-elections';
 import type { Severity } from './entry';
+import type { Failing, NodeChange, NodeState } from './node-state';
+import { explainLink, LINKED, servedEvents, syncWatchOf } from './resynchronizations';
 import { type FailoverPart, nameOf, type TimelineEvent } from './timeline-event';
-
-/** The state of a node with which its next answer is compared. */
-export interface NodeState {
-  /** The answer this state was derived from. */
-  readonly answer: Answer | undefined;
-  /** `silent`: it did not answer, and that was reported. `unknown`: it was not asked, or is not expected to answer. */
-  readonly reach: 'answers' | 'silent' | 'unknown';
-  /** When it gave its last answer, ms since 1970; 0: never. */
-  readonly at: number;
-  readonly role: 'master' | 'replica' | undefined;
-  /** Id of the last master to which it had a working link, since it last was a master itself. */
-  readonly following: string | undefined;
-  readonly linkUp: boolean;
-  readonly syncing: boolean;
-  /** In how many answers it has asked for a synchronization that its master knew nothing of. */
-  readonly unlisted: number;
-  readonly replicationId: string | undefined;
-  /** Whether it has had a replica under this replication id. */
-  readonly hadReplicas: boolean;
-  readonly clusterState: 'ok' | 'fail' | undefined;
-  readonly slots: readonly SlotRange[];
-  /** Nodes that it considers failing, by node id. */
-  readonly failing: ReadonlyMap<string, Failing>;
-}
-
-interface Failing {
-  /** In the node's own opinion (`fail?`) or by agreement (`fail`). */
-  readonly flag: 'fail?' | 'fail';
-  /** The failing node's id in the cluster, in hexadecimal digits. */
-  readonly peer: string;
-}
-
-export const NEVER_SEEN: NodeState = {
-  answer: undefined,
-  reach: 'unknown',
-  at: 0,
-  role: undefined,
-  following: undefined,
-  linkUp: false,
-  syncing: false,
-  unlisted: 0,
-  replicationId: undefined,
-  hadReplicas: false,
-  clusterState: undefined,
-  slots: [],
-  failing: new Map(),
-};
 
 /** The state shown by a node's answer. What the answer does not say is taken from the previous state. */
 export function sightingOf(
@@ -69,15 +25,19 @@ export function sightingOf(
   const sync = fullSyncOf(node, snapshot);
   // A view stays the same object while its content is unchanged, so there is nothing new in it.
   const sameView = before.answer?.kind === 'data' && before.answer.cluster === cluster;
+  const following = linkUp ? (masterOf(node, snapshot)?.id ?? followed) : followed;
+  const link = { at, role: replication.role, following, linkUp };
+  const syncs = syncWatchOf(node, snapshot, before, link);
+  // A master that counts a synchronization has not refused it, whether it lists the replica or not.
+  const isServed = linkUp || sync === 'accepted' || syncs.served !== before.syncs.served;
   return {
     answer,
     reach: 'answers',
-    at,
-    role: replication.role,
-    following: linkUp ? (masterOf(node, snapshot)?.id ?? followed) : followed,
-    linkUp,
+    ...link,
+    syncs,
+    election: electionOf(node, snapshot, before, at),
     syncing: sync === 'accepted',
-    unlisted: linkUp || sync === 'accepted' ? 0 : before.unlisted + Number(sync === 'unlisted'),
+    unlisted: isServed ? 0 : before.unlisted + Number(sync === 'unlisted'),
     replicationId: replication.replicationId,
     hadReplicas:
       Boolean(replication.replicas?.length) ||
@@ -102,26 +62,12 @@ function failingPeers(node: NodeSnapshot, snapshot: TopologySnapshot): Map<strin
   return failing;
 }
 
-export interface NodeChange {
-  readonly node: NodeSnapshot;
-  readonly snapshot: TopologySnapshot;
-  readonly before: NodeState;
-  readonly now: NodeState;
-  /** ms since 1970. */
-  readonly at: number;
-  /** Whether the node was not polled for a while, so that changes in between have no known time. */
-  readonly afterPause: boolean;
-  /** Whether another source already reported that a node cannot answer. */
-  readonly isDown: (nodeId: string) => boolean;
-}
-
 type Words = Pick<TimelineEvent, 'about' | 'state' | 'what' | 'severity'>;
 
 /** What Redis and Valkey log when a node changes. */
 const LINES = {
   promoted: /^Setting secondary replication ID/,
   demoted: /^Before turning into a replica/,
-  linked: /^Successful partial resynchronization|sync: Finished with success/,
   unlinked: /^Connection with (master|primary) lost/,
   clusterDown: /^Cluster state changed: fail/,
   clusterUp: /^Cluster state changed: ok/,
@@ -158,7 +104,7 @@ export function shardOf(snapshot: TopologySnapshot, ...ids: readonly (string | u
 export function replicationEvents(change: NodeChange): TimelineEvent[] {
   const { before } = change;
   if (before.role === undefined) return [];
-  return [...roleEvents(change), ...linkEvents(change), ...copyNotes(change)];
+  return [...roleEvents(change), ...linkEvents(change), ...copyNotes(change), ...servedEvents(change)];
 }
 
 function roleEvents(change: NodeChange): TimelineEvent[] {
@@ -207,11 +153,14 @@ function linkEvents(change: NodeChange): TimelineEvent[] {
   if (now.linkUp) {
     const master = now.following;
     const isNew = master !== before.following;
-    if (master === undefined || (before.linkUp && !isNew)) return [];
+    const isSeen = !before.linkUp || isNew;
+    if (master === undefined || (!isSeen && now.syncs.served === before.syncs.served)) return [];
     const what = isNew
       ? eventWords('follows', node.name, nameOf(master))
       : eventWords('linkUp', node.name, nameOf(master));
-    return [nodeEvent(change, words(about, isNew ? 'new' : 'again', 'good', what), part, LINES.linked)];
+    const said = words(about, isNew ? 'new' : 'again', 'good', what);
+    const event = nodeEvent(change, said, part, isSeen ? LINKED : undefined);
+    return [now.syncs.served === undefined ? event : { ...event, explain: explainLink(change, isSeen) }];
   }
   if (!before.linkUp || before.following === undefined) return [];
   // A replica that has just started, or was given another master, has lost nothing.
@@ -276,7 +225,7 @@ export function clusterViewEvents(
         state: 'down',
         ...by,
         severity: 'warning',
-        what: eventWords('silent', name),
+        what: eventWords('suspected', name),
         ...partly('suspicion'),
       });
     else if (is === 'fail')
@@ -285,6 +234,7 @@ export function clusterViewEvents(
         state: 'down',
         severity: 'error',
         what: eventWords('mastersAgree', name),
+        details: [eventWords('afterPfail')],
         ...partly('suspicion'),
         ...loggedAs(change, new RegExp(`^(Marking node|FAIL message received from .* about) ${peer}`)),
       });

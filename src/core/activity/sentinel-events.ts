@@ -1,4 +1,3 @@
-import { formatBytes } from '../model/format';
 import { monitoredName } from '../model/health/node-health';
 import { maskSecrets } from '../model/mask';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
@@ -6,6 +5,7 @@ import { type Text, text } from '../model/text';
 import { nodeAt, topologyStructure, viewsOf } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
 import type { Severity } from './entry';
+import { explainChoice, explainVotes, nextAttempt } from './sentinel-elections';
 import type { FailoverPart, TimelineEvent } from './timeline-event';
 
 /**
@@ -154,13 +154,21 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
     case '+try-failover':
       return says(heard, 'try', by, eventWords('failoverRequested', name), { by, nodes, part: begin });
     case '+elected-leader':
-      return says(heard, 'leader', by, eventWords('leads'), { by, part: begin });
+      return says(heard, 'leader', by, eventWords('leads'), {
+        by,
+        part: begin,
+        explain: explainVotes(sentinel),
+      });
     case '+failover-state-wait-start':
       return enters(eventWords('failoverStarts'));
     case '+failover-state-select-slave':
       return enters(eventWords('choosing'));
     case '+selected-slave':
-      return says(heard, 'chosen', name, chosen(node, name, snapshot), { nodes, part: step });
+      return says(heard, 'chosen', name, eventWords('chosen', name), {
+        nodes,
+        part: step,
+        ...(node && { explain: explainChoice(snapshot, sentinel.id, node) }),
+      });
     case '+failover-state-send-slaveof-noone':
       return enters(eventWords('promoting', name), { nodes });
     case '+failover-state-wait-promotion':
@@ -216,7 +224,14 @@ function aborted(heard: MessageContext, name: string): TimelineEvent {
   const { event } = heard.message;
   const what = eventWords('aborts', name, reasons[event] ?? event);
   const part: FailoverPart = { role: 'abort', shard: SENTINEL_SHARD };
-  return says(heard, 'end', event, what, { by: heard.sentinel.name, severity: 'error', part });
+  const { sentinel } = heard;
+  return says(heard, 'end', event, what, {
+    by: sentinel.name,
+    severity: 'error',
+    part,
+    details: nextAttempt(sentinel),
+    ...(event === '-failover-abort-not-elected' && { explain: explainVotes(sentinel, name) }),
+  });
 }
 
 function voted(heard: MessageContext, payload: string): TimelineEvent {
@@ -232,18 +247,6 @@ function switched(heard: MessageContext): TimelineEvent | undefined {
   const { name, nodes } = nodeNameAt(heard.snapshot, change.now);
   const what = eventWords('clientsNotified', name);
   return says(heard, 'told', name, what, { by: heard.sentinel.name, nodes, part: step });
-}
-
-/** Includes how far the chosen replica is behind the most up-to-date one. */
-function chosen(node: NodeSnapshot | undefined, name: string, snapshot: TopologySnapshot): Text {
-  const offset = (n: NodeSnapshot | undefined) =>
-    n?.answer.kind === 'data' && n.answer.replication.role === 'replica'
-      ? n.answer.replication.offset
-      : undefined;
-  const mine = offset(node);
-  if (mine === undefined) return eventWords('chosen', name);
-  const most = Math.max(...snapshot.nodes.map((n) => offset(n) ?? 0));
-  return eventWords('chosenBehind', name, formatBytes(most - mine));
 }
 
 /** A message with everything needed to describe it. */

@@ -1,4 +1,6 @@
+import type { LogEntry } from '../model/observed/evidence';
 import { countSlots, formatSlots, type SlotRange, uniteSlots } from '../model/slot-ranges';
+import type { TopologySnapshot } from '../model/snapshot';
 import { nameList, type Text, text } from '../model/text';
 import { eventWords } from '../stored/event-texts';
 import type { TimelineEntry, TimelineKind, Topic } from './entry';
@@ -37,6 +39,21 @@ export const ROUND_MS = 2000;
 export type EngineAction =
   'making' | 'removal' | 'start' | 'end' | 'pause' | 'unpause' | 'cut' | 'connection';
 
+/** What can be asked to explain an event. Nothing here rejects. */
+export interface Witness {
+  /**
+   * The end of a node's log, with times on our clock. Undefined if it has none that we can read.
+   * @param isComplete if not, it is read again for a moment
+   */
+  readonly logOf: (
+    nodeId: string,
+    isComplete?: (log: readonly LogEntry[]) => boolean,
+  ) => Promise<readonly LogEntry[] | undefined>;
+  readonly settingOf: (nodeId: string, name: string) => Promise<string | undefined>;
+  /** The event's topology as it is now. */
+  readonly latest: () => TopologySnapshot | undefined;
+}
+
 /** One observation from one source, before it is merged with equal ones. */
 export interface TimelineEvent
   extends Pick<
@@ -49,6 +66,8 @@ export interface TimelineEvent
   readonly isExact?: boolean;
   /** The log line that tells when it happened: the first of that node's that matches, from `since` on. */
   readonly logged?: { readonly node: string; readonly line: RegExp | string; readonly since: number };
+  /** Called once it is dated, for what to tell in its place: the same with more to it, or nothing. */
+  readonly explain?: (event: TimelineEvent, witness: Witness) => Promise<readonly TimelineEvent[]>;
   readonly kind: Exclude<TimelineKind, 'failover'>;
   /** The subject, followed by its new state. Events with the same subject and state are merged. */
   readonly about: string;
@@ -104,7 +123,10 @@ export function toldAgain(before: ReportedEvent, event: TimelineEvent): Reported
   // Who reports first is not always heard first.
   const isEarlier = at < before.note.at;
   const moved = event.moved && uniteSlots(before.note.moved ?? [], event.moved);
-  const known = { ...before.note, ...(moved && { moved }), ...(isEarlier && { at, isExact }) };
+  // A replica's own report says how it caught up, which that of a sentinel does not.
+  const explained = event.details &&
+    !before.note.details && { kind: event.kind, what: event.what, details: event.details };
+  const known = { ...before.note, ...explained, ...(moved && { moved }), ...(isEarlier && { at, isExact }) };
   return { ...before, note: known, by, lastSaid: Math.max(before.lastSaid, event.at) };
 }
 

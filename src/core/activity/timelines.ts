@@ -7,10 +7,12 @@ import { MAX_LOG_LINES, parseLog } from '../logs/parse-log';
 import { errorMessage } from '../model/failure';
 import { topologyHealth } from '../model/health/topology-health';
 import type { LogEntry } from '../model/observed/evidence';
+import { fieldsOf } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { getOrCreate } from '../model/util/cache';
 import { Emitter } from '../model/util/emitter';
 import type { StoreChange } from '../monitor/store';
+import type { NodeConnection } from '../redis/connection';
 import { ChangeDetector } from './change-detector';
 import { aboutContainer, engineTimelineEvent, isOver } from './engine-events';
 import type { TimelineChange, TimelineEntry } from './entry';
@@ -31,6 +33,7 @@ interface TimelineSource extends SentinelSource {
   onEvent?(listener: (event: EngineEvent) => void): () => void;
   onAttention(listener: () => void): () => void;
   askAll(topologyId: string): Promise<TopologySnapshot | undefined>;
+  connectionTo?(nodeId: string): Promise<NodeConnection>;
 }
 
 /** An event reported by one of our own operations. With a `part`, it is a step of a failover, or its result. */
@@ -92,6 +95,10 @@ export class Timelines {
   readonly #logTimes = new LogTimes(
     (nodeId) => this.#logOf(nodeId),
     (id, events) => this.#add(id, events),
+    (id) => ({
+      latest: () => this.#source.store.get(id),
+      settingOf: (nodeId, name) => this.#settingOf(nodeId, name),
+    }),
   );
   /** Since when each healthy topology has had no event. Infinity once its entries have been closed. */
   readonly #calmSince = new Map<string, number>();
@@ -249,6 +256,16 @@ export class Timelines {
     }
   }
 
+  async #settingOf(nodeId: string, name: string): Promise<string | undefined> {
+    try {
+      const connection = await this.#source.connectionTo?.(nodeId);
+      return fieldsOf(await connection?.run(['CONFIG', 'GET', name]))?.get(name);
+    } catch (error) {
+      this.#source.log.debug(`${name} of ${nodeId}: ${errorMessage(error)}`);
+      return undefined;
+    }
+  }
+
   #closeIfCalm(topology: TopologySnapshot): void {
     const { id } = topology;
     const timeline = this.#timelines.get(id);
@@ -393,7 +410,11 @@ export class Timelines {
   /** Adds what servers have said, once their logs have told when it happened. */
   #observe(topologyId: string, events: readonly TimelineEvent[]): void {
     const hasLogs = this.#source.connect !== undefined && events.some(({ logged }) => logged);
-    if (hasLogs || (events.length > 0 && this.#logTimes.isBusy(topologyId)))
+    if (
+      hasLogs ||
+      events.some(({ explain }) => explain) ||
+      (events.length > 0 && this.#logTimes.isBusy(topologyId))
+    )
       this.#logTimes.add(topologyId, events);
     else this.#add(topologyId, events);
   }

@@ -88,6 +88,15 @@ export interface WriteCounters {
   readonly hasLoadedNothing: boolean;
 }
 
+/** Counted since a server started. */
+export interface SyncCounters {
+  /** The resynchronizations that it has served. */
+  readonly full: number;
+  readonly partial: number;
+  /** What it has received from masters. Unknown before Redis 7. */
+  readonly receivedBytes: number | undefined;
+}
+
 export interface ServerFacts {
   readonly version: string;
   readonly product: 'redis' | 'valkey';
@@ -112,6 +121,7 @@ export interface ServerFacts {
   readonly connectedClients: number;
   /** Whether it writes every change to an append-only file. */
   readonly appendOnlyFile: boolean;
+  readonly syncs?: SyncCounters;
   /** What counts towards maxclients, and that limit. */
   readonly connections?: { readonly used: number; readonly limit: number };
   /** The bytes that count towards maxmemory. Set if there is a limit, and no key that the server may evict. */
@@ -484,6 +494,9 @@ export interface ClusterView {
   readonly state: 'ok' | 'fail';
   readonly slotsAssigned: number;
   readonly currentEpoch: number;
+  /** The requests for a vote that it has sent, and the votes that it has received. Absent until its first election. */
+  readonly voteRequests?: number;
+  readonly votes?: number;
   readonly peers: readonly ClusterPeer[];
   readonly open: readonly OpenSlot[];
 }
@@ -505,6 +518,7 @@ export interface SentinelView {
   readonly downAfterMs: number;
   /** For how long this sentinel has considered the master down; missing if it does not. */
   readonly downForMs?: number;
+  readonly failoverTimeoutMs?: number;
   readonly failoverState: string | undefined;
 }
 
@@ -518,6 +532,9 @@ export interface SentinelEntry {
 
 export interface SentinelReplica extends SentinelEntry {
   readonly linkOk: boolean;
+  readonly priority?: number;
+  /** How long ago the sentinel read its priority and offset. */
+  readonly infoAgeMs?: number;
   readonly offset: number;
 }
 

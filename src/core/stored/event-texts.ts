@@ -48,8 +48,39 @@ const EVENT_TEXTS = {
   loading: text('{0} is loading its data'),
   responds: text('{0} responds again'),
 
+  // Resynchronizations
+  served: text('{0} served resynchronizations: {1} full, {2} partial'),
+  partialResync: text('partial resynchronization, {0}'),
+  fullResync: text('full resynchronization'),
+  fullResyncOf: text('full resynchronization, {0}'),
+  fullResyncOfAbout: text('full resynchronization, about {0}'),
+  fromBacklog: text(
+    '{0} could continue from the replica’s offset, and sent only the missed part of its backlog.',
+  ),
+  beyondBacklog: text('{0} refused a partial one: the missed writes were not in its backlog.'),
+  backlogSize: text('Its repl-backlog-size is {0}.'),
+  otherHistory: text('{0} refused a partial one: it did not know the replica’s replication id.'),
+  diverged: text(
+    '{0} refused a partial one: the replica’s offset was {1} past the point at which their histories split.',
+  ),
+  aheadOfMaster: text('{0} refused a partial one: the replica’s offset was greater than its own.'),
+  noHistory: text('The replica asked for a full one: it had no replication id and offset to continue from.'),
+
   // Clusters
-  mastersAgree: text('a majority of the masters agree that {0} is down'),
+  suspected: text('{0} is not responding (PFAIL)'),
+  mastersAgree: text('a majority of the masters agree that {0} is down (FAIL)'),
+  afterPfail: text('Each had marked it PFAIL, after cluster-node-timeout without a reply.'),
+  elected: text('{0} wins the election with {1} of {2} votes'),
+  electedAtRank: text('{0} wins the election with {1} of {2} votes, at rank {3}'),
+  tooFewVotes: text('{0} gets only {1} of {2} votes'),
+  mastersNeeded: text('It needs {0}: a majority of all masters with slots.'),
+  firstRank: text('Rank 0 means that it knew of no replica with a greater offset.'),
+  laterRank: text('Replicas are ranked by offset, so it first waited for {0} other replicas.'),
+  voterAway: text('{0} is not responding.'),
+  voteDenied: text('{0} refused its vote: “{1}”.'),
+  asksAgain: text(
+    'It may ask again {0} after this attempt began: four times cluster-node-timeout, and at least 4 s.',
+  ),
   backInCluster: text('{0} is back in the cluster'),
   clusterDown: text('the cluster is down'),
   clusterUp: text('the cluster is up'),
@@ -65,13 +96,13 @@ const EVENT_TEXTS = {
   monitored: text('monitors {0}'),
   unmonitored: text('no longer monitors {0}'),
   found: text('found {0}'),
-  downAfter: text('{0} is down (no reply for {1} s)'),
-  down: text('{0} is down'),
+  downAfter: text('{0} is down (SDOWN: no reply for {1} s)'),
+  down: text('{0} is down (SDOWN)'),
   tilt: text('is in TILT mode (monitors, but takes no action) because its clock jumped or it ran too slowly'),
   tiltEnded: text('is out of TILT mode'),
 
   // The steps of a failover by sentinels
-  sentinelsAgree: text('enough sentinels agree that {0} is down ({1}, with a quorum of {2})'),
+  sentinelsAgree: text('enough sentinels agree that {0} is down (ODOWN: {1}, with a quorum of {2})'),
   failoverRequested: text('requests a failover of {0}'),
   voted: text('voted for {0} to lead the failover (epoch {1})'),
   leads: text('leads the failover'),
@@ -130,9 +161,30 @@ const EVENT_TEXTS = {
   ),
   limitPersistence: text('With appendonly yes, a master loads its writes again when it restarts.'),
 
+  // Why sentinels elected and chose as they did
+  leadsWith: text('leads the failover, with {0} of {1} votes'),
+  onlyVotes: text('it got only {0} of {1} votes'),
+  sentinelsNeeded: text('A leader needs {0}: a majority of all sentinels, and at least the quorum of {1}.'),
+  noElection: text('SENTINEL FAILOVER needs no agreement and no votes.'),
+  triesAgain: text('It may try again {0} after this attempt began: twice failover-timeout.'),
+  chosenFor: text('{0} is chosen: {1}'),
+  byPriority: text('it has the best priority'),
+  byOffset: text('it has the greatest offset'),
+  byRunId: text('it has the smallest run id'),
+  onlyCandidate: text('it is the only candidate'),
+  priorities: text('Its replica-priority is {0}, and that of {1} is {2}.'),
+  aheadOf: text('It is {0} ahead of {1}, which has the same priority.'),
+  tied: text('{0} has the same priority and offset.'),
+  orderOfChoice: text(
+    'The lowest replica-priority wins, then the greatest offset, then the smallest run id.',
+  ),
+  replicaAway: text('The sentinel cannot reach {0}.'),
+  priorityZero: text('{0} has replica-priority 0, so it is never promoted.'),
+
   // The headline of a failover
   becameMaster: text('{0} became master'),
   newMasterAfter: text('{0} → {1}: a new master after {2}'),
+  newMasterSince: text('{0} → {1}: a new master {2} after {3}'),
   detached: text('{0} was detached from {1}'),
   failedOverWithin: text('{0} → {1}: failed over within {2}'),
   failedOver: text('{0} → {1}: failed over'),
@@ -155,7 +207,12 @@ export const idOfWords = ({ key }: Text): EventId | undefined => IDS.get(key);
 
 /** Releases up to 1.8 stored no ids. These are words that they had for the events that views tell apart. */
 const WITHOUT_ID: Readonly<Partial<Record<EventId, readonly string[]>>> = {
-  sentinelsAgree: ['agreed: {0} is down', 'agreed: {0} is down ({1} sentinels, {2} needed)'],
+  mastersAgree: ['a majority of the masters agree that {0} is down'],
+  sentinelsAgree: [
+    'enough sentinels agree that {0} is down ({1}, with a quorum of {2})',
+    'agreed: {0} is down',
+    'agreed: {0} is down ({1} sentinels, {2} needed)',
+  ],
   voted: ['vote for {0}, epoch {1}'],
   replicasTold: ['the other replicas are being redirected'],
   replicaTold: ['{0} is being redirected', '{0} connects to the new master'],

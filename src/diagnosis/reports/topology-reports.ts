@@ -153,7 +153,10 @@ function failoverSection(activity: readonly TimelineEntry[]): Section {
         head: [text('After'), text('Event')],
         rows: drill
           ? drill.events.map((event) => [after(event.afterMs), event.what])
-          : steps.map((step) => [after(step.offsetMs), step.what]),
+          : steps.flatMap(({ offsetMs, what, details = [] }) => [
+              [after(offsetMs), what],
+              ...details.map((detail) => ['', detail]),
+            ]),
       },
     ]);
   const none = text(

@@ -88,8 +88,11 @@ export function clusterView(nodes: string, infoReply: string): ClusterView | und
     return undefined;
   // Where Dragonfly only emulates a cluster, a replica lists its master without an id. Its INFO says more.
   if (/^ \S+ master /m.test(nodes)) return undefined;
+  const requests = info.get('cluster_stats_messages_auth-req_sent');
+  const votes = info.get('cluster_stats_messages_auth-ack_received') ?? 0;
   return {
     ...parseClusterNodes(nodes),
+    ...(requests && { voteRequests: Number(requests), votes: Number(votes) }),
     state: info.get('cluster_state') === 'ok' ? 'ok' : 'fail',
     slotsAssigned: Number(info.get('cluster_slots_assigned')),
     currentEpoch: Number(info.get('cluster_current_epoch')),

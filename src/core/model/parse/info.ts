@@ -57,6 +57,13 @@ export function serverFacts(info: ReadonlyMap<string, string>): ServerFacts {
     connectedClients: number(info, 'connected_clients'),
     appendOnlyFile: info.get('aof_enabled') === '1',
     ...limitsIn(info, keys),
+    ...(info.has('sync_full') && {
+      syncs: {
+        full: number(info, 'sync_full'),
+        partial: number(info, 'sync_partial_ok'),
+        receivedBytes: given(info, 'total_net_repl_input_bytes'),
+      },
+    }),
   };
 }
 

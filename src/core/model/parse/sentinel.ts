@@ -35,6 +35,7 @@ export function sentinelView(
     configEpoch: Number(master.get('config-epoch') ?? 0),
     downAfterMs: Number(master.get('down-after-milliseconds') ?? 0),
     ...(master.has('s-down-time') && { downForMs: Number(master.get('s-down-time')) }),
+    ...(master.has('failover-timeout') && { failoverTimeoutMs: Number(master.get('failover-timeout')) }),
     failoverState: failover === undefined || failover === 'none' ? undefined : failover,
     quorumVerdict,
     replicas: records(replicas).map(replica),
@@ -54,6 +55,10 @@ function replica(f: ReadonlyMap<string, string>): SentinelReplica {
     ...entry(f),
     linkOk: f.get('master-link-status') === 'ok',
     offset: Number(f.get('slave-repl-offset') ?? 0),
+    ...(f.has('slave-priority') && {
+      priority: Number(f.get('slave-priority')),
+      infoAgeMs: Number(f.get('info-refresh')),
+    }),
   };
 }
 

@@ -79,11 +79,11 @@ onServers('redis:7.0', (image) => {
     expectOrder(words(entry), [
       new RegExp(`^${old.name} was killed \\(exit code 137\\)$`),
       // The third may hear of the new master before it has missed the old one.
-      /^(sentinel-\d, sentinel-\d|All sentinels): .* is down \(no reply for 2 s\)$/,
+      /^(sentinel-\d, sentinel-\d|All sentinels): .* is down \(SDOWN: no reply for 2 s\)$/,
       /^enough sentinels agree /,
       /voted for sentinel-\d to lead the failover \(epoch \d\)$/,
       /^sentinel-\d: leads/,
-      /is chosen: 0 B behind/,
+      /is chosen/,
       /is master$/,
       /clients are notified/,
       / follows/,

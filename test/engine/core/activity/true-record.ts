@@ -29,10 +29,10 @@ const PROMOTED = /^((MASTER|PRIMARY) MODE enabled|Failover election won|Taking o
 
 /** What the activity says, and the line that a server logs about it. */
 const LOGGED: readonly (readonly [said: RegExp, logged: RegExp])[] = [
-  [/ is down \(no reply/, /^\+sdown/],
+  [/ is down \(SDOWN/, /^\+sdown/],
   [/^enough sentinels agree/, /^\+odown/],
   [/: voted for /, /^\+vote-for-leader/],
-  [/: leads the failover$/, /^\+elected-leader/],
+  [/: leads the failover/, /^\+elected-leader/],
   [/: clients are notified/, /^\+switch-master/],
   [/^a majority of the masters agree/, /^(Marking node|FAIL message received)/],
   [/: the cluster is down$/, /^Cluster state changed: fail/],
@@ -43,9 +43,9 @@ const LOGGED: readonly (readonly [said: RegExp, logged: RegExp])[] = [
 /** The first step of each kind has to come in this order. */
 const ELECTION: readonly RegExp[] = [
   /was killed|paused$/,
-  / is down \(no reply/,
+  / is down \(SDOWN/,
   /^enough sentinels agree|^a majority of the masters agree/,
-  /: leads the failover$/,
+  /: leads the failover/,
   /^\S+ is master(, epoch \d+)?$/,
   /: clients are notified/,
 ];
@@ -85,8 +85,8 @@ export function misplaced(entries: readonly TimelineEntry[], facts: readonly Fac
 /** What opens a trouble of the node that it captures, and what closes that. */
 const TROUBLES: readonly (readonly [opens: RegExp, closes: (node: string) => string])[] = [
   [/^(\S+): the connection to \S+ is down$/, (node) => `^${node} (follows|is connected to|is master)`],
-  [/(\S+) is down \(no reply/, (node) => `${node} responds again`],
-  [/(\S+) is not responding(?::|$)/, (node) => `${node} (responds again|is back in the cluster)`],
+  [/(\S+) is down \(SDOWN/, (node) => `${node} responds again`],
+  [/(\S+) is not responding(?::| \(PFAIL)/, (node) => `${node} (responds again|is back in the cluster)`],
   [/^a majority of the masters agree that (\S+)/, (node) => `${node} is back in the cluster`],
   [/the cluster is down$/, () => 'the cluster is up$'],
   [/^(\S+) was killed/, (node) => `^${node} started`],

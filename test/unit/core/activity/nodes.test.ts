@@ -204,8 +204,8 @@ test('cluster: one failover from the first doubt to the slots', () => {
   expect(lines).toEqual([
     'failover: n0 → n1: a new master after 3.0 s',
     '+0 n0 is not responding: connection refused',
-    '+1000 n1, n2: n0 is not responding',
-    '+2000 a majority of the masters agree that n0 is down',
+    '+1000 n1, n2: n0 is not responding (PFAIL)',
+    '+2000 a majority of the masters agree that n0 is down (FAIL)',
     '+2000 n1, n2: the cluster is down',
     '+3000 n1 is master, epoch 0',
     '+3000 n0 → n1: 8192 slots (0–8191)',
@@ -230,7 +230,7 @@ test('cluster: why a replica was promoted is told before it, whoever was asked f
   expect(w.round({ 2: master(100, [], seen && { ...seen, peers: peers ?? [] }) }, 5)).toEqual([
     'failover: n0 → n1: a new master after 1.0 s',
     '+0 n0 is not responding: connection refused',
-    '+999 a majority of the masters agree that n0 is down',
+    '+999 a majority of the masters agree that n0 is down (FAIL)',
     '+1000 n1 is master, epoch 0',
     '+1000 n0 → n1: 8192 slots (0–8191)',
   ]);

@@ -44,8 +44,8 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
     expect(killed && gist(read(killed))).toEqual([
       `failover: ${old} → ${promoted}: a new master after T`,
       `${old} was killed (exit code 137)`,
-      `All sentinels: ${old} is down (no reply for 1 s)`,
-      `enough sentinels agree that ${old} is down (2, with a quorum of 2)`,
+      `All sentinels: ${old} is down (SDOWN: no reply for 1 s)`,
+      `enough sentinels agree that ${old} is down (ODOWN: 2, with a quorum of 2)`,
       `S: requests a failover of ${old}`,
       'All sentinels: voted for S to lead the failover (epoch 1)',
       'S: leads the failover',
@@ -64,8 +64,8 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
 
   test('has five main steps after its cause', () => {
     expect(killed && gist(mainSteps(killed).map(({ what }) => render(what))).slice(1)).toEqual([
-      `All sentinels: ${old} is down (no reply for 1 s)`,
-      `enough sentinels agree that ${old} is down (2, with a quorum of 2)`,
+      `All sentinels: ${old} is down (SDOWN: no reply for 1 s)`,
+      `enough sentinels agree that ${old} is down (ODOWN: 2, with a quorum of 2)`,
       'S: leads the failover',
       `${promoted} is master`,
       `All sentinels: clients are notified that ${promoted} is master`,
@@ -174,7 +174,7 @@ describe('single messages', () => {
     say(timeline, '+sdown', about, 1000);
     say(timeline, '+sdown', about, 1100, s2);
     expect(say(timeline, '+sdown', about, 1200)).toEqual([
-      `sentinel: sentinel-1, sentinel-2: ${m.name} is down (no reply for 1 s)`,
+      `sentinel: sentinel-1, sentinel-2: ${m.name} is down (SDOWN: no reply for 1 s)`,
     ]);
     say(timeline, '-sdown', about, 2000);
     expect(say(timeline, '+sdown', about, 3000).length).toBe(3);
@@ -185,7 +185,7 @@ describe('single messages', () => {
     say(timeline, '+sdown', about, 1000, s2);
     say(timeline, '+sdown', about, 1100, s1);
     expect(say(timeline, '+sdown', about, 1200, s3)).toEqual([
-      `sentinel: All sentinels: ${m.name} is down (no reply for 1 s)`,
+      `sentinel: All sentinels: ${m.name} is down (SDOWN: no reply for 1 s)`,
     ]);
   });
 

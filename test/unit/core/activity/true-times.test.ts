@@ -153,6 +153,7 @@ test('events get the times and the order of their log lines, also of one that is
   const times = new LogTimes(
     async (node) => logs[node as keyof typeof logs].shift(),
     (_, events) => dated.push(...events),
+    () => ({ settingOf: async () => undefined, latest: () => undefined }),
   );
   const heard = [
     ['c', 'no log'],

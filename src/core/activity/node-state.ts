@@ -1,0 +1,87 @@
+import type { SlotRange } from '../model/slot-ranges';
+import type { Answer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+
+/** The state of a node with which its next answer is compared. */
+export interface NodeState {
+  /** The answer this state was derived from. */
+  readonly answer: Answer | undefined;
+  /** `silent`: it did not answer, and that was reported. `unknown`: it was not asked, or is not expected to answer. */
+  readonly reach: 'answers' | 'silent' | 'unknown';
+  /** When it gave its last answer, ms since 1970; 0: never. */
+  readonly at: number;
+  readonly role: 'master' | 'replica' | undefined;
+  /** Id of the last master to which it had a working link, since it last was a master itself. */
+  readonly following: string | undefined;
+  readonly linkUp: boolean;
+  readonly syncing: boolean;
+  /** In how many answers it has asked for a synchronization that its master knew nothing of. */
+  readonly unlisted: number;
+  readonly syncs: SyncWatch;
+  readonly election: Election | undefined;
+  readonly replicationId: string | undefined;
+  /** Whether it has had a replica under this replication id. */
+  readonly hadReplicas: boolean;
+  readonly clusterState: 'ok' | 'fail' | undefined;
+  readonly slots: readonly SlotRange[];
+  /** Nodes that it considers failing, by node id. */
+  readonly failing: ReadonlyMap<string, Failing>;
+}
+
+export interface Failing {
+  /** In the node's own opinion (`fail?`) or by agreement (`fail`). */
+  readonly flag: 'fail?' | 'fail';
+  /** The failing node's id in the cluster, in hexadecimal digits. */
+  readonly peer: string;
+}
+
+export const NEVER_SEEN: NodeState = {
+  answer: undefined,
+  reach: 'unknown',
+  at: 0,
+  role: undefined,
+  following: undefined,
+  linkUp: false,
+  syncing: false,
+  unlisted: 0,
+  syncs: { served: undefined, checkedAt: 0, received: [] },
+  election: undefined,
+  replicationId: undefined,
+  hadReplicas: false,
+  clusterState: undefined,
+  slots: [],
+  failing: new Map(),
+};
+
+/** What it takes to notice a resynchronization that lies between two answers, and to measure it. */
+export interface SyncWatch {
+  /** How many its master had served. */
+  readonly served: number | undefined;
+  /** Those that it asked for until then have been looked for, ms since 1970. */
+  readonly checkedAt: number;
+  /** The bytes that it had received from masters, in its last few answers outside of a resynchronization. */
+  readonly received: readonly (readonly [at: number, bytes: number])[];
+}
+
+/** A replica has asked the masters for their votes, and the result has not been told yet. */
+export interface Election {
+  /** Id of the master to be replaced. */
+  readonly old: string;
+  /** It began between these two answers, ms since 1970. */
+  readonly after: number;
+  readonly seenAt: number;
+  /** The votes that the node had received in earlier elections. */
+  readonly earlierVotes: number;
+}
+
+export interface NodeChange {
+  readonly node: NodeSnapshot;
+  readonly snapshot: TopologySnapshot;
+  readonly before: NodeState;
+  readonly now: NodeState;
+  /** ms since 1970. */
+  readonly at: number;
+  /** Whether the node was not polled for a while, so that changes in between have no known time. */
+  readonly afterPause: boolean;
+  /** Whether another source already reported that a node cannot answer. */
+  readonly isDown: (nodeId: string) => boolean;
+}

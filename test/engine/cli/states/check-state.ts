@@ -78,10 +78,25 @@ async function expectKeysKept(subject: Subject): Promise<void> {
   await subject.expectKeys(subject.keys);
 }
 
-/** Declares a test for each cell of a state, and one for the commands that its refusals propose. */
-export function checkState(name: StateName): void {
+const needsDocker = ({ command, changes }: Cell): boolean => changes && command.needsDocker === true;
+
+/** Declares a test for each cell of a state that works on any engine, and one for the commands that its refusals propose. */
+export const checkState = (name: StateName): void =>
+  checkCells(
+    name,
+    cellsOf(name).filter((cell) => !needsDocker(cell)),
+    '',
+  );
+
+/** Declares the other cells of a state. */
+export function checkOnDocker(name: StateName): void {
+  const cells = cellsOf(name).filter(needsDocker);
+  if (cells.length > 0) describe(name, () => checkCells(name, cells, '-docker'));
+}
+
+function checkCells(name: StateName, all: readonly Cell[], suffix: string): void {
   const state = STATES[name];
-  const transcript = join(resultsDir, 'states', `${name.replaceAll(' ', '-')}.log`);
+  const transcript = join(resultsDir, 'states', `${name.replaceAll(' ', '-')}${suffix}.log`);
   /** The shape in which each was proposed. */
   const proposed = new Map<string, Shape>();
   let stage: Stage;
@@ -185,8 +200,8 @@ export function checkState(name: StateName): void {
   }
 
   const guardsEveryChange = (cell: Cell): boolean => MERGE_CELLS[name].includes(cell.name);
-  declare(cellsOf(name).filter(guardsEveryChange));
+  declare(all.filter(guardsEveryChange));
   describe('further commands', { tags: ['release'] }, () =>
-    declare(cellsOf(name).filter((cell) => !guardsEveryChange(cell))),
+    declare(all.filter((cell) => !guardsEveryChange(cell))),
   );
 }

@@ -30,6 +30,8 @@ export interface Command {
   /** What it changes if it works, so that the next cell needs a new topology. `data` also consents to losing keys. */
   readonly changes?: 'nodes' | 'data';
   readonly shape?: Shape;
+  /** The built-in engine refuses it. */
+  readonly needsDocker?: true;
   use(subject: Subject, stage: Stage): Use | Promise<Use>;
 }
 
@@ -262,6 +264,21 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   pause: leaving('pause', 'paused'),
   unpause: unchanging('unpause'),
   'unpause --wait': unchanging('unpause', '--wait'),
+  partition: {
+    changes: 'nodes',
+    needsDocker: true,
+    use: (subject) => ({
+      run: ['partition', subject.argument, subject.replica(0)],
+      effect: async () => expect((await subject.look())?.partition?.nodes).toHaveLength(1),
+    }),
+  },
+  heal: {
+    changes: 'nodes',
+    use: (subject) => ({
+      run: ['heal', subject.argument],
+      effect: () => mustRun('verify', subject.name),
+    }),
+  },
   failover: {
     changes: 'nodes',
     use: (subject) => ({

@@ -8,19 +8,26 @@ import { restoreTopology } from '../../../../src/topologies/backup/backup';
 import { selectBackup } from '../../../../src/topologies/backup/propose-restore';
 import { setUpTopology } from '../../../../src/topologies/create/create';
 import { readTopology } from '../../../../src/topologies/find-topologies';
+import { proposeHeal, proposePartition } from '../../../../src/topologies/partition/partition';
 
 /**
  * Another process, which gets no further than a given step.
  * - `create STEP SPEC` is killed at that step.
+ * - So are `partition STEP TOPOLOGY`, which cuts off the master, and `heal STEP TOPOLOGY`.
  * - `restore STEP TOPOLOGY BACKUP` prints a line after that step, and waits there, alive and holding its lease.
  */
 async function main([job, lastStep = '', subject = '', backup = '']: readonly string[]): Promise<void> {
   const app = createApplication({}, silentLog);
   const isLast = (what: Text): boolean => render(what).includes(lastStep);
-  if (job === 'create') {
-    const step = (what: Text) => isLast(what) && process.kill(process.pid, 'SIGKILL');
-    await setUpTopology(app, JSON.parse(subject), undefined, { signal: NEVER, step });
-  } else {
+  const doomed = {
+    signal: NEVER,
+    step: (what: Text) => isLast(what) && process.kill(process.pid, 'SIGKILL'),
+  };
+  if (job === 'create') await setUpTopology(app, JSON.parse(subject), undefined, doomed);
+  else if (job === 'partition')
+    await proposePartition(app, await readTopology(app, subject), ['master']).run(doomed);
+  else if (job === 'heal') await proposeHeal(app, await readTopology(app, subject)).run(doomed);
+  else {
     const topology = await readTopology(app, subject);
     const { saved } = await listBackups(await app.monitor.connect());
     let isThere = false;

@@ -240,4 +240,9 @@ export const STATES: Readonly<Record<StateName, State>> = {
       subject.argument = `redis://127.0.0.1:${publishedPort}`;
     }),
   },
+  partitioned: {
+    shapes: ['replication', 'sentinel', 'cluster'],
+    reason: /partition/i,
+    reach: after((subject) => mustRun('partition', subject.name, subject.replica(-1))),
+  },
 };

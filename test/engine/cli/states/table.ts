@@ -15,6 +15,7 @@ export const STATE_NAMES = [
   'exercise in progress',
   'created elsewhere',
   'watched by address',
+  'partitioned',
 ] as const;
 
 export type StateName = (typeof STATE_NAMES)[number];
@@ -33,49 +34,51 @@ export type Outcome = (typeof OUTCOMES)[number];
 
 /** What each command must do in each state. commands.ts has the whole command lines. */
 const TABLE = `
-                 | healthy stopped 1-stopped 1-gone volumes early late reuse killed interrupted restoring half-moved exercise elsewhere address
-run              | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
-up               | ok      ok      ok        ok     ok      ok    ok   ok    ok     warn        no        ok         no       ok        no
-down             | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          no        ok         ok       no        no
-remove-engine    | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
-apply            | ok      no      no        ok     no      no    no   ok    ok     ok          no        no         no       no        no
-ls               | ok      warn    warn      ok     warn    warn  warn warn  ok     warn        ok        warn       warn     ok        ok
-status           | ok      fail    fail      ok     fail    fail  fail ok    ok     fail        ok        fail       fail     ok        ok
-diagnose         | ok      warn    warn      ok     warn    warn  warn ok    ok     warn        ok        warn       warn     ok        ok
-verify           | ok      fail    fail      ok     fail    fail  fail ok    ok     fail        fail      fail       fail     ok        ok
-repair           | noop    no      no        noop   ok      ok    ok   noop  noop   fail        noop      ok         noop     noop      no
-lint             | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
-env              | ok      no      ok        ok     no      no    warn ok    ok     warn        ok        ok         ok       ok        no
-code             | ok      no      ok        ok     no      no    warn ok    ok     ok          ok        ok         ok       ok        no
-cli              | ok      no      ok        ok     no      no    ok   ok    ok     ok          ok        ok         ok       ok        no
-logs             | ok      ok      ok        ok     warn    warn  ok   ok    ok     ok          ok        ok         ok       ok        no
-start            | noop    ok      ok        noop   ok      ok    warn noop  noop   noop        noop      noop       noop     noop      no
-stop             | ok      noop    ok        ok     noop    noop  ok   ok    ok     ok          no        ok         ok       ok        no
-restart          | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          no        ok         ok       ok        no
-restart --wait   | ok      ok      ok        ok     ok      ok    no   ok    ok     ok          no        ok         no       ok        no
-kill             | ok      noop    ok        ok     no      no    ok   ok    ok     ok          ok        ok         ok       ok        no
-pause            | ok      no      ok        ok     no      no    ok   ok    ok     ok          ok        ok         ok       ok        no
-unpause          | noop    noop    noop      noop   noop    noop  noop noop  noop   noop        noop      noop       noop     noop      no
-unpause --wait   | noop    no      noop      noop   no      no    no   noop  noop   noop        no        noop       no       noop      no
-failover         | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no
-reshard          | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       n/a       no
-rebalance        | noop    no      noop      noop   no      no    no   noop  noop   noop        noop      no         no       n/a       no
-add              | ok      no      no        ok     no      no    no   ok    ok     ok          no        no         no       no        no
-remove-node      | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       no        no
-traffic          | ok      no      ok        ok     no      no    no   ok    ok     ok          no        ok         no       ok        no
-drill            | ok      no      warn      ok     no      no    warn ok    ok     ok          no        no         warn     ok        no
-backup           | ok      no      ok        ok     no      no    no   ok    ok     warn        no        ok         no       ok        no
-backups          | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
-restore          | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no
-import           | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no
-export-backup    | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
-remove-backup    | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
-export           | ok      no      no        ok     no      no    warn ok    ok     ok          ok        ok         warn     ok        no
-export --format  | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        no
-explain          | ok      ok      ok        ok     warn    warn  warn ok    ok     ok          ok        ok         ok       ok        no
-report           | ok      fail    fail      ok     fail    fail  fail ok    ok     warn        fail      fail       fail     ok        no
-completion       | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok
-mcp              | ok      warn    warn      ok     warn    warn  warn ok    ok     warn        ok        warn       warn     ok        ok
+                 | healthy stopped 1-stopped 1-gone volumes early late reuse killed interrupted restoring half-moved exercise elsewhere address partitioned
+run              | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
+up               | ok      ok      ok        ok     ok      ok    ok   ok    ok     warn        no        ok         no       ok        no      no
+down             | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          no        ok         ok       no        no      ok
+remove-engine    | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
+apply            | ok      no      no        ok     no      no    no   ok    ok     ok          no        no         no       no        no      no
+ls               | ok      warn    warn      ok     warn    warn  warn warn  ok     warn        ok        warn       warn     ok        ok      warn
+status           | ok      fail    fail      ok     fail    fail  fail ok    ok     fail        ok        fail       fail     ok        ok      fail
+diagnose         | ok      warn    warn      ok     warn    warn  warn ok    ok     warn        ok        warn       warn     ok        ok      warn
+verify           | ok      fail    fail      ok     fail    fail  fail ok    ok     fail        fail      fail       fail     ok        ok      fail
+repair           | noop    no      no        noop   ok      ok    ok   noop  noop   fail        noop      ok         noop     noop      no      no
+lint             | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
+env              | ok      no      ok        ok     no      no    warn ok    ok     warn        ok        ok         ok       ok        no      ok
+code             | ok      no      ok        ok     no      no    warn ok    ok     ok          ok        ok         ok       ok        no      ok
+cli              | ok      no      ok        ok     no      no    ok   ok    ok     ok          ok        ok         ok       ok        no      ok
+logs             | ok      ok      ok        ok     warn    warn  ok   ok    ok     ok          ok        ok         ok       ok        no      ok
+start            | noop    ok      ok        noop   ok      ok    warn noop  noop   noop        noop      noop       noop     noop      no      no
+stop             | ok      noop    ok        ok     noop    noop  ok   ok    ok     ok          no        ok         ok       ok        no      no
+restart          | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          no        ok         ok       ok        no      no
+restart --wait   | ok      ok      ok        ok     ok      ok    no   ok    ok     ok          no        ok         no       ok        no      no
+kill             | ok      noop    ok        ok     no      no    ok   ok    ok     ok          ok        ok         ok       ok        no      ok
+pause            | ok      no      ok        ok     no      no    ok   ok    ok     ok          ok        ok         ok       ok        no      no
+unpause          | noop    noop    noop      noop   noop    noop  noop noop  noop   noop        noop      noop       noop     noop      no      noop
+unpause --wait   | noop    no      noop      noop   no      no    no   noop  noop   noop        no        noop       no       noop      no      no
+partition        | ok      no      no        ok     no      no    no   ok    ok     ok          no        no         warn     no        no      no
+heal             | noop    noop    noop      noop   noop    noop  noop noop  noop   noop        noop      noop       noop     noop      no      ok
+failover         | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no      no
+reshard          | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       n/a       no      no
+rebalance        | noop    no      noop      noop   no      no    no   noop  noop   noop        noop      no         no       n/a       no      no
+add              | ok      no      no        ok     no      no    no   ok    ok     ok          no        no         no       no        no      no
+remove-node      | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       no        no      no
+traffic          | ok      no      ok        ok     no      no    no   ok    ok     ok          no        ok         no       ok        no      ok
+drill            | ok      no      warn      ok     no      no    warn ok    ok     ok          no        no         warn     ok        no      no
+backup           | ok      no      ok        ok     no      no    no   ok    ok     warn        no        ok         no       ok        no      no
+backups          | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
+restore          | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no      no
+import           | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no      no
+export-backup    | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
+remove-backup    | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
+export           | ok      no      no        ok     no      no    warn ok    ok     ok          ok        ok         warn     ok        no      no
+export --format  | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        no      ok
+explain          | ok      ok      ok        ok     warn    warn  warn ok    ok     ok          ok        ok         ok       ok        no      warn
+report           | ok      fail    fail      ok     fail    fail  fail ok    ok     warn        fail      fail       fail     ok        no      fail
+completion       | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
+mcp              | ok      warn    warn      ok     warn    warn  warn ok    ok     warn        ok        warn       warn     ok        ok      warn
 `;
 
 /**
@@ -98,6 +101,7 @@ export const MERGE_CELLS: Readonly<Record<StateName, readonly string[]>> = {
   'exercise in progress': ['cli', 'apply', 'export', 'status', 'repair'],
   'created elsewhere': ['traffic', 'down', 'repair', 'reshard'],
   'watched by address': ['status', 'stop'],
+  partitioned: ['heal', 'stop', 'ls', 'status', 'unpause'],
 };
 
 /** The outcomes of each command, in the order of {@link STATE_NAMES}. */

@@ -1,0 +1,208 @@
+// @module-tag docker
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { listBackups } from '../../../../src/core/docker/volumes/volumes';
+import { existing } from '../../../../src/core/model/failure';
+import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../../../src/core/model/spec';
+import { render } from '../../../../src/core/model/text';
+import { containerOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
+import { waitReady } from '../../../../src/topologies/create/bring-up';
+import { proposeHeal } from '../../../../src/topologies/partition/partition';
+import { cli, succeed } from '../../../fixtures/command-line';
+import { work } from '../../../fixtures/fixture';
+import { headOf, replicasOf } from '../../../fixtures/shards';
+import { forRelease, testRows } from '../../../fixtures/variants';
+import { run } from '../../../lab/run';
+import { imageWithPerl, removeImage } from '../create/derived-image';
+import { connect, KEY, PartitionLab, Writer } from './lab';
+
+const lab = new PartitionLab();
+
+const docker = (...args: string[]): Promise<string> => run('docker', args, { timeoutMs: 60_000 });
+
+const successorOf = (t: TopologySnapshot): Promise<NodeSnapshot> =>
+  lab.see(t.id, 'a new master', 40_000, ({ nodes }) =>
+    nodes.find((n) => observedRole(n) === 'master' && replicasOf(t).some(({ id }) => id === n.id)),
+  );
+
+const roleOf = async (node: NodeSnapshot): Promise<unknown> =>
+  ((await connect(node).call('ROLE')) as unknown[])[0];
+
+async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): Promise<void> {
+  const t = await lab.up(shape, image, changes);
+  const old = headOf(t);
+  const writer = new Writer(old);
+  const beyond = new Map(replicasOf(t).map((node) => [node.id, connect(node)]));
+  await expect.poll(() => writer.last).toBeGreaterThan(10);
+  await lab.partition(t.id, old);
+  expect(lab.get(t.id).partition).toEqual({ nodes: [old.id], since: expect.any(Number) });
+  const atCut = writer.last;
+
+  const successor = await successorOf(t);
+  const client = existing(beyond.get(successor.id));
+  const read = async (): Promise<number> => Number(await client.get(KEY));
+  await expect.poll(read, { timeout: 10_000 }).toBeLessThanOrEqual(atCut + 1);
+  expect(writer.last).toBeGreaterThan(atCut + 10);
+  expect(writer.isConnected).toBe(true);
+  await expect
+    .poll(async () => proposeHeal(lab.app, await lab.monitor.query(t.id)).remarks.map((one) => render(one)), {
+      timeout: 10_000,
+    })
+    .toEqual([expect.stringContaining(`${old.name} will copy ${successor.name}, and discard`)]);
+
+  const { backups } = await lab.heal(t.id);
+  expect(await roleOf(old)).toBe('slave');
+  expect(lab.get(t.id).partition).toBeUndefined();
+  expect(backups.map(({ node }) => node)).toEqual([old.name]);
+  expect(await lab.savedValue(backups[0]?.backup, t)).toBe(await writer.stop());
+  await waitReady(lab.app, lab.get(t.id), work());
+  expect(await read()).toBeLessThanOrEqual(atCut + 1);
+}
+
+testRows([
+  ['sentinel', 'redis:7.0', 'containers'],
+  ['sentinel', 'redis:8.8', 'host'],
+  ['cluster', 'valkey/valkey:9.1', 'host'],
+  forRelease(['sentinel', 'valkey/valkey:9.1', 'containers']),
+  forRelease(['sentinel', 'redis:7.0', 'host']),
+  forRelease(['cluster', 'redis:7.0', 'containers']),
+] as const)(
+  'a split brain of a %s on %s, clients: %s; the backup has every write that the old master acknowledged',
+  (shape, image, clients) => splitBrain(shape, image, { clients }),
+  120_000,
+);
+
+test('a replica gets no write while it is cut off, and catches up without a backup', async () => {
+  const t = await lab.up('replication', 'redis:7.0');
+  const [cut, kept] = replicasOf(t).map((node) => ({ node, client: connect(node) }));
+  const master = connect(headOf(t));
+  const { node, client } = existing(cut);
+  await master.set(KEY, 'before');
+  await master.wait(2, 5000);
+  const { plans } = JSON.parse(await succeed('partition', t.name, node.name, '--dry-run', '--json'));
+  expect(plans[0].steps.join()).toContain(`Remove the routes from ${node.name}`);
+  expect(JSON.parse(await succeed('partition', t.name, node.name, '--json'))).toEqual({ nodes: [node.name] });
+  await lab.see(
+    t.id,
+    'the partition of another process',
+    10_000,
+    ({ partition }) => partition && !partition.isUnfinished,
+  );
+
+  await master.set(KEY, 'during');
+  expect(await master.wait(2, 1500)).toBe(1);
+  expect([await client.get(KEY), await kept?.client.get(KEY)]).toEqual(['before', 'during']);
+  const refused = await cli('stop', t.name, node.name);
+  expect([refused.code, refused.stderr]).toEqual([1, expect.stringMatching(/is partitioned[^]*“heal”/)]);
+
+  expect(JSON.parse(await succeed('heal', t.name, '--json'))).toEqual({
+    nodes: [node.name],
+    backups: [],
+    notes: [],
+  });
+  await lab.see(t.id, 'its end', 10_000, ({ partition }) => !partition);
+  await expect.poll(() => client.get(KEY), { timeout: 5000 }).toBe('during');
+  expect(await succeed('heal', t.name)).toContain('Nothing to do');
+});
+
+test('nodes that are cut off together reach each other, and follow the new master after healing', async () => {
+  const t = await lab.up('sentinel', 'redis:7.0');
+  const [old, companion] = [headOf(t), existing(replicasOf(t)[0])];
+  await lab.partition(t.id, old, companion, existing(sentinelNodes(t)[0]));
+  const client = connect(old);
+  await client.set(KEY, 7);
+  expect(await client.wait(2, 1000)).toBe(1);
+  const successor = await successorOf(t);
+  await connect(successor).set(KEY, 8);
+  const { backups } = await lab.heal(t.id);
+  expect(backups.map(({ node }) => node)).toEqual([old.name]);
+  expect(await lab.savedValue(backups[0]?.backup, t)).toBe(7);
+  for (const reader of [old, companion].map(connect))
+    await expect.poll(() => reader.get(KEY).catch(String), { timeout: 10_000 }).toBe('8');
+}, 120_000);
+
+// Around the timeouts of QUICK, either side may win.
+testRows([
+  ['cluster', 0],
+  ['cluster', 1800],
+  ['sentinel', 600],
+  forRelease(['sentinel', 0]),
+  forRelease(['sentinel', 1200]),
+  forRelease(['cluster', 1000]),
+  forRelease(['cluster', 2600]),
+] as const)(
+  'healing a %s after %i ms keeps every acknowledged write on the master or in a backup',
+  async (shape, afterMs) => {
+    const t = await lab.up(shape, 'redis:7.0');
+    const old = headOf(t);
+    const writer = new Writer(old);
+    await lab.partition(t.id, old);
+    await sleep(afterMs);
+    const { backups, remarks } = await lab.heal(t.id);
+    // An election that was overlooked would end within this time.
+    await sleep(3000);
+    const last = await writer.stop();
+    expect(remarks).toHaveLength(backups.length);
+    if (backups.length > 0) expect(await lab.savedValue(backups[0]?.backup, t)).toBe(last);
+    else expect([await roleOf(old), Number(await connect(old).get(KEY))]).toEqual(['master', last]);
+    const { saved } = await listBackups(await lab.engine());
+    expect(saved.filter(({ topology }) => topology.id === t.id)).toHaveLength(backups.length);
+  },
+  120_000,
+);
+
+test('a restart ends the cut of a node, and a frozen node keeps the partition from being healed', async () => {
+  const t = await lab.up('replication', 'redis:7.0');
+  const [first, second] = [existing(replicasOf(t)[0]), existing(replicasOf(t)[1])];
+  await lab.partition(t.id, first, second);
+  await docker('restart', containerOf(first).id);
+  await lab.see(t.id, 'one node less', 10_000, ({ partition }) => String(partition?.nodes) === second.id);
+  await docker('pause', containerOf(second).id);
+  await lab.monitor.relist();
+  await expect(lab.heal(t.id)).rejects.toThrow(`${second.name} is not responding, so data`);
+  await docker('unpause', containerOf(second).id);
+  await docker('restart', containerOf(second).id);
+  await lab.see(t.id, 'no partition', 10_000, ({ partition }) => !partition);
+  await waitReady(lab.app, lab.get(t.id), work());
+  await lab.partition(t.id, headOf(t));
+  expect(lab.get(t.id).partition?.nodes).toEqual([headOf(t).id]);
+}, 120_000);
+
+test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, and healing removes it for good', async () => {
+  const t = await lab.up('sentinel', 'redis:8.8', { clients: 'host', downAfterMs: 60_000 });
+  const master = headOf(t);
+  const restart = async (): Promise<void> => {
+    await docker('restart', '-t', '1', containerOf(master).id);
+    await lab.monitor.relist();
+    await lab.see(t.id, 'the master', 20_000, (now) => now.nodes.every(observedRole));
+  };
+  const linked = (): Promise<number> => connect(master).wait(2, 3000);
+  await expect(lab.partition(t.id, existing(replicasOf(t)[0]))).rejects.toThrow(
+    'only its master can be cut off',
+  );
+  await lab.partition(t.id, master);
+  expect(await succeed('cli', t.name, '--node', master.name, 'CONFIG', 'REWRITE')).toContain('OK');
+  await restart();
+  expect([lab.get(t.id).partition?.nodes, await linked()]).toEqual([[master.id], 0]);
+  await lab.heal(t.id);
+  await restart();
+  await expect.poll(linked, { timeout: 20_000 }).toBe(2);
+}, 120_000);
+
+describe('on an image like the official Debian ones', () => {
+  let image = '';
+  beforeAll(async () => {
+    image = await imageWithPerl();
+  }, 300_000);
+  afterAll(() => removeImage(image), 60_000);
+
+  test('Perl sets the routes', () => splitBrain('sentinel', image, {}), 120_000);
+
+  test('without Perl, nothing is cut or recorded', async () => {
+    const t = await lab.up('replication', image, { replicas: 1 });
+    await docker('exec', '-u', '0', containerOf(headOf(t)).id, 'rm', '-f', '/usr/bin/perl');
+    await expect(lab.partition(t.id, headOf(t))).rejects.toThrow('has neither “ip” nor Perl');
+    expect((await lab.leftovers(t.id)).join()).not.toContain('partition');
+  });
+});

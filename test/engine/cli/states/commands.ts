@@ -14,7 +14,7 @@ import { readTopologyFile } from '../../../../src/topologies/topology-file/topol
 import { projectDir } from '../../../lab/paths';
 import { nextPorts } from '../../../lab/port-blocks';
 import { uniqueName } from '../../../lab/run-record';
-import type { Result } from './in-process';
+import { mustRun, type Result } from './in-process';
 import { BACKUP_KEYS, type Stage } from './stage';
 import { IMAGE, keysNamed, type Subject } from './subject';
 

@@ -29,7 +29,7 @@ async function killAt(
 
 const PLACES = [['containers'], forRelease(['host'])] as const;
 
-testRows(PLACES)(
+testRows<['containers' | 'host']>(PLACES)(
   'a partition that is killed at any step is shown as unfinished, and can be healed (clients: %s)',
   async (clients) => {
     const t = await lab.up('sentinel', 'redis:7.0', { clients, downAfterMs: 60_000 });
@@ -48,7 +48,7 @@ testRows(PLACES)(
   120_000,
 );
 
-testRows(PLACES)(
+testRows<['containers' | 'host']>(PLACES)(
   'healing that is killed at each step in turn keeps the writes of the old master (clients: %s)',
   async (clients) => {
     const t = await lab.up('sentinel', 'redis:7.0', { clients });

@@ -60,7 +60,7 @@ async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): 
   expect(await read()).toBeLessThanOrEqual(atCut + 1);
 }
 
-testRows([
+testRows<[Shape, string, 'containers' | 'host']>([
   ['sentinel', 'redis:7.0', 'containers'],
   ['sentinel', 'redis:8.8', 'host'],
   ['cluster', 'valkey/valkey:9.1', 'host'],
@@ -94,7 +94,7 @@ test('a replica gets no write while it is cut off, and catches up without a back
   expect(await master.wait(2, 1500)).toBe(1);
   expect([await client.get(KEY), await kept?.client.get(KEY)]).toEqual(['before', 'during']);
   const refused = await cli('stop', t.name, node.name);
-  expect([refused.code, refused.stderr]).toEqual([1, expect.stringMatching(/is partitioned[^]*“heal”/)]);
+  expect([refused.code, refused.stderr]).toEqual([1, expect.stringMatching(/is partitioned.*“heal”/s)]);
 
   expect(JSON.parse(await succeed('heal', t.name, '--json'))).toEqual({
     nodes: [node.name],
@@ -123,7 +123,7 @@ test('nodes that are cut off together reach each other, and follow the new maste
 }, 120_000);
 
 // Around the timeouts of QUICK, either side may win.
-testRows([
+testRows<[Shape, number]>([
   ['cluster', 0],
   ['cluster', 1800],
   ['sentinel', 600],

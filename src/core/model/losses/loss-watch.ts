@@ -276,7 +276,9 @@ export class LossWatch {
         : undefined;
     }
     const restarted = this.#streams.get(node);
-    if (!restarted || restarted === stream || !isMaster(restarted)) return 'open';
+    if (!restarted || restarted === stream) return 'open';
+    const { replication } = restarted.reply;
+    if (replication.role === 'replica') return replication.link === 'up' ? undefined : 'open';
     if (heir && heir.offset >= history.offset) return undefined;
     const { keys } = stream.reply.server;
     if (restarted.counters.hasLoadedNothing) {

@@ -361,6 +361,16 @@ describe('a master that restarts', () => {
     expect(told()).toEqual([]);
   });
 
+  test('is not blamed when it is promoted long after it came back as a replica', () => {
+    heir.restart(60);
+    old.restart(0);
+    old.follow(heir);
+    write(3, 20, heir, old);
+    old.promote();
+    poll();
+    expect(told()).toEqual([]);
+  });
+
   test('loses nothing in a restore', () => {
     const end = begin({ loads: ['t/n0', 't/n1'] });
     restart(0);

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { lossEvent } from '../../../../src/core/activity/loss-event';
+import { Timeline } from '../../../../src/core/activity/timeline';
+import type { FailoverPart } from '../../../../src/core/activity/timeline-event';
+import { text } from '../../../../src/core/model/text';
+import { isKeptEntry } from '../../../../src/core/stored/activity';
+import { packRecords, unpackRecords } from '../../../../src/core/stored/records';
+
+const stored = (timeline: Timeline) => unpackRecords(packRecords(timeline.kept()) ?? '', isKeptEntry) ?? [];
+
+const marks = (timeline: Timeline) => timeline.latest(10).map(({ loss }) => loss);
+
+test('a loss that one window has seen waits in the next, and stays dismissed in all', () => {
+  const first = new Timeline('.a');
+  const second = new Timeline('.b');
+  const loss = {
+    kind: 'restartedEmpty',
+    node: 't/n0',
+    stream: 'x',
+    at: 1000,
+    keys: 5,
+    isEverywhere: true,
+  } as const;
+  first.add(lossEvent(loss, 'replication', false));
+  second.join(stored(first));
+  expect(marks(second)).toEqual(['new']);
+  second.dismiss(second.latest(1).map(({ id }) => id));
+  second.join(stored(first));
+  first.join(stored(second));
+  expect([marks(first), marks(second)]).toEqual([['seen'], ['seen']]);
+});
+
+test('a failover counts as requested only if nobody had suspected the master', () => {
+  const timeline = new Timeline();
+  const add = (at: number, part: FailoverPart): void =>
+    timeline.add({
+      at,
+      kind: 'sentinel',
+      severity: 'info',
+      what: text('step'),
+      nodes: [],
+      about: `${at}`,
+      state: '',
+      part,
+    });
+  expect(timeline.wasRequested('t/n0')).toBe(false);
+  add(1000, { role: 'begin', shard: 0, old: 't/n0' });
+  expect(timeline.wasRequested('t/n0')).toBe(true);
+  add(100_000, { role: 'suspicion', shard: 0, node: 't/n0' });
+  add(101_000, { role: 'begin', shard: 0, old: 't/n0' });
+  expect(timeline.wasRequested('t/n0')).toBe(false);
+});

@@ -3,6 +3,7 @@
  * back writes from before their backup until they are replicas, or until nobody doubts them any more.
  */
 
+import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { Backup } from '../../core/model/backup';
 import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { refuseLoss } from '../../core/model/loss';
@@ -185,7 +186,9 @@ class Healing {
     const topology = await this.monitor.query(this.topologyId);
     const left: NodeSnapshot[] = [];
     for (const node of topology.nodes.filter(({ id }) => this.paused.has(id) && !demoted.has(id))) {
-      if (observedRole(node) === 'replica' || node.container?.state === 'exited') continue;
+      // A node that was a master a moment ago loads only what its new master has sent.
+      if (observedRole(node) === 'replica' || isLoadingData(node) || node.container?.state === 'exited')
+        continue;
       const winner = replacementOf(node, topology);
       for (const id of await this.#demote(topology, [{ node, winner }])) demoted.add(id);
       if (demoted.has(node.id)) continue;

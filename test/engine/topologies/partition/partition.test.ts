@@ -33,14 +33,16 @@ async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): 
   const t = await lab.up(shape, image, changes);
   const old = headOf(t);
   const writer = new Writer(old);
-  const beyond = new Map(replicasOf(t).map((node) => [node.id, connect(node)]));
+  const beyond = connect(existing(replicasOf(t)[0]));
   await expect.poll(() => writer.last).toBeGreaterThan(10);
   await lab.partition(t.id, old);
   expect(lab.get(t.id).partition).toEqual({ nodes: [old.id], since: expect.any(Number) });
   const atCut = writer.last;
+  expect(await beyond.ping()).toBe('PONG');
 
   const successor = await successorOf(t);
-  const client = existing(beyond.get(successor.id));
+  // Sentinels close the connections of a replica that they promote.
+  const client = connect(successor);
   const read = async (): Promise<number> => Number(await client.get(KEY));
   await expect.poll(read, { timeout: 10_000 }).toBeLessThanOrEqual(atCut + 1);
   expect(writer.last).toBeGreaterThan(atCut + 10);

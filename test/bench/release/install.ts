@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { projectDir } from '../../lab/paths';
@@ -10,7 +10,8 @@ export async function checkOut(commit: string, folder: string): Promise<string> 
   mkdirSync(folder);
   await execute('git', ['archive', '-o', join(folder, 'source.tar'), commit], { cwd: projectDir });
   await execute('tar', ['xf', 'source.tar'], { cwd: folder });
-  symlinkSync(join(projectDir, 'node_modules'), join(folder, 'node_modules'), 'junction');
+  // Its own libraries: it does not build with today's, and they are part of what is compared.
+  await execute('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: folder });
   return folder;
 }
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheDir } from './paths';
 
@@ -22,5 +22,14 @@ export function nextPorts(): { readonly firstPort: number; readonly firstSentine
   mkdirSync(cacheDir, { recursive: true });
   appendFileSync(queue, ticket);
   const offset = (Math.floor(readFileSync(queue).lastIndexOf(ticket) / ticket.length) % BLOCKS) * SIZE;
-  return { firstPort: 20_000 + offset, firstSentinelPort: 12_000 + offset };
+  const firstPort = 20_000 + offset;
+  // The tickets come round again while a long test still has its topology.
+  if (listeningPorts().some((port) => port >= firstPort && port < firstPort + SIZE)) return nextPorts();
+  return { firstPort, firstSentinelPort: 12_000 + offset };
+}
+
+/** As Linux lists them; none elsewhere. */
+function listeningPorts(): number[] {
+  const table = existsSync('/proc/net/tcp') ? readFileSync('/proc/net/tcp', 'utf8') : '';
+  return [...table.matchAll(/:(\w{4}) \w+:0000 0A /g)].map(([, port = '']) => Number.parseInt(port, 16));
 }

@@ -39,7 +39,10 @@ test.each(['sentinel', 'cluster'])('a run of a %s asks the engine at most 100 ti
   const calls = await callsOfRun(IMAGE, '--shape', shape, '--clients', 'host');
   // A slow machine renews leases more often, with three calls each. A quiet one takes three leases and renews twice.
   const leaseVolumes = calls.filter((call) => call.startsWith('POST /volumes') && call.includes(LABEL.lease));
-  expect(calls.length - 3 * Math.max(0, leaseVolumes.length - 5), calls.join('\n')).toBeLessThanOrEqual(100);
+  // It also looks into a container whose server does not answer at its port yet.
+  const looks = calls.filter((call) => call.endsWith('/exec'));
+  const ofSlowness = 3 * Math.max(0, leaseVolumes.length - 5) + Math.min(looks.length, 6);
+  expect(calls.length - ofSlowness, calls.join('\n')).toBeLessThanOrEqual(100);
   expect(calls.filter((call) => /^POST \S+\/start/.test(call)).length).toBeGreaterThan(6);
   expect(await volumes()).toEqual([expect.stringMatching(/^redis-topology-lab-image-/)]);
 });

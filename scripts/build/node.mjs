@@ -27,6 +27,10 @@ const unusedByUs = {
         namespace: 'unused',
       }),
     );
+    // We talk to each node of a cluster by itself, so every command would read ioredis's cluster client for nothing.
+    b.onResolve({ filter: /^\.\/cluster$/ }, ({ path, importer }) =>
+      /[\\/]ioredis[\\/]/.test(importer) ? { path, namespace: 'unused' } : undefined,
+    );
     b.onLoad({ filter: /.*/, namespace: 'unused' }, () => ({ contents: 'module.exports = {};' }));
   },
 };

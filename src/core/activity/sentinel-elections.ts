@@ -55,7 +55,9 @@ export const explainVotes =
         ? eventWords('leadsWith', votes, voters)
         : eventWords('aborts', lost, eventWords('onlyVotes', votes, voters));
     const details = [eventWords('sentinelsNeeded', needed, view.quorum), ...(event.details ?? [])];
-    return [{ ...event, what, details }];
+    // Rivals that give up together share a line only if they got as many votes.
+    const state = lost === undefined ? event.state : `${event.state} ${votes}`;
+    return [{ ...event, state, what, details }];
   };
 
 /** When a sentinel that has aborted a failover may begin the next (sentinel.c, sentinelStartFailoverIfNeeded). */

@@ -71,7 +71,8 @@ onServers('redis:8.8', (image) => {
     const fill = `for i=1,1024 do local v={} for j=1,1024 do v[j]=string.char(math.random(0,255)) end redis.call('SET',i,table.concat(v)) end`;
     await fixture.run(master, 'EVAL', fill, '0');
     await fixture.run(master, 'WAIT', '2', '1000');
-    await fixture.run(master, 'CONFIG', 'SET', 'repl-backlog-size', '1mb', 'repl-diskless-sync-delay', '0');
+    await fixture.run(master, 'CONFIG', 'SET', 'repl-backlog-size', '1mb');
+    await fixture.run(master, 'CONFIG', 'SET', 'repl-diskless-sync', 'yes', 'repl-diskless-sync-delay', '0');
 
     await writeUnseen(master, 100);
     for (const replica of replicas)
@@ -174,7 +175,7 @@ onServers('redis:8.8', (image) => {
       timelines
         .latest(t.id, 200)
         .flatMap(({ at, steps = [] }) =>
-          steps.flatMap((step) => (/requests a failover/.test(lineOf(step)) ? at + step.offsetMs : [])),
+          steps.flatMap((step) => (/voted for/.test(lineOf(step)) ? at + step.offsetMs : [])),
         );
     await expect.poll(attempts, { timeout: 20_000 }).toHaveLength(2);
     const [began = 0, next = 0] = attempts();

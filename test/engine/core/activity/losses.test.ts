@@ -1,0 +1,233 @@
+// @module-tag docker
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Redis } from 'ioredis';
+import { expect, onTestFinished, test } from 'vitest';
+import type { TimelineEntry } from '../../../../src/core/activity/entry';
+import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
+import type { Shape, Spec } from '../../../../src/core/model/spec';
+import { render } from '../../../../src/core/model/text';
+import { containerOf, keysOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
+import { reconnect } from '../../../../src/topologies/partition/cut';
+import { proposePartition } from '../../../../src/topologies/partition/partition';
+import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import { AppFixture } from '../../../fixtures/app-fixture';
+import { succeed } from '../../../fixtures/command-line';
+import { node, quickFailover, work } from '../../../fixtures/fixture';
+import { headOf, replicasOf } from '../../../fixtures/shards';
+import { forRelease, onServers, testRows } from '../../../fixtures/variants';
+import { run } from '../../../lab/run';
+
+const lab = new AppFixture();
+
+/** In a cluster, its slot belongs to the first master. */
+const KEY = '{b}ledger';
+
+const QUICK: Readonly<Record<Shape, Partial<Spec>>> = {
+  replication: {},
+  sentinel: quickFailover(2000),
+  cluster: { nodeTimeoutMs: 2000 },
+};
+
+/** Nodes that share one network can be cut off whatever programs their image has. */
+const ON_HOST: Partial<Spec> = { ...QUICK.sentinel, clients: 'host' };
+
+const docker = (...args: string[]) => run('docker', args, { timeoutMs: 60_000 });
+
+/** A client that stays with one node, and remembers which of its writes were acknowledged. */
+function startLedger(master: NodeSnapshot) {
+  const redis = new Redis(containerOf(master).publishedPort ?? 0, '127.0.0.1', { maxRetriesPerRequest: 0 });
+  // Its commands are rejected too, and so not entered.
+  redis.on('error', () => {});
+  const acknowledged: string[] = [];
+  let sent = 0;
+  const timer = setInterval(() => {
+    const mark = String(sent++);
+    redis.sadd(KEY, mark).then(
+      () => acknowledged.push(mark),
+      () => {},
+    );
+  }, 20);
+  const stop = (): void => {
+    clearInterval(timer);
+    redis.disconnect();
+  };
+  onTestFinished(stop);
+  return {
+    async lostOn(heir: NodeSnapshot): Promise<number> {
+      stop();
+      return new Set(acknowledged).difference(new Set((await lab.run(heir, 'SMEMBERS', KEY)) as string[]))
+        .size;
+    },
+  };
+}
+
+/** A topology that is watched as by a dashboard. */
+async function watched(shape: Shape, image: string, changes = QUICK[shape]) {
+  const created = await lab.create(await lab.spec(shape, image, changes));
+  const { id } = created;
+  onTestFinished(() => removeTopology(lab.monitor, id, work()).then(() => {}), 60_000);
+  lab.monitor.attention('test', id);
+  const master = headOf(created);
+  const replicas = replicasOf(created);
+  const reports = () =>
+    lab.app.timeline
+      .latest(id, 500)
+      .filter(({ details, what }) => details && /acknowledged|unknown|empty/.test(render(what)));
+  const now = (one: NodeSnapshot) => node(lab.get(id), (other) => other.id === one.id);
+  return {
+    id,
+    master,
+    replicas,
+    now,
+    reports,
+    heir: () =>
+      lab.see(id, 'a new master', 40_000, () =>
+        replicas.map(now).find((one) => observedRole(one) === 'master'),
+      ),
+    async report(): Promise<TimelineEntry> {
+      const entry = await lab.see(id, 'the loss', 40_000, () => reports()[0]);
+      // No second entry follows with the next polls.
+      await sleep(2000);
+      expect(reports().map(({ what }) => render(what))).toEqual([render(entry.what)]);
+      return entry;
+    },
+  };
+}
+
+/** The figure in the user's sentence is within a tenth of the ledger's, or its range contains it. */
+function expectFigure({ what }: TimelineEntry, lost: number): void {
+  const said = render(what);
+  const [, kind, first = '', last] = /(about |at least )?([\d,]+)(?: to ([\d,]+))? writes/.exec(said) ?? [];
+  const numberIn = (digits: string): number => Number(digits.replaceAll(',', ''));
+  const figure = numberIn(first);
+  const context = `${said}; the ledger says ${lost}`;
+  expect(figure, context).toBeGreaterThan(0);
+  if (last === undefined && kind !== 'at least ')
+    expect(Math.abs(figure - lost), context).toBeLessThanOrEqual(lost / 10);
+  else
+    expect(lost >= figure && lost <= (last ? numberIn(last) : Number.POSITIVE_INFINITY), context).toBe(true);
+}
+
+const explanation = ({ details = [] }: TimelineEntry): string => details.map((one) => render(one)).join(' ');
+
+async function splitBrain(shape: Shape, image: string, changes?: Partial<Spec>) {
+  const topology = await watched(shape, image, changes);
+  const { id, master, replicas, now } = topology;
+  const ledger = startLedger(master);
+  await sleep(2000);
+  await proposePartition(lab.app, lab.get(id), [master.id]).run(work());
+  if (shape === 'replication' && replicas[0]) await lab.run(replicas[0], 'REPLICAOF', 'NO', 'ONE');
+  const heir = await topology.heir();
+  await lab.see(id, 'the live count', 20_000, () => (now(master).soleWrites?.least ?? 0) >= 30);
+  expect(topology.reports()).toEqual([]);
+  return { ...topology, ledger, heir };
+}
+
+async function expectSplitBrain(
+  shape: Shape,
+  image: string,
+  why: RegExp,
+  changes?: Partial<Spec>,
+): Promise<void> {
+  const { id, master, heir, ledger, report, now } = await splitBrain(shape, image, changes);
+  await reconnect(lab.monitor, id, work());
+  if (shape === 'replication')
+    await lab.run(master, 'REPLICAOF', containerOf(heir).ip ?? '', String(heir.port));
+  const entry = await report();
+  expect(entry).toMatchObject({ loss: 'new', severity: 'error', nodes: [master.id] });
+  expect(explanation(entry)).toMatch(why);
+  expectFigure(entry, await ledger.lostOn(heir));
+  expect(now(master).soleWrites).toBeUndefined();
+}
+
+testRows<[Shape, string, RegExp]>([
+  forRelease(['replication', 'redis:7.0', /split brain.*min-replicas-to-write/]),
+  forRelease(['cluster', 'valkey/valkey:9.1', /split brain.*cluster-node-timeout/]),
+])('%s on %s: a split brain is counted and reported', expectSplitBrain);
+
+onServers('redis:8.8', (image) => {
+  test('sentinel: a split brain is counted while it lasts, and reported when it ends', () =>
+    expectSplitBrain('sentinel', image, /split brain.*min-replicas-to-write/, ON_HOST));
+
+  testRows<[Shape]>([['sentinel'], forRelease(['replication']), forRelease(['cluster'])])(
+    '%s: a crash loses what lagging replicas lack',
+    async (shape) => {
+      const { master, replicas, heir, report } = await watched(shape, image);
+      const ledger = startLedger(master);
+      await sleep(2000);
+      for (const replica of replicas) await lab.run(replica, 'CLIENT', 'PAUSE', '5000', 'WRITE');
+      await sleep(3000);
+      await docker('kill', containerOf(master).id);
+      if (shape === 'replication' && replicas[0]) await lab.run(replicas[0], 'REPLICAOF', 'NO', 'ONE');
+      const entry = await report();
+      expect(explanation(entry)).toMatch(/asynchronous.*WAIT/);
+      expectFigure(entry, await ledger.lostOn(await heir()));
+    },
+  );
+
+  test('a typed SENTINEL FAILOVER loses what the old master still accepts', async () => {
+    const { id, master, heir, report } = await watched('sentinel', image, {});
+    const ledger = startLedger(master);
+    await sleep(2000);
+    const [sentinel = master] = sentinelNodes(lab.get(id));
+    await lab.run(sentinel, 'SENTINEL', 'FAILOVER', lab.get(id).name);
+    const entry = await report();
+    expect(explanation(entry)).toMatch(/^SENTINEL FAILOVER.*CLIENT PAUSE/);
+    expectFigure(entry, await ledger.lostOn(await heir()));
+  });
+
+  testRows<[Shape]>([['replication'], forRelease(['sentinel']), forRelease(['cluster'])])(
+    '%s: an empty restart loses all keys, and FLUSHALL none',
+    async (shape) => {
+      const { id, master, replicas, now, report, reports } = await watched(shape, image, {
+        persistence: 'none',
+      });
+      const allHave = (keys: number) =>
+        lab.see(id, `${keys} keys`, 20_000, () =>
+          [master, ...replicas].every((one) => keysOf(now(one)) === keys),
+        );
+      const fill = async (): Promise<void> => {
+        await lab.run(master, 'MSET', ...Array.from({ length: 1002 }, (_, i) => [`${KEY}${i}`, 'v']).flat());
+        await allHave(1002);
+      };
+      await fill();
+      await lab.run(master, 'FLUSHALL');
+      await allHave(0);
+      await fill();
+      expect(reports()).toEqual([]);
+      await docker('exec', containerOf(master).id, 'rm', '-f', '/data/dump.rdb');
+      await docker('restart', '-t', '0', containerOf(master).id);
+      const entry = await report();
+      expect(render(entry.what)).toMatch(/went from 1,002 keys to 0, because .* restarted empty/);
+      expect(explanation(entry)).toContain('appendonly yes');
+      expect(await lab.run(replicas[0] ?? master, 'DBSIZE')).toBe(0);
+    },
+  );
+
+  test('the lossless recipe for SENTINEL FAILOVER is not reported', { tags: ['release'] }, async () => {
+    const { id, master, heir, reports, now } = await watched('sentinel', image, {});
+    const ledger = startLedger(master);
+    await sleep(2000);
+    const [sentinel = master] = sentinelNodes(lab.get(id));
+    await lab.run(master, 'CLIENT', 'PAUSE', '10000', 'WRITE');
+    await lab.run(sentinel, 'SENTINEL', 'FAILOVER', lab.get(id).name);
+    const promoted = await heir();
+    await lab.run(master, 'REPLICAOF', containerOf(promoted).ip ?? '', String(promoted.port));
+    await lab.run(master, 'CLIENT', 'UNPAUSE');
+    await lab.expectHealthy(id);
+    expect(observedRole(now(master))).toBe('replica');
+    expect(await ledger.lostOn(promoted)).toBe(0);
+    expect(reports()).toEqual([]);
+  });
+});
+
+test('a heal by another process is reported with its backup, and not in the header', async () => {
+  const { id, heir, ledger, report } = await splitBrain('sentinel', 'redis:8.0', ON_HOST);
+  await succeed('heal', id, '--yes');
+  const entry = await report();
+  const [backup] = lab.monitor.store.saved.filter(({ topology }) => topology.id === id);
+  onTestFinished(() => succeed('remove-backup', backup?.name ?? '', '--yes').then(() => {}));
+  expect(render(entry.what)).toContain(`the backup "${backup?.name}" has its data`);
+  expect(entry.loss).toBeUndefined();
+  expectFigure(entry, await ledger.lostOn(heir));
+});

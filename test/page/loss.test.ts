@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import type { TimelineEntry } from '../../src/core/activity/entry';
+import { lossEvent } from '../../src/core/activity/loss-event';
+import { Timeline } from '../../src/core/activity/timeline';
+import type { DataLoss } from '../../src/core/model/losses/data-loss';
+import { loadAxe, violations } from './axe';
+import { pages } from './open-page';
+import { button, calls, header, headerWords, sidePanel } from './parts';
+import { NOW } from './snapshots/nodes';
+import { sentinel } from './snapshots/sentinel';
+
+const { open } = pages();
+
+const BETWEEN = { node: 'sessions/sessions-6380', heir: 'sessions/sessions-6379' };
+
+function timelineOf(...losses: DataLoss[]): Timeline {
+  const timeline = new Timeline();
+  for (const loss of losses) timeline.add(lossEvent(loss, 'sentinel', false));
+  return timeline;
+}
+
+const entriesOf = (timeline: Timeline): TimelineEntry[] => [...timeline.latest(10)];
+
+test('a loss stays in the header, without a check mark, until it is dismissed', async () => {
+  const o = await open({ width: 1100, height: 700 });
+  const timeline = timelineOf(
+    { kind: 'discarded', ...BETWEEN, stream: 'a', at: NOW - 3_600_000, writes: { least: 480, most: 520 } },
+    { kind: 'crashed', ...BETWEEN, stream: 'b', at: NOW - 5000, writes: { least: 0 } },
+  );
+  await o.show(sentinel(), {}, { timeline: entriesOf(timeline) });
+  const line = header(o).getByRole('alert');
+  expect(await line.textContent()).toMatch(
+    /^sessions-6380 discarded about 500 writes that it had acknowledged.*split brain.*min-replicas-to-write/,
+  );
+  expect((await headerWords(o)).says).toBe('sessions-6379 is master, and all sentinels agree');
+  expect(await header(o).getAttribute('class')).toBe('header warning');
+  await o.page.screenshot({ path: 'test-results/page/loss.png' });
+  await loadAxe(o);
+  expect(await violations(o)).toEqual([]);
+
+  async function dismiss(label: string, { id = '' }: Partial<TimelineEntry> = {}): Promise<void> {
+    await button(header(o), label).click();
+    expect((await calls(o)).at(-1)).toMatchObject({ name: 'dismissLosses', entries: [id] });
+    const { revision } = timeline;
+    timeline.dismiss([id]);
+    await o.send({ kind: 'timeline', ...timeline.since(revision) });
+  }
+  const [certain, doubtful] = entriesOf(timeline);
+  await dismiss('Dismiss (1 of 2)', certain);
+  expect(await line.textContent()).toContain('whether its last writes reached sessions-6379 is unknown');
+  await o.page.setViewportSize({ width: 520, height: 700 });
+  await o.page.screenshot({ path: 'test-results/page/loss-narrow.png' });
+  await dismiss('Dismiss', doubtful);
+  expect(await line.count()).toBe(0);
+  expect(await header(o).getAttribute('class')).toBe('header ok');
+  expect(await sidePanel(o).textContent()).toContain('discarded about 500 writes');
+  expect(await o.offences()).toEqual([]);
+  await o.close();
+});

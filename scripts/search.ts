@@ -23,6 +23,7 @@ import { type Say, timedSay } from '../test/lab/say';
 import { requireRoot } from '../test/lab/unavailable';
 import { runChanges } from '../test/search/change-round';
 import { DataRounds } from '../test/search/data-rounds';
+import { LosslessRounds } from '../test/search/lossless-rounds';
 import { planChanges } from '../test/search/plan-changes';
 import { planRound } from '../test/search/plan-round';
 import { runRound } from '../test/search/run-round';
@@ -52,6 +53,8 @@ interface SearchOptions {
   readonly changes: boolean;
   /** Only do what users do, with the settings that they use, to topologies that are already damaged. */
   readonly states: boolean;
+  /** Only run our lossless operations while a window watches, which must report no loss. */
+  readonly lossless: boolean;
   /** Only run sequences of writes, stops and starts, and keep account of the writes. */
   readonly sequences: boolean;
   /** Run those sequences in which two clients write all the time. */
@@ -82,6 +85,7 @@ function searchOptions(args: string[]): SearchOptions {
     data: flag,
     changes: flag,
     states: flag,
+    lossless: flag,
     sequences: flag,
     busy: flag,
     build: text,
@@ -112,6 +116,7 @@ function searchOptions(args: string[]): SearchOptions {
     data: values.data,
     changes: values.changes,
     states: values.states,
+    lossless: values.lossless,
     sequences: values.sequences,
     busy: values.busy,
     build: values.build ?? 'current',
@@ -134,6 +139,7 @@ async function search(
     data,
     changes,
     states,
+    lossless,
     sequences,
     images,
     faults,
@@ -152,18 +158,21 @@ async function search(
   let next = first;
   const workers = Array.from({ length: atOnce }, async (_, worker) => {
     const dataRounds = new DataRounds(images);
+    const losslessRounds = new LosslessRounds(images);
     while (next < first + rounds && Date.now() < end && !ending.aborted) {
       const seed = seeds?.[next - first] ?? next;
       next++;
       underWay.add(seed);
-      const all = !data && !changes && !states && !faults && !sequences;
+      const all = !data && !changes && !states && !faults && !sequences && !lossless;
       const survivesFaults = !all || (await passes(seed, images, verbose, say));
       const keepsData = !(all || data) || (await dataRounds.passes(seed, verbose, say));
       const survivesChanges = !(all || changes) || (await passesChanges(seed, images, verbose, say));
       const survivesDamage = !(all || states) || (await stateRounds.passes(seed, verbose, say));
       const isDiagnosed = !faults || (await faultRounds.passes(seed, verbose, say));
       const keepsWrites = !sequences || (await sequenceRounds.passes(seed, sockets[worker], verbose, say));
+      const isSilent = !lossless || (await losslessRounds.passes(seed, verbose, say));
       if (
+        !isSilent ||
         !survivesFaults ||
         !keepsData ||
         !survivesChanges ||
@@ -176,6 +185,7 @@ async function search(
       if (!seeds) writeFileSync(nextFile, String(Math.min(next, ...underWay)));
     }
     await dataRounds.close();
+    await losslessRounds.close();
   });
   await Promise.all(workers);
   return failed;
@@ -228,7 +238,7 @@ live(async (atEnd, ending) => {
   const run = async (ownEngines?: () => Promise<string[]>): Promise<number> => {
     await ensureImages(options.faults ? LAB_IMAGES : options.images, say);
     const takesOtherBuilds = options.faults || options.states || options.sequences;
-    if (!(takesOtherBuilds && process.env.LAB_COMMAND_LINE)) await buildExtension(say);
+    if (!options.lossless && !(takesOtherBuilds && process.env.LAB_COMMAND_LINE)) await buildExtension(say);
     if (options.busy && !process.env.LAB_COMMAND_LINE) {
       say('building the npm package, for its test library');
       await runProgram(process.execPath, ['scripts/build-npm.mjs'], { timeoutMs: 120_000, cwd: projectDir });

@@ -5,11 +5,14 @@ import {
   drillVerdict,
   failedWrites,
   faultDone,
+  finalHealth,
   hadPrograms,
   isAboutPrograms,
   lessons,
   longestWait,
   lostWrites,
+  scriptFailure,
+  scriptOutcome,
   testClientsOutcome,
 } from '../../src/drills/drill/drill-result';
 import { possibleFaults } from '../../src/drills/drill/plan-drill';
@@ -56,7 +59,8 @@ export function drillReport(drill: DrillReport, scene: Scene): VNode {
     },
     header(drill, victim, drills, scene),
     runningNote(
-      runningAction('report') ?? (drill.run ? runningAction() : victim && runningAction(victim.id)),
+      runningAction('report') ??
+        (drill.run || drill.script ? runningAction() : victim && runningAction(victim.id)),
     ),
     summary(drill),
     hasPrograms && fixes(drill.programs ?? [], drill.shape, act),
@@ -92,9 +96,10 @@ function header(
 ): VNode {
   const { act, runningAction } = scene;
   const { at, fault } = drill;
+  const isOfTopology = Boolean(drill.run ?? drill.script);
   const again = (): void => {
-    if (drill.run) act.call({ name: 'topology', action: 'drillProgram', drill: at });
-    else if (victim) act.call({ name: 'node', node: victim.id, action: 'drill', fault });
+    if (isOfTopology) act.call({ name: 'topology', action: 'drillProgram', drill: at });
+    else if (victim && fault !== 'none') act.call({ name: 'node', node: victim.id, action: 'drill', fault });
   };
   return reportBar(
     t('Failure drill'),
@@ -103,7 +108,8 @@ function header(
     textButton(t('Run Again'), again, {
       icon: 'debug-rerun',
       kind: 'second',
-      disabled: !victim || runningAction(drill.run ? undefined : victim.id)?.kind === 'running',
+      disabled:
+        !(victim ?? drill.script) || runningAction(isOfTopology ? undefined : victim?.id)?.kind === 'running',
     }),
     compareButton(drill, all, act),
     el('i', { key: 'sep', class: 'sep' }),
@@ -123,6 +129,8 @@ const summary = memo((drill: DrillReport): VNode => {
   const { victim, felt, rescue, masterAfter, trouble, remarks = [] } = drill;
   const grade = isAboutPrograms(drill) ? programsGrade(drill) : undefined;
   const done = faultDone(drill);
+  const script = scriptOutcome(drill);
+  const health = finalHealth(drill);
   const tookOver = rescue.kind === 'failover' && masterAfter !== undefined && masterAfter !== victim.name;
   const wasHeld = judgedPrograms(drill).some(({ hung, outcome }) => hung && outcome !== 'gone');
   const story = [
@@ -141,6 +149,8 @@ const summary = memo((drill: DrillReport): VNode => {
       ...withWholeDurations(localize(grade ? programsHeadline(drill) : drillVerdict(felt))),
     ),
     el('p', { class: 'dim' }, localizeAll(story, ' ')),
+    script && el('p', { class: scriptFailure(drill) ? 'trouble' : 'dim' }, localize(script)),
+    health && el('p', { class: 'dim' }, localize(health)),
     trouble &&
       el(
         'p',

@@ -14,7 +14,7 @@ export function drillHeader(drill: RunningDrill, { asOf, act }: Scene): Header {
   if (!stage)
     return {
       ...look,
-      says: t('Failure drill on {0}', victim),
+      says: drill.fault === 'none' ? t('Failure drill') : t('Failure drill on {0}', victim),
       cells: told(
         [t('Fault'), localize(faultWords(drill).name)],
         [
@@ -49,15 +49,16 @@ export function drillHeader(drill: RunningDrill, { asOf, act }: Scene): Header {
 
 function stageWords(stage: DrillStage, drill: RunningDrill): string {
   const { victim = '', command = '' } = drill;
+  const isOnlyScript = drill.fault === 'none';
   switch (stage) {
     case 'starting':
       return t('starting {0}', command);
     case 'preparing':
-      return t('about to break {0}', victim);
+      return isOnlyScript ? t('about to run the script') : t('about to break {0}', victim);
     case 'fault':
-      return localize(faultWords(drill).done(victim));
+      return isOnlyScript ? t('running the script') : localize(faultWords(drill).done(victim));
     case 'recovery':
-      return t('the fault is undone, waiting for recovery');
+      return isOnlyScript ? t('the script has ended, waiting for recovery') : t('the fault is undone, waiting for recovery');
     case 'checking':
       return t('checking the results');
   }

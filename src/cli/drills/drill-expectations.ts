@@ -1,8 +1,15 @@
+import { after } from '../../core/document';
 import { exactDuration, formatCount } from '../../core/model/format';
 import type { DrillReport, ProgramRun, RequestSummary } from '../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import { joinTexts, text } from '../../core/model/text';
-import { drillOutcome, longestWait, lostWrites } from '../../drills/drill/drill-result';
+import {
+  drillOutcome,
+  finalHealth,
+  longestWait,
+  lostWrites,
+  scriptFailure,
+} from '../../drills/drill/drill-result';
 import {
   identityFacts,
   programSummary,
@@ -48,7 +55,12 @@ export function expectationsOf(
 ): Expectation[] {
   const outage = longestWait(report.felt);
   const lost = lostWrites(report);
+  const { script } = report;
+  const scriptEnd = scriptFailure(report);
   return [
+    ...(script
+      ? [{ what: `${script.name} succeeds`, subject: script.name, failure: scriptEnd && say(scriptEnd) }]
+      : []),
     {
       what: 'The topology recovers',
       subject: 'The topology did not recover',
@@ -166,6 +178,16 @@ function distinctLabel(program: ProgramImpact, all: readonly ProgramImpact[]): s
   return isAmbiguous && facts ? `${label} (${say(facts)})` : label;
 }
 
+/** What the servers did in a drill with a script, and how they are at its end. */
+export function scriptEffects(report: DrillReport): string[] {
+  if (!report.script) return [];
+  const health = finalHealth(report);
+  return [
+    ...report.events.map(({ afterMs, what }) => `${say(after(afterMs)).padStart(8)}  ${say(what)}`),
+    ...(health ? [say(health)] : []),
+  ];
+}
+
 /**
  * The drill as a test suite, for the test reports of CI systems. Every program has a case. One that was not expected to
  * survive must neither fail the suite nor look as if it had, so it is skipped if it did not.
@@ -189,6 +211,6 @@ export function junitReport(
     name: `Failure drill on ${isRandomName(topology) ? `${report.shape} (${report.fault})` : topology}`,
     at,
     cases: [...expectations, ...others],
-    output: [say(drillOutcome(report)), ...adviceLines(programs, report.shape)],
+    output: [say(drillOutcome(report)), ...scriptEffects(report), ...adviceLines(programs, report.shape)],
   });
 }

@@ -5,6 +5,7 @@ import {
   earlyDemotionRemark,
   faultDone,
   isAboutPrograms,
+  lessons,
   testClientsOutcome,
 } from '../../drills/drill/drill-result';
 import { programsHeadline } from '../../drills/drill/with-programs/program-figures';
@@ -14,7 +15,7 @@ import { hasTrouble, programSummary } from '../../drills/programs/program-impact
 import { SIGNS, say } from '../core/output';
 import { wrapText } from '../core/wrap-lines';
 import { briefFixLines, evidenceLines, fixLines, verdictLines } from './client-report';
-import type { Expectation } from './drill-expectations';
+import { type Expectation, scriptEffects } from './drill-expectations';
 import { programLabel } from './plain-programs';
 
 const expectationLines = ({ what, failure, subject = what, passed = what }: Expectation): string[] =>
@@ -98,12 +99,16 @@ export function drillLines(
       ? { ...one, what: `${one.what} (test clients only)` }
       : one,
   );
+  const effects = scriptEffects(report);
+  const advice = report.fault === 'none' ? lessons(report).map(say) : [];
   if (!isAboutPrograms(report))
     return [
+      ...effects,
       ...evidenceLines(programs),
       ...remarks.flatMap((note) => wrapText(say(note))),
       ...checks.flatMap(expectationLines),
       ...verdictLines(drillOutcome(report), programs, shape),
+      ...advice.flatMap((note) => wrapText(note)),
       ...reasonLines(report, checks),
     ];
   const isUnjudged = !expectations.some(({ of }) => of === 'program');
@@ -114,9 +119,10 @@ export function drillLines(
   const timers = earlyDemotionRemark('').key;
   const notes = [
     withVerboseHint(`${say(done)}.`, isVerbose),
-    ...(isVerbose ? [say(testClientsOutcome(felt))] : []),
+    ...(isVerbose || report.script ? [say(testClientsOutcome(felt))] : []),
+    ...advice,
     ...remarks.filter(({ key }) => isVerbose || key !== timers).map(say),
     ...(isUnjudged ? ['Your programs only affect the exit code with --max-program-outage.'] : []),
   ];
-  return programReportLines(report, notes, checks, isVerbose);
+  return [...effects, ...programReportLines(report, notes, checks, isVerbose)];
 }

@@ -82,6 +82,11 @@ export async function giveVerdict(
       expectations: expectations.map(({ what, failure }) => ({ what, failure })),
       comparison,
       requests: report.run?.requests?.summary,
+      ...(report.script && {
+        script: report.script,
+        health: report.health && say(report.health),
+        events: report.events.map(({ afterMs, what }) => ({ afterMs, what: say(what) })),
+      }),
     },
     [...(comparison ? [comparison] : []), ...drillLines(report, expectations, common.verbose === true)],
   );

@@ -1,14 +1,43 @@
+import { basename } from 'node:path';
 import { type Command, Option } from 'commander';
+import { Cancelled } from '../../core/model/failure';
+import { exactDuration } from '../../core/model/format';
+import type { TopologySnapshot } from '../../core/model/snapshot';
 import { proposeDrill } from '../../drills/drill/drill';
+import { type Runbook, USUAL_SCRIPT_MS } from '../../drills/drill/runbook/runbook';
+import { scriptCommand } from '../../drills/drill/runbook/script-command';
 import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../drills/faults/fault-names';
+import { accessForPrograms } from '../../topologies/connection-code/program-access';
+import { certificateFolder } from '../core/application';
+import type { Invocation } from '../core/invocation';
 import { changingCommand, orNode, withChoices } from '../core/options';
 import { showPlans } from '../core/plans';
 import { performOnNodes } from '../topologies/arguments/node-arguments';
+import { startInBackground } from '../topologies/run/run-program';
 import { drillOperation, faultMsOf, giveVerdict } from './drill-verdict';
-import { type VerdictOptions, withVerdictOptions } from './verdict-options';
+import { faultDuration, type VerdictOptions, withVerdictOptions } from './verdict-options';
 
 interface DrillOptions extends VerdictOptions {
-  readonly fault: string;
+  readonly fault?: string;
+  readonly script?: string;
+  /** ms */
+  readonly scriptTimeout?: number;
+}
+
+/** @throws Failure if the script cannot be run, or could not connect */
+async function runbookOf(
+  { app }: Invocation,
+  { id }: TopologySnapshot,
+  { script, scriptTimeout = USUAL_SCRIPT_MS }: DrillOptions,
+): Promise<Runbook | undefined> {
+  if (script === undefined) return undefined;
+  const [program, ...args] = await scriptCommand(script);
+  const { variables } = await accessForPrograms(app.monitor, id, certificateFolder());
+  return {
+    name: basename(script),
+    limitMs: scriptTimeout,
+    start: () => startInBackground(program, args, variables),
+  };
 }
 
 export function addCommands(program: Command): void {
@@ -22,25 +51,40 @@ export function addCommands(program: Command): void {
     .argument('[node]', 'its name, or master, replica or sentinel; the first master if omitted')
     .addOption(
       withChoices(
-        new Option('--fault <fault>', 'how to break it'),
+        new Option('--fault <fault>', 'how to break it; kill by default, and none with --script'),
         PREFERRED_FAULT_NAMES,
         FAULT_NAMES,
-      ).default('kill'),
+      ),
+    )
+    .option(
+      '--script <file>',
+      'run your own procedure in place of a fault, or once --fault has taken effect; it gets the variables of “run”',
+    )
+    .option(
+      '--script-timeout <duration>',
+      `stop the script and fail after this time (default: ${exactDuration(USUAL_SCRIPT_MS)})`,
+      faultDuration,
     );
   withVerdictOptions(command)
     .option('--compare', 'compare with the previous drill on this topology')
-    .action((name: string, given: string | undefined, options: DrillOptions) =>
-      performOnNodes(command, { name, nodes: [given ?? []].flat() }, async (invocation, topology, [node]) => {
-        const request = { node, fault: options.fault, holdMs: faultMsOf(options) };
-        const proposal = await proposeDrill(invocation.app, topology, request);
-        if (invocation.options.dryRun) return showPlans(invocation, proposal);
-        const beganAt = Date.now();
-        return giveVerdict(
-          invocation,
-          topology,
-          await proposal.run(drillOperation(invocation, options), invocation.operation.step),
-          { ...options, beganAt },
-        );
-      }),
-    );
+    .action((name: string, given: string | undefined, options: DrillOptions) => {
+      if (options.scriptTimeout !== undefined && options.script === undefined)
+        command.error("error: option '--script-timeout' needs '--script <file>'");
+      return performOnNodes(
+        command,
+        { name, nodes: [given ?? []].flat() },
+        async (invocation, topology, [node]) => {
+          const request = { node, fault: options.fault, holdMs: faultMsOf(options) };
+          const runbook = await runbookOf(invocation, topology, options);
+          const proposal = await proposeDrill(invocation.app, topology, request, undefined, runbook);
+          if (invocation.options.dryRun) return showPlans(invocation, proposal);
+          const beganAt = Date.now();
+          const report = await proposal.run(drillOperation(invocation, options), invocation.operation.step);
+          const hasPassed = await giveVerdict(invocation, topology, report, { ...options, beganAt });
+          // For the exit code of an interrupted command.
+          if (report.script?.ending === 'canceled' && !invocation.deadline?.aborted) throw new Cancelled();
+          return hasPassed;
+        },
+      );
+    });
 }

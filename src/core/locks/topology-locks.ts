@@ -4,12 +4,13 @@ import { LABEL } from '../docker/labels';
 import { listAllLeaseVolumes } from '../docker/volumes/volumes';
 import { errorMessage, Failure } from '../model/failure';
 import { formatDuration } from '../model/format';
-import { LockLost, type OperationContext } from '../model/operation-context';
+import { LockLost, NEVER, type OperationContext } from '../model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { isText, type Text, text } from '../model/text';
 import { Emitter } from '../model/util/emitter';
 import { isRecord, parseJson } from '../model/util/json';
 import type { EngineMonitor } from '../monitor/engine-monitor';
+import { retry } from '../wait';
 import type { Announcement } from './announcement';
 import { type Lease, LeaseLost, LeaseTaken, takeLease } from './lease';
 
@@ -21,6 +22,9 @@ interface Running {
   /** The window or process that runs it; undefined for this one. */
   readonly place?: string;
 }
+
+/** How long an operation that has let go of its lock waits for another one that took it. */
+const RELOCKING = { timeoutMs: 60_000, everyMs: 200 };
 
 /** Allows one operation at a time on a topology, across all windows and processes that use its engine. */
 export class TopologyLocks {
@@ -62,6 +66,12 @@ export class TopologyLocks {
     this.#running.set(topology.id, running);
     this.#changed.emit();
     let held: Lease | undefined;
+    const unlock = async (): Promise<void> => {
+      if (!held || !this.#leases.delete(held)) return;
+      await held
+        .release()
+        .catch((error: unknown) => monitor.log.warn(`unlocking ${topology.name}: ${errorMessage(error)}`));
+    };
     try {
       const engine = await monitor.connect();
       const holder = JSON.stringify({
@@ -70,34 +80,52 @@ export class TopologyLocks {
         containers: containerNames(topology),
         announcement,
       });
-      const take = (name: string): Promise<Lease> =>
+      const take = (name: string, signal: AbortSignal): Promise<Lease> =>
         takeLease(engine, name, holder, {
-          signal: operation.signal,
+          signal,
           onWait: () =>
             operation.step(text('Checking whether another operation on {0} is still running', topology.name)),
         }).catch((error: unknown) => {
           throw error instanceof LeaseTaken ? busy(topology, readHolder(error.holder)) : error;
         });
       // Taking a lease fails while its holder is alive, and keeps one that was only suspended from continuing.
-      const excludeOthers = async (): Promise<void> => {
-        for (const name of await overlappingLocks(engine, topology, operation.signal))
-          await (await take(name)).release();
+      const excludeOthers = async (signal: AbortSignal): Promise<void> => {
+        for (const name of await overlappingLocks(engine, topology, signal))
+          await (await take(name, signal)).release();
       };
       // The first check keeps a refused caller from briefly holding a lease that the running operation is about to need.
       // The second finds a caller that arrived at the same time.
-      await excludeOthers();
-      const lease = await take(lockName(topology));
-      held = lease;
-      this.#leases.add(lease);
-      await excludeOthers();
-      return await act({ ...operation, proveLock: () => prove(lease, topology, operation) });
+      const lock = async (signal: AbortSignal): Promise<Lease> => {
+        await excludeOthers(signal);
+        held = await take(lockName(topology), signal);
+        this.#leases.add(held);
+        await excludeOthers(signal);
+        return held;
+      };
+      /** Undefined while others may have the topology. */
+      let lease: Lease | undefined = await lock(operation.signal);
+      const withoutLock = async <R>(unlocked: () => Promise<R>): Promise<R> => {
+        const released = lease;
+        lease = undefined;
+        await unlock();
+        try {
+          return await unlocked();
+        } finally {
+          // Not cancelable: a canceled operation needs the lock to clean up.
+          lease = await retry(
+            () => unlock().then(() => lock(NEVER)),
+            (error) => error instanceof TopologyBusy,
+            RELOCKING,
+          ).catch((error: unknown) => {
+            lease = released;
+            throw error;
+          });
+        }
+      };
+      const proveLock = async (): Promise<void> => lease && prove(lease, topology, operation);
+      return await act({ ...operation, proveLock, withoutLock });
     } finally {
-      if (held) {
-        this.#leases.delete(held);
-        await held
-          .release()
-          .catch((error: unknown) => monitor.log.warn(`unlocking ${topology.name}: ${errorMessage(error)}`));
-      }
+      await unlock();
       this.#running.delete(topology.id);
       this.#changed.emit();
     }

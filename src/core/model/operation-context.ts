@@ -15,6 +15,12 @@ export interface OperationContext {
   readonly proveLock?: (() => Promise<void>) | undefined;
   /** Given to an operation that has no lock yet, because it may not need one. @throws Failure if the topology is busy */
   readonly withLock?: (<T>(act: (locked: OperationContext) => Promise<T>) => Promise<T>) | undefined;
+  /**
+   * Lets other processes have the topology while `act` runs, and then waits for the lock again. Undefined if nothing is
+   * locked. If that fails, `proveLock` throws from then on.
+   * @throws Failure
+   */
+  readonly withoutLock?: (<T>(act: () => Promise<T>) => Promise<T>) | undefined;
   /** The user has explicitly accepted a loss that the operation would otherwise refuse (see loss.ts). */
   readonly acceptLoss?: boolean | undefined;
   /** Receives the remarks that would otherwise be notifications, for example that a run's topology is now kept. */

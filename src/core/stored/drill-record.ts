@@ -1,4 +1,4 @@
-import { DRILL_SETTINGS, FAULTS } from '../model/observed/drill-report';
+import { DRILL_SETTINGS, STORED_FAULTS } from '../model/observed/drill-report';
 import { DRILL_KEY, type DrillRecord } from '../model/observed/interrupted-drill';
 import { type Guard, isString, listOf, matching, objectWith, oneOf, optional } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
@@ -11,7 +11,7 @@ const isDrillRecord = objectWith<DrillRecord>({
   node: isString,
   container: isString,
   neighbors: optional(listOf(isString)),
-  fault: oneOf(FAULTS),
+  fault: oneOf(STORED_FAULTS),
   persistence: optional(oneOf(['none', 'aof', 'rdb'])),
   settings: optional(isRestorable),
   networks: listOf(objectWith({ name: isString })),

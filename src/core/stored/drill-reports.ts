@@ -1,4 +1,11 @@
-import { type ClientImpact, type DrillReport, FAULTS, type ProgramRun } from '../model/observed/drill-report';
+import {
+  type ClientImpact,
+  type DrillReport,
+  type ProgramRun,
+  SCRIPT_ENDINGS,
+  type ScriptRun,
+  STORED_FAULTS,
+} from '../model/observed/drill-report';
 import { isText } from '../model/text';
 import {
   each,
@@ -37,9 +44,16 @@ const isProgramRun = objectWith<ProgramRun>({
   requests: optional(objectWith({ url: isString, summary: isRequestSummary })),
 });
 
+const isScriptRun = objectWith<ScriptRun>({
+  name: isString,
+  ...each(isNumber, 'fromMs', 'tookMs'),
+  ending: oneOf(SCRIPT_ENDINGS),
+  exitCode: optional(isNumber),
+});
+
 /** Whether a value read from storage or a message is a drill report. */
 export const isDrillReport = objectWith<DrillReport>({
-  fault: oneOf(FAULTS),
+  fault: oneOf(STORED_FAULTS),
   shape: isString,
   victim: objectWith({ id: isString, name: isString }),
   rescue: (v) => isRecord(v) && (v.kind !== 'failover' || isNumber(v.silenceMs)),
@@ -50,6 +64,8 @@ export const isDrillReport = objectWith<DrillReport>({
   trouble: optional(isText),
   programs: optional(listOf(isProgramImpact)),
   run: optional(isProgramRun),
+  script: optional(isScriptRun),
+  health: optional(isText),
   settings: optional(recordOf(isString)),
   remarks: optional(listOf(isText)),
   events: listOf(objectWith({ afterMs: isNumber, what: isText })),

@@ -27,6 +27,9 @@ const PACE_MS = 5;
 /** How long a write may take before the client gives up and looks for the master again, in ms. */
 const WRITE_MS = 1000;
 
+/** The same for a client that sits out a pause of writes, as most libraries do. This is Lettuce's default, in ms. */
+const PATIENT_WRITE_MS = 60_000;
+
 /** Pause between two attempts to find a master, in ms. */
 const AGAIN_MS = 50;
 
@@ -51,12 +54,16 @@ export class Writer {
   #running: Promise<void> | undefined;
   #stopped = false;
 
-  /** @param prefix common prefix of all keys; in a cluster with a hash tag, so that they share a slot */
+  /**
+   * @param prefix common prefix of all keys; in a cluster with a hash tag, so that they share a slot
+   * @param isPatient whether it stays with a master that is slow to reply
+   */
   constructor(
     readonly prefix: string,
     readonly search: MasterLookup,
     connections: ClientConnections,
     private readonly fault: Fault,
+    private readonly isPatient = false,
   ) {
     this.#ways = connections;
   }
@@ -111,10 +118,12 @@ export class Writer {
     this.#running = this.#run();
   }
 
-  /** Resolves when the current write has ended. */
+  /** Resolves when the current write has ended. A patient one is left to end with its connection. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    await this.#running;
+    await (this.isPatient
+      ? Promise.race([this.#running, sleep(WRITE_MS, undefined, { ref: false })])
+      : this.#running);
   }
 
   async #run(): Promise<void> {
@@ -126,7 +135,7 @@ export class Writer {
         const key = this.key(this.acknowledged);
         // Servers count errors by command, and hardly any program uses this one.
         const set = ['PSETEX', key, String(KEYS_LIVE_S * 1000), this.value(this.acknowledged)];
-        await this.#ways.run(master, set, WRITE_MS);
+        await this.#ways.run(master, set, this.isPatient ? PATIENT_WRITE_MS : WRITE_MS);
         this.#acknowledge();
         await sleep(PACE_MS);
       } catch (error) {

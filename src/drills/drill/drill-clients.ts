@@ -9,7 +9,7 @@ import { ownSlots } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
-import { disconnects } from '../faults/faults';
+import { disconnects, silences } from '../faults/faults';
 import { ClientConnections, searchFor, verifyWrites, Writer } from './drill-client';
 import { BEFORE_FAULT_MS } from './drill-result';
 import type { DrillPlan } from './plan-drill';
@@ -25,6 +25,11 @@ interface AllImpacts {
   readonly masterAfter: string | undefined;
 }
 
+function withAddedNodes(before: TopologySnapshot, now: TopologySnapshot = before): TopologySnapshot {
+  const added = now.nodes.filter(({ id }) => !before.nodes.some((node) => node.id === id));
+  return { ...before, nodes: [...before.nodes, ...added] };
+}
+
 /** The clients of a drill: one for each master that is written to. */
 export class DrillClients {
   readonly #monitor: ServerAccess;
@@ -32,17 +37,27 @@ export class DrillClients {
   readonly #writers: readonly { readonly master: NodeRef; readonly writer: Writer }[];
   #ended = false;
 
-  constructor(monitor: ServerAccess, topology: TopologySnapshot, { fault, written }: DrillPlan) {
+  /** @param hasScript whether the user's script runs, which may pause writes or add nodes */
+  constructor(
+    monitor: ServerAccess,
+    topology: TopologySnapshot,
+    { fault, written }: DrillPlan,
+    hasScript = false,
+  ) {
     this.#monitor = monitor;
     const connections = new ClientConnections(monitor, !disconnects(fault));
     this.#ways = connections;
+    // A client that gave up after a second would escape from a paused master, and hide the loss that follows the pause.
+    const isPatient = hasScript && !silences(fault) && !disconnects(fault);
+    const known = (): TopologySnapshot =>
+      hasScript ? withAddedNodes(topology, monitor.store.get(topology.id)) : topology;
     this.#writers = written.map((master) => {
       const name = `${DRILL_KEY}${randomUUID()}`;
       const node = nodeByRef(topology, master);
       const [slots] = node ? ownSlots(node) : [];
       const prefix = slots ? `{${keyInSlots(name, slots)}}` : name;
-      const search = searchFor(topology, prefix, connections, master.id);
-      return { master, writer: new Writer(prefix, search, connections, fault) };
+      const search = () => searchFor(known(), prefix, connections, master.id)();
+      return { master, writer: new Writer(prefix, search, connections, fault, isPatient) };
     });
   }
 

@@ -23,6 +23,14 @@ const CLIENTS_WAIT = text('Clients still cannot write');
 
 /** Where the time went, from the fault until the first client could write again. */
 export function drillPhases(drill: DrillReport): Phase[] {
+  const { script, fault } = drill;
+  if (!script) return faultPhases(drill);
+  const { name, fromMs, tookMs } = script;
+  const running = { fromMs, toMs: fromMs + tookMs, what: text('{0} runs', name) };
+  return [running, ...(fault === 'none' ? [] : faultPhases(drill))];
+}
+
+function faultPhases(drill: DrillReport): Phase[] {
   const { felt, rescue, masterAfter, lastedMs } = drill;
   const [client] = felt;
   const [wait] = [...(client?.waits ?? [])].sort((a, b) => b.forMs - a.forMs);

@@ -15,7 +15,14 @@ import { type Advice, codeLines, programAdvice } from '../programs/advice/progra
 import { methodFor, NO_PROGRAMS, programTable } from '../programs/program-impact';
 import { programsOutcome } from '../programs/programs-outcome';
 import { compareDrills } from './compare-drills';
-import { drillOutcome, faultDone, isAboutPrograms, lessons } from './drill-result';
+import {
+  drillOutcome,
+  faultDone,
+  finalHealth,
+  isAboutPrograms,
+  lessons,
+  scriptOutcome,
+} from './drill-result';
 import { programsHeadline } from './with-programs/program-figures';
 import { describeRequests } from './with-programs/program-run';
 
@@ -51,7 +58,11 @@ export function drillDocument(topologyName: string, report: DrillReport): Docume
     },
     {
       title: text('How it was measured'),
-      parts: [note(METHOD), ...(programs && programs.length > 0 ? [note(methodFor(programs))] : [])],
+      parts: [
+        note(METHOD),
+        ...(report.script ? [note(SCRIPT_METHOD)] : []),
+        ...(programs && programs.length > 0 ? [note(methodFor(programs))] : []),
+      ],
     },
   ];
   return {
@@ -60,6 +71,7 @@ export function drillDocument(topologyName: string, report: DrillReport): Docume
       ...(hasPrograms
         ? [programsHeadline(report), text('{0} while clients were writing.', faultDone(report))]
         : [drillOutcome(report)]),
+      ...[scriptOutcome(report), finalHealth(report)].filter((one) => one !== undefined),
       ...(trouble ? [text('The topology had not fully recovered when the drill ended: {0}', trouble)] : []),
       ...(report.remarks ?? []),
       text('Started {0}, lasted {1}.', stamp(at), formatDuration(lastedMs)),
@@ -134,6 +146,10 @@ const TOLD = [text('Clients of master'), text('Count'), text('Message')];
 
 const METHOD = text(
   'One client per master writes a small key every few milliseconds and waits for each acknowledgement. It finds the master as programs do: through the sentinels, the slots of the cluster, or by querying all nodes. A write without a reply is abandoned after 1 s; the client then looks for the master every 50 ms. Interruptions of less than 250 ms are ignored.',
+);
+
+const SCRIPT_METHOD = text(
+  'With a script, a client waits up to 60 s for a reply instead, unless the fault silences its master. Writes are checked once the servers have settled.',
 );
 
 /** One row for each time a client had to wait; the first row also holds the client's totals. */

@@ -44,7 +44,39 @@ export const failedWrites = ({ felt }: DrillResult): number =>
   felt.flatMap(({ writes }) => writes.failed).reduce((sum, count) => sum + count, 0);
 
 /** What happened to the node, as the start of a sentence. */
-export const faultDone = (drill: DrillResult): Text => faultWords(drill).done(drill.victim.name);
+export function faultDone(drill: DrillResult): Text {
+  const { script, fault, victim } = drill;
+  const done = faultWords(drill).done(victim.name);
+  if (!script) return done;
+  return fault === 'none'
+    ? text('{0} was run', script.name)
+    : text('{0}, and {1} was run', done, script.name);
+}
+
+/** How the user's script went wrong, as the end of a sentence; undefined if it succeeded, or if there was none. */
+export function scriptFailure({ script }: DrillResult): Text | undefined {
+  if (!script || script.exitCode === 0) return undefined;
+  const took = formatDuration(script.tookMs);
+  if (script.ending === 'exited')
+    return text('it exited with code {0} after {1}', String(script.exitCode), took);
+  return script.ending === 'timedOut'
+    ? text('it was still running at its time limit, and was stopped after {0}', took)
+    : text('it was canceled after {0}', took);
+}
+
+/** How the user's script ended, in a sentence; undefined if there was none. */
+export function scriptOutcome(drill: DrillResult): Text | undefined {
+  const { script } = drill;
+  if (!script) return undefined;
+  const failure = scriptFailure(drill);
+  return failure
+    ? text('{0} did not succeed: {1}.', script.name, failure)
+    : text('{0} succeeded after {1}.', script.name, formatDuration(script.tookMs));
+}
+
+/** Unless the drill's `trouble` says it. */
+export const finalHealth = ({ health, trouble }: DrillResult): Text | undefined =>
+  trouble ? undefined : health && text('Health at the end: {0}', health);
 
 export const earlyDemotionRemark = (oldMaster: string): Text =>
   text(
@@ -58,10 +90,19 @@ export const hadPrograms = ({ programs = [] }: DrillResult): boolean => programs
 /** The same, or whether one was started for the drill: the test clients say nothing about it, even if it was idle. */
 export const isAboutPrograms = (drill: DrillResult): boolean => hadPrograms(drill) || drill.run !== undefined;
 
+/** Clients that lost writes were affected, even if they noticed nothing. */
+const hadSilentLoss = (felt: readonly ClientImpact[]): boolean =>
+  longestWait(felt) === 0 && Boolean(lostWrites({ felt }));
+
 /** What the drill's own clients went through, beside programs of the user. */
 export function testClientsOutcome(felt: readonly ClientImpact[]): Text {
   const wait = longestWait(felt);
   const lost = lostWrites({ felt });
+  if (hadSilentLoss(felt))
+    return text(
+      'The test clients of the drill never had to wait, but lost {0} writes.',
+      formatCount(lost ?? 0),
+    );
   const waited =
     wait === 0 ? text('were not affected') : text('could not write for {0}', formatDuration(wait));
   if (lost === undefined)
@@ -82,6 +123,8 @@ export function drillOutcome(drill: DrillResult): Text {
   ];
   const withPrograms = isAboutPrograms(drill) && joinTexts(sentences, ' ');
   if (withPrograms) return withPrograms;
+  if (hadSilentLoss(felt))
+    return text('{0}: clients never had to wait, but {1}.', faultDone(drill), lossWords(felt));
   const wait = longestWait(felt);
   const waited =
     wait === 0
@@ -94,6 +137,7 @@ export function drillOutcome(drill: DrillResult): Text {
 export function drillVerdict(felt: readonly ClientImpact[]): Text {
   const wait = longestWait(felt);
   const loss = felt.every(({ lost }) => lost === 0) ? text('nothing was lost') : lossWords(felt);
+  if (hadSilentLoss(felt)) return text('Clients never had to wait, but {0}', loss);
   if (wait === 0) return text('Clients were not affected, and {0}', loss);
   const worst = felt.find(({ waits }) => waits.some(({ forMs }) => forMs === wait));
   return felt.length > 1 && worst
@@ -150,7 +194,13 @@ export function lessons({ rescue, shape, fault, victim, felt, masterAfter, laste
       ),
     );
   const reason = (felt[0]?.lost ?? 0) > 0 && masterAfter !== undefined && whyLost(victim.name, masterAfter);
-  if (reason) found.push(reason);
+  if (reason && fault !== 'none') found.push(reason);
+  else if (reason && shape === 'sentinel' && masterAfter !== felt[0]?.master)
+    found.push(
+      text(
+        'After SENTINEL FAILOVER, the old master accepts writes for about 10 s more, and then discards them. To lose none, send it CLIENT PAUSE with WRITE first. Once the sentinel names the new master, send the old one REPLICAOF, and then CLIENT UNPAUSE.',
+      ),
+    );
   return found;
 }
 

@@ -17,10 +17,11 @@ import { faultNamed } from '../faults/fault-names';
 import { faultWords } from '../faults/faults';
 import { baselineFor } from './compare-drills';
 import { comparisonDocument } from './drill-reports';
-import { drillOutcome, isAboutPrograms, longestWait } from './drill-result';
+import { drillOutcome, isAboutPrograms, longestWait, scriptFailure } from './drill-result';
 import type { DrillPlan } from './plan-drill';
 import { planPossibleDrill } from './prepare-drill';
 import { type DrillWork, drill } from './run-drill';
+import type { Runbook } from './runbook/runbook';
 import { runningDrills, trackedBy } from './running-drills';
 import { programsGrade } from './with-programs/program-figures';
 import type { DrilledPrograms } from './with-programs/watch-programs';
@@ -51,7 +52,7 @@ export async function runDrill(
 ): Promise<DrillReport> {
   const { monitor, timeline } = app;
   const { victim } = plan;
-  const doing = text('Failure drill on {0}', victim.name);
+  const doing = text('Failure drill on {0}', plan.fault === 'none' ? topology.name : victim.name);
   const result = await runOperation(app, topology, { doing }, work, (own) =>
     trackedDrill(monitor, topology.id, plan, own),
   );
@@ -63,9 +64,9 @@ export async function runDrill(
     ? programsGrade(report) !== 'passed'
     : longestWait(result.felt) > 0 || result.felt.some(({ lost }) => lost !== 0);
   timeline.note(topology.id, {
-    severity: hurt ? 'warning' : 'good',
+    severity: hurt || scriptFailure(report) ? 'warning' : 'good',
     what: drillOutcome(report),
-    nodes: [victim.id],
+    nodes: plan.fault === 'none' ? [] : [victim.id],
     drill: report,
   });
   await settlePorts(app, topology.id, work);
@@ -122,7 +123,7 @@ export function compareWithEarlier(
 export interface DrillRequest {
   /** The first master if omitted. */
   readonly node?: string | undefined;
-  /** `kill` if omitted. */
+  /** `kill` if omitted, unless there is a script. */
   readonly fault?: string | undefined;
   /** How long the user's programs get to come back, ms. */
   readonly holdMs?: number | undefined;
@@ -131,12 +132,18 @@ export interface DrillRequest {
   readonly victimName?: Text | undefined;
 }
 
-/** Plans a failure drill. @param through what the programs' connections pass, if anything @throws Failure */
+/**
+ * Plans a failure drill.
+ * @param through what the programs' connections pass, if anything
+ * @param runbook not a part of the request, which assistants write
+ * @throws Failure
+ */
 export async function proposeDrill(
   app: Application,
   topology: TopologySnapshot,
-  { node, fault = 'kill', holdMs, finish, victimName }: DrillRequest,
+  { node, fault, holdMs, finish, victimName }: DrillRequest,
   through?: DrilledPrograms,
+  runbook?: Runbook,
 ): Promise<Proposal<DrillReport>> {
   assertPossible(topology, 'drill');
   const victim = selectNode(topology, node);
@@ -144,21 +151,27 @@ export async function proposeDrill(
     app.monitor,
     topology,
     victim,
-    faultNamed(fault),
+    runbook && fault === undefined ? 'none' : faultNamed(fault ?? 'kill'),
     checkedFaultMs(holdMs),
   );
   return {
     title: drillQuestion(plan, victimName),
     remarks: [
-      ...bystanderWarnings(app.monitor, victim),
+      ...(plan.fault === 'none' ? [] : bystanderWarnings(app.monitor, victim)),
       ...plan.remarks,
       plan.rescue.expect,
       ...drillWarnings(plan, topology.name),
     ],
-    lines: plan.steps,
+    lines: runbook ? stepsWith(runbook, plan) : plan.steps,
     run: (operation, report = operation.step) =>
-      runDrill(app, topology, plan, { ...operation, report, through }, finish),
+      runDrill(app, topology, plan, { ...operation, report, through, runbook }, finish),
   };
+}
+
+/** The script follows the step that begins the fault, or replaces it. */
+function stepsWith({ name, limitMs }: Runbook, { steps, fault }: DrillPlan): Text[] {
+  const running = text('Running {0}, for {1} at most', name, exactDuration(limitMs));
+  return fault === 'none' ? steps.with(1, running) : steps.toSpliced(2, 0, running);
 }
 
 /** From the moment that a master is considered down until the test clients have written for a while again. ms */

@@ -47,15 +47,18 @@ export async function undoInterruptedDrill(
     undoDrill(app.monitor, drill, own),
   );
   if (!undone) return undefined;
-  const done = undone.keysDeleted
-    ? text(
-        'A failure drill on {0} was interrupted. Its fault was undone, and its keys were deleted.',
-        node.name,
-      )
-    : text(
-        'A failure drill on {0} was interrupted. Its fault was undone, and its keys expire within an hour.',
-        node.name,
-      );
+  const done =
+    drill.fault === 'none'
+      ? text('A failure drill on {0} was interrupted. What its script did was not undone.', topology.name)
+      : undone.keysDeleted
+        ? text(
+            'A failure drill on {0} was interrupted. Its fault was undone, and its keys were deleted.',
+            node.name,
+          )
+        : text(
+            'A failure drill on {0} was interrupted. Its fault was undone, and its keys expire within an hour.',
+            node.name,
+          );
   const what = joinTexts([done, ...undone.remarks], ' ') ?? done;
   app.timeline.note(topology.id, { severity: 'good', what, nodes: [node.id] });
   return what;

@@ -88,7 +88,8 @@ export function planDrill(
   const neighbors = kind.hitsMachine ? neighborsOf(node, snapshot.nodes) : [];
   // Clients notice the loss of a master most.
   const worst = [node, ...neighbors].find((one) => observedRole(one) === 'master') ?? node;
-  const written = mastersToWriteTo(snapshot, worst);
+  // A script may concern any master.
+  const written = mastersToWriteTo(snapshot, worst).slice(0, fault === 'none' ? undefined : WRITTEN);
   const others = [node, ...neighbors].filter((one) => one !== worst);
   const usual = rescueOf(withSilent(others, snapshot), worst, nodeTimeoutMs);
   const recovery = kind.recovery?.(worst, usual, snapshot.shape) ?? usual;
@@ -171,9 +172,7 @@ function mastersToWriteTo(snapshot: TopologySnapshot, node: NodeSnapshot): NodeS
   const named = snapshot.shape === 'sentinel' && sentinelsMaster(snapshot);
   if (named) return [named];
   const own = shardFor(snapshot, node.id)?.master;
-  return writableMasters(snapshot)
-    .sort((a, b) => Number(b === own) - Number(a === own))
-    .slice(0, WRITTEN);
+  return writableMasters(snapshot).sort((a, b) => Number(b === own) - Number(a === own));
 }
 
 function stepsOf({

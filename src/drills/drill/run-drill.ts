@@ -4,8 +4,9 @@ import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';
 import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { formatDuration, shortContainerId } from '../../core/model/format';
+import { isBeingDemoted, sentinelViews } from '../../core/model/health/node-health';
 import { topologyHealth } from '../../core/model/health/topology-health';
-import type { DrillReport, Fault, Occurrence } from '../../core/model/observed/drill-report';
+import type { DrillReport, Fault, Occurrence, ScriptRun } from '../../core/model/observed/drill-report';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -23,6 +24,7 @@ import { EarlyDemotion } from './early-demotion';
 import type { DrillPlan } from './plan-drill';
 import { isSingleServer, planPossibleDrill, TRY_A_FAILOVER } from './prepare-drill';
 import { restoreSettings, settingsOf, settingsToCompare } from './read-drill-settings';
+import { type Runbook, rehearse } from './runbook/runbook';
 import type { DrillStage } from './running-drill';
 import type { DrillPrograms, DrillTimes } from './with-programs/drill-programs';
 import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/watch-programs';
@@ -36,6 +38,8 @@ export interface DrillWork extends OperationContext, DrillTimes {
   readonly programStarted?: Promise<unknown>;
   /** Set if the topology was created for this drill, and has no other users. */
   readonly isDisposable?: boolean;
+  /** Run once the fault has taken effect. The fault lasts at least until it has ended. */
+  readonly runbook?: Runbook | undefined;
   /** Called when a stage begins, with a way to ask where the programs are from then on. */
   readonly onStage?: (stage: DrillStage, positions: () => ProgramPosition[], faultAt?: number) => void;
 }
@@ -66,7 +70,7 @@ export async function drill(
   if (!topology || !node) throw new Failure(text('This node no longer exists.'));
   const plan = await planPossibleDrill(monitor, topology, node, fault, holdMs);
   const engine = await monitor.connect();
-  const clients = new DrillClients(monitor, topology, plan);
+  const clients = new DrillClients(monitor, topology, plan, work.runbook !== undefined);
   const programs = watchDrilledPrograms(monitor, topology, plan, work.through, work);
   const witness = new FaultWitness(monitor, topology, plan);
   const demotion =
@@ -93,7 +97,7 @@ export async function drill(
     await clients.begin(work.signal);
     await work.programStarted;
     await Promise.all([programs.seeWorking(work.signal), demotion?.prepare(topology)]);
-    const { at, from, lastedMs, events, haveMoved, earlyEnd } = await breakNode(
+    const { at, from, lastedMs, events, haveMoved, earlyEnd, script } = await breakNode(
       monitor,
       record,
       plan,
@@ -106,12 +110,13 @@ export async function drill(
     if (earlyEnd) remarks.push(earlyEnd);
     enter('recovery');
     work.step(text('Waiting for {0} to recover', topology.name));
-    const trouble = await waitForRecovery(
+    const { trouble, health } = await waitForRecovery(
       monitor,
       topology,
       clients,
       work,
       haveMoved ? demotion : undefined,
+      script !== undefined,
     ).finally(() => demotion?.end());
     if (demotion?.remark) remarks.push(demotion.remark);
     const outcomes = await programs.settled(at, work);
@@ -133,6 +138,7 @@ export async function drill(
       settings,
       remarks,
       ...(pausesInstead && { pausesInstead }),
+      ...(script && { script, health }),
       ...(demotion?.remark && { demotedEarly: true }),
     };
   } catch (error) {
@@ -170,6 +176,7 @@ async function breakNode(
   const { endsByItself } = FAULT_KINDS[plan.fault];
   let haveMoved = false;
   let earlyEnd: Text | undefined;
+  let script: ScriptRun | undefined;
   let isEnding = false;
   const noteEarlyEnd = (remark: Text): void => {
     if (!isEnding && plan.rescue.kind === 'failover') earlyEnd = remark;
@@ -183,11 +190,20 @@ async function breakNode(
     await witness.confirm(work.signal);
     const confirmed = performance.now();
     work.onStage?.('fault', () => programs.positions(), at);
+    let keptUpMs = 0;
+    const keepUp = async (): Promise<void> => {
+      const lastedMs = performance.now() - begun;
+      await continueFault(monitor, record, { beforeMs: keptUpMs, lastedMs }, work);
+      keptUpMs = lastedMs;
+    };
+    if (work.runbook) script = await rehearse(work.runbook, from, work, keepUp);
     if (plan.rescue.kind === 'failover') work.step(text('Waiting for a replica to take over'));
     let rescuedAt: number | undefined;
-    for (let beforeMs = 0; ;) {
+    // What a canceled script has done so far is still reported.
+    while (!(script && work.signal.aborted)) {
       throwIfCancelled(work.signal);
-      witness.assertLasting();
+      // To end the fault may be the script's very purpose.
+      if (!script) witness.assertLasting();
       const lastedMs = performance.now() - begun;
       const writingMs = Math.min(clients.calmMs, performance.now() - confirmed);
       if (plan.rescue.kind === 'failover' && rescuedAt === undefined && writingMs >= CALM_MS) {
@@ -201,8 +217,7 @@ async function breakNode(
       haveMoved = !waiting && rescuedAt !== undefined && performance.now() - rescuedAt < plan.holdMs;
       if (isOverdue || !waiting) break;
       work.report(waiting);
-      await continueFault(monitor, record, { beforeMs, lastedMs }, work);
-      beforeMs = lastedMs;
+      await keepUp();
     }
   } catch (error) {
     throw explained(begin(plan.victim.name), error);
@@ -216,7 +231,7 @@ async function breakNode(
       }),
     );
   }
-  return { at, from, lastedMs: Math.round(performance.now() - from), events, haveMoved, earlyEnd };
+  return { at, from, lastedMs: Math.round(performance.now() - from), events, haveMoved, earlyEnd, script };
 }
 
 class StillBroken extends Failure {}
@@ -254,7 +269,8 @@ function howToRestore({ fault, memory, saving, container }: DrillRecord): Text {
 
 /**
  * Waits until the topology is as healthy as before. Cancelling ends the wait and keeps the result so far.
- * @returns what is still wrong when the wait ends early
+ * @param mustSettle whether clients may be on a replaced master without noticing, or a failover may only be beginning
+ * @returns the last health, and what is still wrong when the wait ends early
  */
 async function waitForRecovery(
   monitor: Provisioner,
@@ -262,26 +278,38 @@ async function waitForRecovery(
   clients: DrillClients,
   work: DrillWork,
   demotion: EarlyDemotion | undefined,
-): Promise<Text | undefined> {
+  mustSettle: boolean,
+): Promise<{ readonly health: Text; readonly trouble?: Text }> {
   const usual = topologyHealth(before).level;
   const begun = performance.now();
-  for (;;) {
+  for (let unsettledAt = begun; ;) {
     const now = await monitor.query(before.id);
     const { level, sentence } = topologyHealth(now);
-    if ((level === 'ok' || level === usual) && clients.calmMs >= CALM_MS) return undefined;
+    const isWell = level === 'ok' || level === usual;
+    if (!isWell || isFailingOver(now)) unsettledAt = performance.now();
+    const isSettled = !mustSettle || performance.now() - unsettledAt >= CALM_MS;
+    if (isWell && isSettled && clients.calmMs >= CALM_MS) return { health: sentence };
     const waitedMs = performance.now() - begun;
-    if (waitedMs >= WELL_AGAIN_MS) return sentence;
+    if (waitedMs >= WELL_AGAIN_MS) return { health: sentence, trouble: sentence };
     if (work.signal.aborted)
-      return text(
-        'The drill had to stop waiting after {0}, so it is unknown whether the topology recovered. Last known state: {1}',
-        formatDuration(waitedMs),
-        sentence,
-      );
+      return {
+        health: sentence,
+        trouble: text(
+          'The drill had to stop waiting after {0}, so it is unknown whether the topology recovered. Last known state: {1}',
+          formatDuration(waitedMs),
+          sentence,
+        ),
+      };
     work.report(clients.waitingMs > 0 ? howTheyAre(clients) : text('Waiting for recovery: {0}', sentence));
     await demotion?.attempt(now);
     await sleep(250);
   }
 }
+
+/** The health of a topology that had a warning before the drill does not show this. */
+const isFailingOver = (topology: TopologySnapshot): boolean =>
+  sentinelViews(topology).some(({ view }) => view.failoverState !== undefined) ||
+  topology.nodes.some((node) => isBeingDemoted(node, topology));
 
 function howTheyAre({ waitingMs }: DrillClients): Text {
   return waitingMs > 0

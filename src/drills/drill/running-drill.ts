@@ -1,4 +1,4 @@
-import { FAULTS, type Fault } from '../../core/model/observed/drill-report';
+import { type Fault, STORED_FAULTS } from '../../core/model/observed/drill-report';
 import { isText, type Text } from '../../core/model/text';
 import { each, isString, listOf, objectWith, oneOf, optional } from '../../core/model/util/guards';
 import type { ProgramPosition } from '../programs/forwarded/program-positions';
@@ -30,7 +30,7 @@ const isPosition = objectWith({ ...each(isString, 'name', 'library', 'host'), no
 
 /** Whether a value read from a message is a running drill. */
 export const isRunningDrill = objectWith<RunningDrill>({
-  fault: oneOf(FAULTS),
+  fault: oneOf(STORED_FAULTS),
   stage: optional(oneOf(DRILL_STAGES)),
   activity: optional(isText),
   programs: optional(listOf(isPosition)),

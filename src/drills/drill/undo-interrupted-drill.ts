@@ -33,7 +33,7 @@ export async function undoDrill(
   const { node, topology } = monitor.store.findNode(drill.node) ?? {};
   const remarks: Text[] = [];
   // Whoever removed or recreated the container has undone the fault.
-  if (node?.container?.id === drill.container) {
+  if (node?.container?.id === drill.container && drill.fault !== 'none') {
     const doing = text('Restoring {0} after an interrupted failure drill', node.name);
     operation.step(doing);
     const said = await restoreNode(monitor, drill, node, operation).catch((error: unknown) => {

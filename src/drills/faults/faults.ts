@@ -8,6 +8,7 @@ import { freeze } from './freeze';
 import { full } from './full';
 import { kill } from './kill';
 import { machine } from './machine';
+import { none } from './none';
 import { restart } from './restart';
 import { slow } from './slow';
 
@@ -22,6 +23,7 @@ export const FAULT_KINDS: Readonly<Record<Fault, FaultKind>> = {
   cannotSave,
   flaky,
   machine,
+  none,
 };
 
 export const disconnects = (fault: Fault): boolean => FAULT_KINDS[fault].disconnects ?? false;

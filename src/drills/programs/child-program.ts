@@ -1,7 +1,8 @@
-import { type ChildProcess, execFile, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFile, type SpawnOptions, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { basename } from 'node:path';
+import { spawn } from 'cross-spawn';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import { waitWhile } from '../../core/wait';
@@ -43,6 +44,16 @@ export const notStarted = (program: string, error: unknown): Failure =>
       ),
     }),
   });
+
+/** Node itself could not start npm and its like on Windows, which are scripts there. @throws Failure */
+export function startProcess(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
+  try {
+    return spawn(program, args, options);
+  } catch (error) {
+    // What cannot be escaped for cmd.exe is refused at once, such as a path with % or an argument with a line break.
+    throw notStarted(program, error);
+  }
+}
 
 /** As a shell would report it. */
 export const exitCodeOf = (code: number | null, signal: NodeJS.Signals | null): number =>

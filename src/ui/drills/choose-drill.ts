@@ -1,11 +1,12 @@
 import { basename } from 'node:path';
-import type { Memento } from 'vscode';
+import { type Memento, workspace } from 'vscode';
 import { Cancelled, Failure } from '../../core/model/failure';
 import { describeNode } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
 import { observedRole } from '../../core/model/topology';
 import type { DrillPlan } from '../../drills/drill/plan-drill';
+import { scriptCommand } from '../../drills/drill/runbook/script-command';
 import { FAULT_KINDS } from '../../drills/faults/faults';
 import { OLD_CONNECTIONS, type OldConnections } from '../../drills/programs/old-connections';
 import { failureSentence, localize, t } from '../core/localize';
@@ -22,6 +23,7 @@ import {
   offeredFaults,
   victimOf,
 } from './drill-choice';
+import { scriptStep } from './drill-script';
 import { checkUrl } from './offer-url';
 
 /** What the summary needs to know. */
@@ -34,7 +36,7 @@ export interface DrillSurroundings {
   plan(choice: DrillChoice): Promise<DrillPlan>;
 }
 
-type Field = 'program' | 'url' | 'connection' | 'oldConnections' | 'fault' | 'victim';
+type Field = 'program' | 'url' | 'connection' | 'oldConnections' | 'fault' | 'victim' | 'script';
 
 /** `check` stands in for `start` while the drill is not possible. */
 type Row = Choice<'start' | 'check' | Field>;
@@ -69,6 +71,7 @@ export async function chooseDrill(around: DrillSurroundings, first: DrillChoice)
 
 async function startRow({ topology, plan }: DrillSurroundings, choice: DrillChoice): Promise<Row> {
   try {
+    if (choice.script) await scriptCommand(choice.script);
     const { rescue } = await plan(choice);
     return {
       value: 'start',
@@ -88,22 +91,29 @@ async function startRow({ topology, plan }: DrillSurroundings, choice: DrillChoi
 }
 
 function fieldRows({ topology, isEndpointInUse }: DrillSurroundings, choice: DrillChoice): Row[] {
-  const { program, connection, oldConnections, fault } = choice;
+  const { program, connection, oldConnections, fault, script } = choice;
   const node = victimOf(topology, choice);
   const oldRow: Row = {
     value: 'oldConnections',
     label: `$(debug-disconnect) ${t('Connections to the old master')}`,
     description: oldConnectionsItem(oldConnections).label,
   };
+  const victimRow: Row = {
+    value: 'victim',
+    label: `$(server) ${t('Node')}`,
+    description: isVictimOpen(topology, choice) ? t('the master that your program uses') : node.name,
+  };
+  const scriptRow: Row = {
+    value: 'script',
+    label: `$(file-code) ${t('Script to rehearse')}`,
+    description: script ?? t('None'),
+  };
   return [
     ...programRows(topology.shape, choice),
-    ...((program ? connection === 'endpoint' : isEndpointInUse) ? [oldRow] : []),
-    {
-      value: 'victim',
-      label: `$(server) ${t('Node')}`,
-      description: isVictimOpen(topology, choice) ? t('the master that your program uses') : node.name,
-    },
+    ...((program ? connection === 'endpoint' : isEndpointInUse && !script) ? [oldRow] : []),
+    ...(fault === 'none' ? [] : [victimRow]),
     { value: 'fault', label: `$(zap) ${t('Fault')}`, description: localize(FAULT_KINDS[fault].words.name) },
+    ...(workspace.isTrusted ? [scriptRow] : []),
   ];
 }
 
@@ -196,8 +206,10 @@ const fieldSteps = ({ topology, state }: DrillSurroundings): Record<Field, Step<
     const chosen = await askInTurn({ title: ask.title, within: true }, [programStep(state)], choice);
     if (!chosen) return undefined;
     const isMaster = observedRole(victimOf(topology, choice)) === 'master';
-    return { ...choice, program: chosen.program, ...(chosen.program && !isMaster && { victim: undefined }) };
+    const others = chosen.program && { script: undefined, ...(!isMaster && { victim: undefined }) };
+    return { ...choice, program: chosen.program, ...others };
   },
+  script: scriptStep(state),
   async url(ask, choice) {
     const { program } = choice;
     const given = await ask.line({
@@ -220,7 +232,7 @@ const fieldSteps = ({ topology, state }: DrillSurroundings): Record<Field, Step<
     () => OLD_CONNECTIONS.map(oldConnectionsItem),
   ),
   fault: listStep('fault', t('Select what happens to the node'), (choice) =>
-    offeredFaults(victimOf(topology, choice), topology).map((value) => {
+    offeredFaults(topology, choice).map((value) => {
       const { name, like } = FAULT_KINDS[value].words;
       return { value, label: localize(name), detail: localize(like) };
     }),

@@ -23,6 +23,8 @@ export const CONNECTIONS: Readonly<Record<Shape, readonly [Connection, ...Connec
 export interface DrillChoice {
   /** Undefined: only the test clients work. */
   readonly program: ChosenProgram | undefined;
+  /** The path of a script to run, instead of a program. */
+  readonly script?: string | undefined;
   readonly connection: Connection;
   readonly oldConnections: OldConnections;
   readonly fault: Fault;
@@ -96,13 +98,17 @@ export const isVictimOpen = ({ shape }: TopologySnapshot, { program, victim }: D
   shape === 'cluster' && program !== undefined && victim === undefined;
 
 /** Freezing comes first: most programs survive a crash, which closes their connections, but few a silent master. */
-export const offeredFaults = (node: NodeSnapshot, topology: TopologySnapshot): Fault[] =>
-  possibleFaults(node, topology).toSorted((a, b) => Number(b === 'freeze') - Number(a === 'freeze'));
+export const offeredFaults = (topology: TopologySnapshot, choice: DrillChoice): Fault[] => [
+  ...(choice.script ? (['none'] as const) : []),
+  ...possibleFaults(victimOf(topology, choice), topology).toSorted(
+    (a, b) => Number(b === 'freeze') - Number(a === 'freeze'),
+  ),
+];
 
 /** Fits the other answers to the node: a program is only started for a master. @throws Failure */
 export function fitted(topology: TopologySnapshot, choice: DrillChoice): DrillChoice {
   const node = victimOf(topology, choice);
-  const faults = offeredFaults(node, topology);
+  const faults = offeredFaults(topology, choice);
   return {
     ...choice,
     fault: faults.find((one) => one === choice.fault) ?? faults[0] ?? choice.fault,

@@ -1,4 +1,5 @@
-import { env, window } from 'vscode';
+import { basename } from 'node:path';
+import { env, window, workspace } from 'vscode';
 import type { TimelineEntry } from '../../core/activity/entry';
 import { MAX_ENTRIES } from '../../core/activity/timeline';
 import { type Document, markdownText } from '../../core/document';
@@ -25,6 +26,7 @@ import { chooseDrill } from './choose-drill';
 import { rememberedPrograms } from './choose-program';
 import { breakableNodes, connectionOf, type DrillChoice, usualChoice, victimOf } from './drill-choice';
 import { drillUserProgram, failedChoice } from './drill-program';
+import { drillScript, lastScript } from './drill-script';
 import { endpointInUse } from './endpoint';
 
 const WHICH = text('Select a topology for the failure drill');
@@ -49,7 +51,7 @@ export const drillCommand: Command = async (from, args) => {
   await startDrill(context, topology.id, choice, true);
 };
 
-/** Repeats the drill of a program whose time is the second argument. Without one, it is the usual drill. */
+/** Repeats the drill of a program or script whose time is the second argument. Without one, it is the usual drill. */
 export const drillProgramCommand: Command = async (from, args) => {
   const [, repeated] = args;
   if (typeof repeated !== 'number') return drillCommand(from, args.slice(0, 1));
@@ -57,15 +59,27 @@ export const drillProgramCommand: Command = async (from, args) => {
   const { timeline, workspaceState } = context;
   const { id, shape } = topology;
   const isRepeated = ({ at }: { readonly at: number }): boolean => at === repeated;
-  const fault = timeline
-    .latest(id, MAX_ENTRIES)
-    .flatMap(({ drill }) => drill ?? [])
-    .find(isRepeated)?.fault;
+  const { fault, script } =
+    timeline
+      .latest(id, MAX_ENTRIES)
+      .flatMap(({ drill }) => drill ?? [])
+      .find(isRepeated) ?? {};
   const program = rememberedPrograms(workspaceState).find(({ drills }) => drills.some(isRepeated));
   const known = program && { program, ...connectionOf(shape, program.drills.find(isRepeated)) };
   if (known && fault) return startDrill(context, id, { ...known, fault, victim: undefined }, true);
   const usual = failedChoice(id) ?? (await usualChoice(workspaceState, topology));
-  await drillFromSummary(context, id, { ...usual, ...known, fault: fault ?? usual.fault, victim: undefined });
+  const last = workspace.isTrusted ? lastScript(workspaceState) : undefined;
+  const again = script && {
+    program: undefined,
+    script: last && basename(last) === script.name ? last : undefined,
+  };
+  await drillFromSummary(context, id, {
+    ...usual,
+    ...known,
+    ...again,
+    fault: fault ?? usual.fault,
+    victim: undefined,
+  });
 };
 
 /** @throws Failure, Cancelled */
@@ -93,12 +107,14 @@ async function startDrill(
   choice: DrillChoice,
   mustConfirm: boolean,
 ): Promise<void> {
-  const { program } = choice;
+  const { program, script } = choice;
   try {
     const topology = await context.monitor.query(id);
     const at = program
       ? await drillUserProgram(context, topology, { ...choice, program }, mustConfirm)
-      : await drillTestClients(context, topology, choice, mustConfirm);
+      : script
+        ? await drillScript(context, topology, { ...choice, script }, mustConfirm)
+        : await drillTestClients(context, topology, choice, mustConfirm);
     context.openDashboard(id, { drill: at });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

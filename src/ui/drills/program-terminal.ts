@@ -1,8 +1,12 @@
-import { spawn } from 'node:child_process';
 import { EventEmitter, type Pseudoterminal, type Terminal, window } from 'vscode';
 import { terminalText } from '../../core/model/quoting';
 import { printedUrlReader } from '../../drills/drill/with-programs/printed-url';
-import { type BackgroundProgram, isWindows, superviseProgram } from '../../drills/programs/child-program';
+import {
+  type BackgroundProgram,
+  isWindows,
+  startProcess,
+  superviseProgram,
+} from '../../drills/programs/child-program';
 import { localize, t } from '../core/localize';
 import type { ChosenProgram } from './choose-program';
 import { withPythonEnvironment } from './python-environment';
@@ -37,9 +41,9 @@ export class ProgramTerminal implements Pseudoterminal {
     this.#label = label;
   }
 
-  /** @throws Failure */
+  /** With `words`, no shell is involved, and `line` is only shown. @throws Failure */
   async start(
-    { line, folder }: ChosenProgram,
+    { line, folder, words }: ChosenProgram & { readonly words?: readonly [string, ...string[]] },
     variables: Readonly<Record<string, string>>,
   ): Promise<BackgroundProgram> {
     ProgramTerminal.#finished?.dispose();
@@ -55,8 +59,9 @@ export class ProgramTerminal implements Pseudoterminal {
     // and on Windows, it and Java write in the system's code page.
     const { ELECTRON_RUN_AS_NODE: _, ...inherited } = await withPythonEnvironment(process.env, folder);
     const JAVA_TOOL_OPTIONS = `${inherited.JAVA_TOOL_OPTIONS ?? ''} ${JAVA_OUTPUT}`.trim();
-    const child = spawn(line, {
-      shell: true,
+    const [program, ...args] = words ?? [line];
+    const child = startProcess(program, args, {
+      shell: !words,
       cwd: folder,
       env: {
         PYTHONUNBUFFERED: '1',
@@ -71,7 +76,7 @@ export class ProgramTerminal implements Pseudoterminal {
     });
     for (const output of [child.stdout, child.stderr])
       output
-        .setEncoding('utf8')
+        ?.setEncoding('utf8')
         .on('data', (words: string) => this.#print(words))
         .on('data', printedUrlReader(this.#url.resolve));
     const { exited, stop } = await superviseProgram(

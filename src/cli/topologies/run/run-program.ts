@@ -1,5 +1,3 @@
-import type { ChildProcess, SpawnOptions } from 'node:child_process';
-import { spawn } from 'cross-spawn';
 import { Failure } from '../../../core/model/failure';
 import { type Text, text } from '../../../core/model/text';
 import {
@@ -9,6 +7,7 @@ import {
   GRACE_MS,
   isWindows,
   notStarted,
+  startProcess,
   superviseProgram,
 } from '../../../drills/programs/child-program';
 import { SIGNS, say } from '../../core/output';
@@ -24,16 +23,6 @@ export interface OutputOptions {
   readonly outputFd?: number | undefined;
 }
 
-/** Node itself could not start npm and its like on Windows, which are scripts there. @throws Failure */
-function start(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
-  try {
-    return spawn(program, args, options);
-  } catch (error) {
-    // What cannot be escaped for cmd.exe is refused at once, such as a path with % or an argument with a line break.
-    throw notStarted(program, error);
-  }
-}
-
 /** Runs a program until it ends, and passes signals on to it. @returns its exit code, as a shell would */
 export async function runProgram(
   program: string,
@@ -46,7 +35,7 @@ export async function runProgram(
   // signals reach whatever it has started, and each of them once.
   const isInTerminal = process.stdin.isTTY === true;
   const detached = !isInTerminal && !isWindows;
-  const child = start(program, args, {
+  const child = startProcess(program, args, {
     stdio: outputFd === undefined ? 'inherit' : [0, outputFd, outputFd],
     env: environmentWith(variables),
     detached,
@@ -89,7 +78,7 @@ export async function startInBackground(
   variables: Readonly<Record<string, string>>,
   outputFd = 2,
 ): Promise<BackgroundProgram> {
-  const child = start(program, args, {
+  const child = startProcess(program, args, {
     stdio: ['ignore', outputFd, outputFd],
     env: environmentWith(variables),
     detached: !isWindows,

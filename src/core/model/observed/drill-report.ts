@@ -19,7 +19,10 @@ export const FAULTS = [
   'machine',
 ] as const;
 
-export type Fault = (typeof FAULTS)[number];
+/** A drill that only runs the user's script has the fault `none`, which nobody can ask for by name. */
+export const STORED_FAULTS = [...FAULTS, 'none'] as const;
+
+export type Fault = (typeof STORED_FAULTS)[number];
 
 /** What restores service while a node is away, as far as a snapshot tells. */
 export type ExpectedRecovery =
@@ -88,6 +91,20 @@ export interface ProgramRun {
   readonly canceled?: boolean;
 }
 
+export const SCRIPT_ENDINGS = ['exited', 'timedOut', 'canceled'] as const;
+
+/** The user's script in a drill. */
+export interface ScriptRun {
+  /** The name of its file. */
+  readonly name: string;
+  /** When it was started, ms after the fault began. */
+  readonly fromMs: number;
+  readonly tookMs: number;
+  readonly ending: (typeof SCRIPT_ENDINGS)[number];
+  /** Set if it exited by itself. */
+  readonly exitCode?: number | undefined;
+}
+
 /** A period in which none of a client's writes were acknowledged. */
 export interface Outage {
   /** ms after the fault began; slightly negative if the last write was acknowledged just before it. */
@@ -144,6 +161,9 @@ export interface DrillResult {
   readonly programs?: readonly ProgramImpact[];
   /** Set if a program was started for the drill. */
   readonly run?: ProgramRun | undefined;
+  readonly script?: ScriptRun | undefined;
+  /** The topology's health at the end of a drill with a script. */
+  readonly health?: Text | undefined;
   /** The server version, sizes and settings before the fault, if they were recorded. */
   readonly settings?: DrillSettings | undefined;
   /** What else the drill did or found, in whole sentences. */

@@ -15,7 +15,14 @@ import {
   usualChoice,
   victimOf,
 } from '../../../../src/ui/drills/drill-choice';
-import { beginShowing, type FakeInput, input, Uri, workspace } from '../../../fixtures/offline/fake-vscode';
+import {
+  beginShowing,
+  type FakeInput,
+  input,
+  Uri,
+  window,
+  workspace,
+} from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 import { contextWith } from '../../ui/commands/context';
 
@@ -182,4 +189,30 @@ test('a dialog follows for other people’s servers and for warnings, and otherw
   expect(needsConsent(context, shop, usual)).toBe(false);
   expect(needsConsent(context, { ...shop, origin: 'discovered' }, usual)).toBe(true);
   expect(needsConsent(context, shop, { ...usual, remarks: [text('None')] })).toBe(true);
+});
+
+test('a script takes the place of the program and the fault, and one that cannot run does not start', async () => {
+  const script = join(openFolder({ 'server.js': '', 'runbook.js': '' }), 'runbook.js');
+  Object.assign(window, { showOpenDialog: async () => [Uri.file(script)] });
+  const done = summary();
+  (await next()).choose('Script');
+  (await next()).choose('Select a File');
+  const refused = await next();
+  await vi.waitFor(() => expect(refused.items[0]?.detail).toContain('it is empty'));
+  writeFileSync(script, '1');
+  refused.enter();
+  const fixed = await next();
+  await vi.waitFor(() => expect(fixed.items[0]?.label).toContain('Start the drill'));
+  fixed.enter();
+  expect(await done).toMatchObject({ script, program: undefined, fault: 'none' });
+});
+
+test('Restricted Mode offers no script', async () => {
+  openFolder({});
+  workspace.isTrusted = false;
+  const done = summary();
+  const shown = await next();
+  expect(shown.items.map(({ label }) => label).join()).toMatch(/Fault$/);
+  shown.enter();
+  await done;
 });

@@ -266,6 +266,7 @@ export interface DrillRequest {
     | 'kill'
     | 'freeze'
     | 'disconnect'
+    | 'partition'
     | 'restart'
     | 'maxmemory'
     | 'busy'

@@ -58,7 +58,9 @@ function stageWords(stage: DrillStage, drill: RunningDrill): string {
     case 'fault':
       return isOnlyScript ? t('running the script') : localize(faultWords(drill).done(victim));
     case 'recovery':
-      return isOnlyScript ? t('the script has ended, waiting for recovery') : t('the fault is undone, waiting for recovery');
+      return isOnlyScript
+        ? t('the script has ended, waiting for recovery')
+        : t('the fault is undone, waiting for recovery');
     case 'checking':
       return t('checking the results');
   }

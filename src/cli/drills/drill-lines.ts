@@ -100,7 +100,8 @@ export function drillLines(
       : one,
   );
   const effects = scriptEffects(report);
-  const advice = report.fault === 'none' ? lessons(report).map(say) : [];
+  // Clients notice nothing of these losses, so they need an explanation.
+  const advice = report.fault === 'none' || report.fault === 'partition' ? lessons(report).map(say) : [];
   if (!isAboutPrograms(report))
     return [
       ...effects,

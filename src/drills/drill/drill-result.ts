@@ -154,7 +154,8 @@ function lossWords(felt: readonly ClientImpact[]): Text {
 }
 
 /** What a drill teaches: why clients had to wait or lost writes, and what would change that. */
-export function lessons({ rescue, shape, fault, victim, felt, masterAfter, lastedMs }: DrillResult): Text[] {
+export function lessons(drill: DrillResult): Text[] {
+  const { rescue, shape, fault, victim, felt, masterAfter, lastedMs } = drill;
   const found: Text[] = [];
   const waited = longestWait(felt) > 0;
   if (rescue.kind === 'failover' && masterAfter === victim.name) {
@@ -193,26 +194,33 @@ export function lessons({ rescue, shape, fault, victim, felt, masterAfter, laste
         'Clients of the other masters had to wait too: a cluster rejects all commands while some slots are not served (cluster-require-full-coverage).',
       ),
     );
-  const reason = (felt[0]?.lost ?? 0) > 0 && masterAfter !== undefined && whyLost(victim.name, masterAfter);
-  if (reason && fault !== 'none') found.push(reason);
-  else if (reason && shape === 'sentinel' && masterAfter !== felt[0]?.master)
-    found.push(
-      text(
-        'After SENTINEL FAILOVER, the old master accepts writes for about 10 s more, and then discards them. To lose none, send it CLIENT PAUSE with WRITE first. Once the sentinel names the new master, send the old one REPLICAOF, and then CLIENT UNPAUSE.',
-      ),
-    );
+  const reason = (felt[0]?.lost ?? 0) > 0 && masterAfter !== undefined && whyLost(drill, masterAfter);
+  if (reason) found.push(reason);
   return found;
 }
 
-/** Why the master that serves the data afterwards lacks acknowledged writes. */
-const whyLost = (victim: string, masterAfter: string): Text =>
-  masterAfter === victim
+/** Why the master that serves the data afterwards lacks acknowledged writes. Nobody knows all that a script has done. */
+function whyLost({ fault, shape, victim }: DrillResult, masterAfter: string): Text | undefined {
+  const wasReplaced = masterAfter !== victim.name;
+  if (fault === 'none') return wasReplaced && shape === 'sentinel' ? AFTER_SENTINEL_FAILOVER : undefined;
+  if (!wasReplaced)
+    return text(
+      '{0} came back as master, but some acknowledged writes were missing. With an append-only file (appendonly yes), a server that is killed keeps every acknowledged write.',
+      victim.name,
+    );
+  return fault === 'partition'
     ? text(
-        '{0} came back as master, but some acknowledged writes were missing. With an append-only file (appendonly yes), a server that is killed keeps every acknowledged write.',
-        victim,
+        'This was a split brain: {1} went on accepting writes without its replicas, and discarded them when it became a replica of {0}. With min-replicas-to-write 1, a master refuses writes once its replicas have been silent for min-replicas-max-lag seconds.',
+        masterAfter,
+        victim.name,
       )
     : text(
         '{0} became master, but some writes were missing, because {1} had acknowledged them before its replicas received them. For data that must not be lost, use WAIT 1 after the write, or min-replicas-to-write for all writes.',
         masterAfter,
-        victim,
+        victim.name,
       );
+}
+
+const AFTER_SENTINEL_FAILOVER = text(
+  'After SENTINEL FAILOVER, the old master accepts writes for about 10 s more, and then discards them. To lose none, send it CLIENT PAUSE with WRITE first. Once the sentinel names the new master, send the old one REPLICAOF, and then CLIENT UNPAUSE.',
+);

@@ -53,10 +53,7 @@ const BRIEF_MS = 5000;
 const TAKEOVER_MS = 20_000;
 
 /** The faults that are possible on a node; its container must be running. */
-export function possibleFaults(
-  node: NodeSnapshot,
-  topology: Pick<TopologySnapshot, 'origin' | 'nodes'>,
-): readonly Fault[] {
+export function possibleFaults(node: NodeSnapshot, topology: TopologySnapshot): readonly Fault[] {
   if (!capabilities(node).includes('pausable')) return [];
   return FAULTS.filter((fault) => !FAULT_KINDS[fault].whyNot?.(node, topology));
 }
@@ -186,10 +183,11 @@ function stepsOf({
 }: Omit<DrillPlan, 'steps' | 'shape' | 'neighbors'>): Text[] {
   const { begin, end } = faultWords({ fault, pausesInstead });
   const names = namesOf(written);
-  const until =
-    recovery.kind === 'failover'
-      ? text('as soon as clients can write again, after {0} at the latest', formatDuration(atMostMs))
-      : text('after {0}', formatDuration(atMostMs));
+  const limit = formatDuration(atMostMs);
+  const whenRescued = FAULT_KINDS[fault].keepsServing
+    ? text('as soon as a replica has taken over, after {0} at the latest', limit)
+    : text('as soon as clients can write again, after {0} at the latest', limit);
+  const until = recovery.kind === 'failover' ? whenRescued : text('after {0}', limit);
   return [
     text('Writing small keys to {0} continuously, as a program would', names),
     begin(victim.name),

@@ -1,12 +1,15 @@
 import { assertOutlivesStop, inspectContainer } from '../../core/docker/containers/containers';
 import { Failure } from '../../core/model/failure';
 import type { Fault } from '../../core/model/observed/drill-report';
+import { NEVER } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { persistenceOf } from '../../topologies/nodes/persistence';
+import { checkPartition } from '../../topologies/partition/cut';
+import { planPartition } from '../../topologies/partition/plan-partition';
 import { FAULT_KINDS } from '../faults/faults';
 import { type DrillPlan, planDrill, whyClientsCannotWrite } from './plan-drill';
 import { settingsOf } from './read-drill-settings';
@@ -19,6 +22,8 @@ export async function planPossibleDrill(
   fault: Fault,
   holdMs?: number,
 ): Promise<DrillPlan> {
+  if (fault === 'partition')
+    await checkPartition(monitor, planPartition(topology, [node.id]), { signal: NEVER, step() {} });
   const persistence = await persistenceOf(monitor, { node, topology });
   const isInCluster = topology.shape === 'cluster' && observedRole(node) !== undefined;
   const timeout = isInCluster

@@ -11,9 +11,10 @@ import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
+import { containerOf, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { Provisioner } from '../../core/monitor/roles';
+import { shardFor } from '../../topologies/failover/plan-failover';
 import { explained } from '../../topologies/nodes/node-handle';
 import { FaultWitness } from '../faults/fault-witness';
 import { FAULT_KINDS, faultWords } from '../faults/faults';
@@ -73,8 +74,10 @@ export async function drill(
   const clients = new DrillClients(monitor, topology, plan, work.runbook !== undefined);
   const programs = watchDrilledPrograms(monitor, topology, plan, work.through, work);
   const witness = new FaultWitness(monitor, topology, plan);
+  const { keepsServing = false } = FAULT_KINDS[fault];
+  // A test client that is still on the old master would lose fewer writes than in real life.
   const demotion =
-    work.isDisposable && work.through && 'endpoint' in work.through
+    !keepsServing && work.isDisposable && work.through && 'endpoint' in work.through
       ? new EarlyDemotion(monitor, work.through.endpoint.traffic, plan.victim)
       : undefined;
   const settings = await settingsToCompare(monitor, topology, plan.written[0] ?? node);
@@ -101,7 +104,7 @@ export async function drill(
       monitor,
       record,
       plan,
-      { clients, programs },
+      { clients, programs, topology },
       witness,
       work,
     ).finally(async () => {
@@ -116,7 +119,7 @@ export async function drill(
       clients,
       work,
       haveMoved ? demotion : undefined,
-      script !== undefined,
+      keepsServing || script !== undefined,
     ).finally(() => demotion?.end());
     if (demotion?.remark) remarks.push(demotion.remark);
     const outcomes = await programs.settled(at, work);
@@ -155,12 +158,30 @@ export async function drill(
   }
 }
 
+interface Drilled {
+  readonly clients: DrillClients;
+  readonly programs: DrillPrograms;
+  /** As it was before the fault. */
+  readonly topology: TopologySnapshot;
+}
+
+/** Whether a node that was a replica of this master is a master now. */
+async function isReplaced(
+  monitor: Provisioner,
+  before: TopologySnapshot,
+  masterId: string,
+): Promise<boolean> {
+  const heirs = shardFor(before, masterId)?.replicas.map(({ id }) => id) ?? [];
+  const { nodes } = await monitor.query(before.id);
+  return nodes.some((node) => heirs.includes(node.id) && observedRole(node) === 'master');
+}
+
 /** Breaks the node until the test clients can write again and programs have moved, or for the planned maximum. */
 async function breakNode(
   monitor: Provisioner,
   record: DrillRecord,
   plan: DrillPlan,
-  { clients, programs }: { readonly clients: DrillClients; readonly programs: DrillPrograms },
+  { clients, programs, topology }: Drilled,
   witness: FaultWitness,
   work: DrillWork,
 ) {
@@ -173,7 +194,7 @@ async function breakNode(
     const afterMs = Math.round(performance.now() - from);
     events.push(...remarks.map((what) => ({ afterMs, what })));
   };
-  const { endsByItself } = FAULT_KINDS[plan.fault];
+  const { endsByItself, keepsServing } = FAULT_KINDS[plan.fault];
   let haveMoved = false;
   let earlyEnd: Text | undefined;
   let script: ScriptRun | undefined;
@@ -188,7 +209,8 @@ async function breakNode(
     // An engine can take seconds to act, and until then clients have nothing to recover from. A restart is over by now.
     const begun = endsByItself === 'atOnce' ? from : performance.now();
     await witness.confirm(work.signal);
-    const confirmed = performance.now();
+    /** From when on acknowledged writes show that service is restored. */
+    let countsFrom = keepsServing && plan.rescue.kind === 'failover' ? undefined : performance.now();
     work.onStage?.('fault', () => programs.positions(), at);
     let keptUpMs = 0;
     const keepUp = async (): Promise<void> => {
@@ -205,7 +227,10 @@ async function breakNode(
       // To end the fault may be the script's very purpose.
       if (!script) witness.assertLasting();
       const lastedMs = performance.now() - begun;
-      const writingMs = Math.min(clients.calmMs, performance.now() - confirmed);
+      if (countsFrom === undefined && (await isReplaced(monitor, topology, plan.victim.id)))
+        countsFrom = performance.now();
+      const writingMs =
+        countsFrom === undefined ? 0 : Math.min(clients.calmMs, performance.now() - countsFrom);
       if (plan.rescue.kind === 'failover' && rescuedAt === undefined && writingMs >= CALM_MS) {
         rescuedAt = performance.now() - CALM_MS;
         work.step(text('Holding the fault until your programs have moved'));

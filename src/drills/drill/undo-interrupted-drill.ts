@@ -9,6 +9,7 @@ import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
 import { explained } from '../../topologies/nodes/node-handle';
 import type { Remark } from '../../topologies/nodes/remark';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { runHeal } from '../../topologies/partition/run-heal';
 import { reconnectNode, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
 import { endFault } from '../faults/inject-fault';
 import { ClientConnections, removeKeys } from './drill-client';
@@ -36,11 +37,16 @@ export async function undoDrill(
   if (node?.container?.id === drill.container && drill.fault !== 'none') {
     const doing = text('Restoring {0} after an interrupted failure drill', node.name);
     operation.step(doing);
-    const said = await restoreNode(monitor, drill, node, operation).catch((error: unknown) => {
+    // A partition may have lasted long, so what programs wrote to a replaced master is backed up.
+    const restoring =
+      topology && drill.fault === 'partition'
+        ? runHeal(monitor, topology.id, operation).then(({ remarks }) => remarks)
+        : restoreNode(monitor, drill, node, operation).then((all) => all.map(({ what }) => what));
+    const said = await restoring.catch((error: unknown) => {
       record.abandon();
       throw explained(doing, error);
     });
-    remarks.push(...said.map(({ what }) => what));
+    remarks.push(...said);
     const config = drill.settings && new Map(Object.entries(drill.settings));
     if (config)
       remarks.push(...(await restoreSettings(monitor, node, { config, users: undefined }, operation)));

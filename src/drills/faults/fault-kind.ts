@@ -23,6 +23,8 @@ export interface FaultKind {
   readonly disconnects?: true;
   /** Whether the node does not answer, and afterwards continues with the commands that have been waiting. */
   readonly silences?: true;
+  /** Whether a master goes on serving its clients, who then cannot tell that it has been replaced. */
+  readonly keepsServing?: true;
   /** Whether sentinels would replace a master that has it. */
   readonly isTakenForDown?: true;
   /** Whether it hits all nodes on the same machine of a Swarm. */
@@ -33,7 +35,7 @@ export interface FaultKind {
   readonly briefMs?: number;
 
   /** Why a running node cannot have it. */
-  whyNot?(node: NodeSnapshot, topology: Pick<TopologySnapshot, 'origin' | 'nodes'>): Text | undefined;
+  whyNot?(node: NodeSnapshot, topology: TopologySnapshot): Text | undefined;
   /** Why it would be harmful or pointless now. */
   objection?(facts: DataFacts): Text | undefined;
   /** What restores service, if that differs from `usual`, which holds for a node that is gone. */
@@ -92,6 +94,10 @@ export interface Victim {
   unpause(): Promise<void>;
   disconnect(): Promise<void>;
   reconnect(): Promise<void>;
+  /** Separates it from the other nodes, but not from clients. */
+  partition(): Promise<void>;
+  /** Leaves the rest to the servers: a replaced master discards its writes. */
+  heal(): Promise<void>;
   setting(directive: string): Promise<string>;
   /** In the order given. */
   configure(...settings: readonly (readonly [directive: string, value: string])[]): Promise<void>;

@@ -9,6 +9,7 @@ import { full } from './full';
 import { kill } from './kill';
 import { machine } from './machine';
 import { none } from './none';
+import { partition } from './partition';
 import { restart } from './restart';
 import { slow } from './slow';
 
@@ -16,6 +17,7 @@ export const FAULT_KINDS: Readonly<Record<Fault, FaultKind>> = {
   kill,
   freeze,
   cutOff,
+  partition,
   restart,
   full,
   busy,

@@ -8,7 +8,7 @@ import {
 } from '../../core/docker/containers/containers';
 import { startServer } from '../../core/docker/containers/start-server';
 import { disconnectNetworks, reconnectNetworks } from '../../core/docker/networks/networks';
-import { Failure } from '../../core/model/failure';
+import { existing, Failure } from '../../core/model/failure';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
@@ -23,6 +23,8 @@ import {
 } from '../../topologies/backup/snapshots/consistent-save';
 import { explained } from '../../topologies/nodes/node-handle';
 import { settleAll } from '../../topologies/nodes/wait';
+import { cutOff, reconnect } from '../../topologies/partition/cut';
+import { planPartition } from '../../topologies/partition/plan-partition';
 import { bringBack } from '../../topologies/start-stop/bring-back';
 import { confirmStarted } from '../../topologies/verify/node-states';
 import type { Victim } from './fault-kind';
@@ -39,7 +41,7 @@ export function victimOf(
   remarks: Text[] = [],
 ): Victim {
   const { node: id, container, neighbors = [], pausesInstead } = record;
-  const known = monitor.store.findNode(id)?.node;
+  const { node: known, topology } = monitor.store.findNode(id) ?? {};
   const name = known?.name ?? id;
   const containers = () =>
     [id, ...neighbors].flatMap((one) => monitor.store.findNode(one)?.node.container ?? []);
@@ -84,6 +86,10 @@ export function victimOf(
     },
     reconnect: async () =>
       pausesInstead ? unpause() : reconnectNetworks(await monitor.connect(), container, endpoints),
+    async partition() {
+      await cutOff(monitor, planPartition(await monitor.query(existing(topology).id), [id]), operation);
+    },
+    heal: () => reconnect(monitor, existing(topology).id, operation),
     async setting(directive) {
       try {
         const reply = await (await monitor.connectionTo(id)).run(['CONFIG', 'GET', directive]);

@@ -10,6 +10,7 @@ export const FAULTS = [
   'kill',
   'freeze',
   'cutOff',
+  'partition',
   'restart',
   'full',
   'busy',

@@ -311,3 +311,31 @@ journey(
   },
   { ...OPTIONS, timeout: 360_000 },
 );
+
+journey(
+  'rehearse a runbook that loses writes, and find it again from the report',
+  'drill-script',
+  async (me) => {
+    const { dashboard, summary, write } = await begin(me, { clients: 'host', replicas: 1 });
+    write(
+      'my runbook.mjs',
+      `import { Redis } from 'ioredis';
+      const sentinel = new Redis('redis://' + process.env.REDIS_SENTINELS.split(',')[0]);
+      console.log(await sentinel.call('SENTINEL', 'FAILOVER', process.env.REDIS_SENTINEL_MASTER));
+      process.exit(0);`,
+    );
+    await summary.open();
+    await summary.choose('Script to rehearse', 'Select a File…');
+    await me.workbench.quickInput.row('my runbook.mjs').click();
+    await summary.row('Fault', 'No fault').waitFor();
+    await me.picture('1-summary');
+    await summary.start();
+    await dashboard.report.getByRole('heading', { name: /acknowledged writes were lost/ }).waitFor();
+    await dashboard.report.getByText('my runbook.mjs succeeded').waitFor();
+    await me.picture('2-report');
+    await dashboard.inReport('Run Again').click();
+    await summary.row('Script to rehearse', 'my runbook.mjs').waitFor();
+    await me.workbench.page.keyboard.press('Escape');
+  },
+  OPTIONS,
+);

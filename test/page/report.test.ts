@@ -1,5 +1,6 @@
 import type { Locator } from 'playwright-core';
 import { expect, test } from 'vitest';
+import { text } from '../../src/core/model/text';
 import { IOREDIS_REOPEN } from '../../src/topologies/connection-code/libraries/client-libraries';
 import { loadAxe, violations } from './axe';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
@@ -196,6 +197,29 @@ test('it is copied and saved by the extension, which may refuse; the same drill 
   });
   await o.show(withNode(sentinel(), 'sessions-6379', stopped), {}, { timeline: drills });
   expect(await button(report(o), 'Run Again').getAttribute('aria-disabled')).toBe('true');
+  await o.close();
+});
+
+test('a script that failed is not hidden by clients that noticed nothing, and is run again by the topology', async () => {
+  const o = await open();
+  const script = { name: '<b>runbook.sh', fromMs: 0, tookMs: 1500, ending: 'exited', exitCode: 3 } as const;
+  const felt = sentinelDrill.felt.map((client) => ({ ...client, waits: [], lost: 40 }));
+  const rescue = { kind: 'unneeded', expect: sentinelDrill.rescue.expect } as const;
+  const health = text('{0} is master', 'sessions-6380');
+  await o.show(
+    sentinel(),
+    {},
+    { timeline: [drilled({ ...sentinelDrill, fault: 'none', rescue, felt, script, health })] },
+  );
+  await o.send({ kind: 'open', drill: sentinelDrill.at });
+  expect(await verdict(o)).toBe('Clients never had to wait, but 40 acknowledged writes were lost');
+  expect(await visibleText(report(o))).toMatch(
+    /Failed.*<b>runbook.sh did not succeed: it exited with code 3 after 1.5 s.*Health at the end: sessions-6380 is master.*CLIENT PAUSE/s,
+  );
+  await button(report(o), 'Run Again').click();
+  expect(await calls(o)).toEqual([
+    { id: 1, name: 'topology', action: 'drillProgram', drill: sentinelDrill.at },
+  ]);
   await o.close();
 });
 

@@ -127,7 +127,8 @@ const withWholeDurations = (sentence: string): Child[] =>
 /** The verdict, which never changes. */
 const summary = memo((drill: DrillReport): VNode => {
   const { victim, felt, rescue, masterAfter, trouble, remarks = [] } = drill;
-  const grade = isAboutPrograms(drill) ? programsGrade(drill) : undefined;
+  const hasPrograms = isAboutPrograms(drill);
+  const grade = scriptFailure(drill) ? 'failed' : hasPrograms && programsGrade(drill);
   const done = faultDone(drill);
   const script = scriptOutcome(drill);
   const health = finalHealth(drill);
@@ -146,7 +147,7 @@ const summary = memo((drill: DrillReport): VNode => {
     el(
       'h2',
       { id: 'verdict', class: 'verdict' },
-      ...withWholeDurations(localize(grade ? programsHeadline(drill) : drillVerdict(felt))),
+      ...withWholeDurations(localize(hasPrograms ? programsHeadline(drill) : drillVerdict(felt))),
     ),
     el('p', { class: 'dim' }, localizeAll(story, ' ')),
     script && el('p', { class: scriptFailure(drill) ? 'trouble' : 'dim' }, localize(script)),

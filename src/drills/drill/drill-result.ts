@@ -48,9 +48,9 @@ export function faultDone(drill: DrillResult): Text {
   const { script, fault, victim } = drill;
   const done = faultWords(drill).done(victim.name);
   if (!script) return done;
-  return fault === 'none'
-    ? text('{0} was run', script.name)
-    : text('{0}, and {1} was run', done, script.name);
+  const { name, exitCode } = script;
+  if (fault === 'none') return exitCode === 0 ? text('{0} was run', name) : text('{0} failed', name);
+  return exitCode === 0 ? text('{0}, and {1} was run', done, name) : text('{0}, and {1} failed', done, name);
 }
 
 /** How the user's script went wrong, as the end of a sentence; undefined if it succeeded, or if there was none. */

@@ -21,11 +21,12 @@ const quick = { ...quickFailover(2000), nodeTimeoutMs: 2000, replicas: 1 };
 async function splitBrain(t: TopologySnapshot) {
   const old = headOf(t);
   const heir = existing(replicasOf(t)[0]);
-  const lost = await ledgerOf(old, heir);
+  const expectLost = await ledgerOf(old, heir);
   const { stdout, stderr } = await cli('drill', t.name, old.name, '--fault', 'partition', '--json');
   expect(stdout, stderr).toContain('was partitioned from the other nodes');
   const result = JSON.parse(stdout);
-  expect(result).toMatchObject({ recovered: true, lostWrites: lost() });
+  expect(result.recovered).toBe(true);
+  expectLost(result.lostWrites);
   const now = await fixture.monitor.query(t.id, { relist: true });
   expect(now.partition).toBeUndefined();
   expect(now.nodes.filter((node) => observedRole(node) === 'master').map(({ id }) => id)).toContain(heir.id);
@@ -34,7 +35,7 @@ async function splitBrain(t: TopologySnapshot) {
 
 testRows<[Spec['shape'], string, Partial<Spec>]>([
   ['sentinel', 'redis:8.0', { clients: 'host' }],
-  forRelease(['cluster', 'valkey/valkey:9.1', {}]),
+  forRelease(['cluster', 'redis:7.0', {}]),
 ])(
   'a partitioned master of a %s topology on %s loses the writes of the client that stays with it',
   async (shape, image, more) => {
@@ -60,7 +61,7 @@ test('the next command heals the partition of a killed drill, and backs up what 
   tags: ['release'],
   timeout: 120_000,
 }, async () => {
-  const t = await create('sentinel', 'redis:8.0', { ...quick, clients: 'containers' });
+  const t = await create('sentinel', 'redis:7.0', { ...quick, clients: 'containers' });
   const { child, lines, ended } = start('drill', t.name, '--fault', 'partition');
   for await (const line of lines)
     if (line.includes('Waiting for a replica to take over')) child.kill('SIGKILL');

@@ -42,15 +42,15 @@ async function rehearse({ name }: TopologySnapshot, script: string, ...options: 
 async function failOver(image: string, runbook: string, ...options: string[]) {
   const t = await create('sentinel', image, { ...quickFailover(20_000), clients: 'host', replicas: 1 });
   const heir = existing(replicasOf(t)[0]);
-  const lost = await ledgerOf(headOf(t), heir);
+  const expectLost = await ledgerOf(headOf(t), heir);
   vi.stubEnv('RUNBOOK', runbook);
   const result = await rehearse(t, join(__dirname, 'runbook.mjs'), ...options);
   expect(result).toMatchObject({
     recovered: true,
     script: { name: 'runbook.mjs', ending: 'exited', exitCode: 0 },
     health: expect.stringContaining(`${heir.name} is master; 1 of 1 replicas in sync`),
-    lostWrites: lost(),
   });
+  expectLost(result.lostWrites);
   expect(JSON.stringify(result.events)).toContain(heir.name);
   return result;
 }

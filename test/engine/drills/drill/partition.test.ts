@@ -6,7 +6,7 @@ import type { Spec } from '../../../../src/core/model/spec';
 import { observedRole } from '../../../../src/core/model/topology';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { backupsOf } from '../../../fixtures/checked-data';
-import { cli, start, succeed } from '../../../fixtures/command-line';
+import { cli, start } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
 import { headOf, replicasOf } from '../../../fixtures/shards';
 import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
@@ -76,6 +76,5 @@ test('the next command heals the partition of a killed drill, and backs up what 
   for (const id of backups) await deleteBackup(await fixture.engine(), id);
   expect(stderr).toContain('Its fault was undone, and its keys were deleted');
   expect(backups).toHaveLength(1);
-  await succeed('wait', t.name);
   expect((await fixture.monitor.query(t.id, { relist: true })).partition).toBeUndefined();
 });

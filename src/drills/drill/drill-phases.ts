@@ -14,7 +14,7 @@ export interface Phase {
 type Ending = readonly [toMs: number, what: Text];
 
 const AGREED: readonly EventId[] = ['sentinelsAgree', 'mastersAgree'];
-const CHOSEN: readonly EventId[] = ['chosen', 'chosenBehind'];
+const CHOSEN: readonly EventId[] = ['chosen', 'chosenBehind', 'chosenFor'];
 const PROMOTED: readonly EventId[] = ['isMaster', 'isMasterInEpoch'];
 
 const UNDONE = text('The fault is undone');

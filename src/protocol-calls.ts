@@ -41,6 +41,7 @@ const TOPOLOGY_ACTIONS = [
   'refreshEngine',
   'startAll',
   'stopAll',
+  'heal',
   'finishTopology',
   'finishAddition',
   'removeTopology',

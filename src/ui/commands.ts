@@ -62,6 +62,7 @@ import {
   stopCommand,
   unpauseCommand,
 } from './topologies/nodes';
+import { healCommand, partitionCommand } from './topologies/partition';
 import {
   addReplicaCommand,
   addSentinelCommand,
@@ -133,6 +134,8 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.pause': pauseCommand,
   'redisTopologyLab.unpause': unpauseCommand,
   'redisTopologyLab.kill': killCommand,
+  'redisTopologyLab.partition': partitionCommand,
+  'redisTopologyLab.heal': healCommand,
   'redisTopologyLab.showLogs': showLogs,
   'redisTopologyLab.openCli': openCli,
   'redisTopologyLab.openConsole': openConsole,

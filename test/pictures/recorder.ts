@@ -53,6 +53,12 @@ export class Recorder {
   }
 }
 
+/** A screenshot with a palette, which has a third of the size. */
+export function withPalette(png: Buffer): Buffer {
+  const [width, height] = [png.readUInt32BE(16), png.readUInt32BE(20)];
+  return Buffer.from(UPNG.encode([pixels(png)], width, height, 256));
+}
+
 function pixels(png: Buffer): ArrayBuffer {
   const whole = png.buffer.slice(png.byteOffset, png.byteOffset + png.byteLength) as ArrayBuffer;
   const [first] = UPNG.toRGBA8(UPNG.decode(whole));

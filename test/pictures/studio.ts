@@ -5,6 +5,7 @@ import { Testbed } from '../journey/testbed';
 import { type Editor, type EditorOptions, withEditor } from '../lab/editor/open-editor';
 import { extensionVsix } from '../lab/extension-package';
 import { projectDir } from '../lab/paths';
+import { withPalette } from './recorder';
 
 /** Where README finds its pictures. */
 const folder = join(projectDir, 'docs', 'pictures');
@@ -50,7 +51,7 @@ export function scene(
         const take = async (name: string) => {
           // Where the mouse rests something may be lit up.
           await page.mouse.move(740, 975);
-          keep(`${name}.png`, await page.screenshot({ animations: 'disabled' }));
+          keep(`${name}.png`, withPalette(await page.screenshot({ animations: 'disabled' })));
         };
         await act({ ...editor, testbed, take, keep });
       });

@@ -23,7 +23,7 @@ export function partitionDiagram(split: Split, scene: Scene): VNode {
     'div',
     { key: 'partition', class: 'partition' },
     side('few', t('Cut off'), few, split, scene),
-    el('p', { class: 'cut-line' }, el('span', {}, t('Only clients cross this line'))),
+    el('p', { class: 'cut-line' }, t('Only clients cross this line')),
     side('many', t('The other nodes'), many, split, scene),
   );
 }
@@ -39,6 +39,9 @@ function side(key: string, title: string, of: Side, split: Split, scene: Scene):
       tint: tintClass(snapshot.shape === 'cluster' ? i : 0),
     }))
     .filter((shard) => membersOf(shard).length > 0);
+  // A master on the other side is not down.
+  const isBroken = (part: Shard): boolean =>
+    structure.shards.some((whole) => whole.key === part.key && scene.isBroken(whole));
   const sentinels = structure.sentinels.filter(isHere);
   return el(
     'div',
@@ -46,11 +49,15 @@ function side(key: string, title: string, of: Side, split: Split, scene: Scene):
     el('div', { class: 'beliefs' }, el('h3', { id: `side-${key}` }, title), beliefs(of, split, scene)),
     el(
       'div',
-      { class: 'members' },
+      { class: `members of-${snapshot.shape}` },
       ...(shards.length > MAX_SHARDS
-        ? [tiles({ ...scene, structure: { shards, sentinels } })]
+        ? [tiles({ ...scene, structure: { shards, sentinels }, isBroken })]
         : shards.map((shard) =>
-            el('div', { key: shard.key, class: `shard ${shard.tint}` }, shardRows([shard], scene)),
+            el(
+              'div',
+              { key: shard.key, class: `shard ${shard.tint}${shard.master ? '' : ' masterless'}` },
+              shardRows([shard], scene),
+            ),
           )),
       ...of.nodes.map((node) => soleWrites(node, split)),
       sentinels.length > 0 &&
@@ -83,7 +90,7 @@ function beliefs({ masters, down, votes }: Side, { rivals }: Split, { snapshot }
     'dl',
     {},
     ...row(isCluster ? t('Masters') : t('Master'), namesOf(ordered), 'believed'),
-    ...row(t('Thinks down'), namesOf(down)),
+    ...row(t('Considers down'), namesOf(down)),
     ...(count
       ? row(
           t('Votes'),

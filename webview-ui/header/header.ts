@@ -70,7 +70,7 @@ function content(scene: Scene): Header {
   if (snapshot.state !== 'complete') return unfinished(snapshot.state, scene);
   if (scene.runningDrill) return drillHeader(scene.runningDrill, scene);
   const split = splitOf(snapshot);
-  if (split) return partitionHeader(split, scene);
+  if (split) return partitionHeader(split, actionButton('heal', scene, 'primary'), scene);
   const moving = migrationHeader(openSlots(snapshot), scene);
   if (moving) return scene.migration.progress ? withProblem(moving, scene) : moving;
   if (outage) {

@@ -53,6 +53,8 @@ export function actionLabel(action: CommandCall['action']): string {
       return t('Start Topology');
     case 'stopAll':
       return t('Stop Topology');
+    case 'heal':
+      return t('Heal Partition');
     case 'finishTopology':
       return t('Finish Creating');
     case 'finishAddition':

@@ -77,12 +77,21 @@ export function nodeCapabilities(
     ...capabilities(node),
     ...found,
     ...(capabilities(node).includes('pausable') && !found.includes('locked') ? ['drillable'] : []),
+    ...(canPartition(node, topology) ? ['partitionable'] : []),
     ...(switchable ? ['switchable'] : []),
     ...(drainable ? ['drainable'] : []),
     ...(role === 'master' && canRemoveNodes(topology) ? ['replicable'] : []),
     ...(canRemoveNodes(topology) ? ['leavable'] : []),
   ];
 }
+
+/** Whether a node can in principle be partitioned from the others. The rest is up to the plan. */
+export const canPartition = (node: NodeSnapshot, topology: TopologySnapshot): boolean =>
+  topology.origin === 'created' &&
+  topology.state === 'complete' &&
+  !topology.partition &&
+  topology.nodes.length > 1 &&
+  node.container?.state === 'running';
 
 /** How a topology can grow: by a shard, a replica, another sentinel, or its first sentinels. */
 export type Growth = 'shard' | 'replica' | 'sentinel' | 'sentinels';
@@ -135,6 +144,8 @@ export type TopologyCapability =
   | 'dismissible'
   /** The user can say which other servers belong to it. */
   | 'joinable'
+  /** Some of its nodes are partitioned from the others. */
+  | 'healable'
   | 'startableAll'
   | 'exercise'
   | 'exerciseStep'
@@ -169,6 +180,7 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (openSlots(topology).length > 0) found.push('unfinished');
   if (able.has('reachable')) found.push(...growthCapabilities(topology));
   if (startableNodes(topology).length > 0) found.push('startableAll');
+  if (topology.partition) found.push('healable');
   if (topology.exercise) found.push('exercise');
   if (currentStep(topology)) found.push('exerciseStep');
   else if (topology.exercise && nextExercise(topology.exercise.shape)) found.push('exerciseDone');

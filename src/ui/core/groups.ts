@@ -29,6 +29,8 @@ export const GROUPS = {
     pause: 'pausable',
     unpause: 'unpausable',
     kill: 'pausable',
+    partition: 'partitionable',
+    heal: 'healable',
     belongsTo: 'joinable',
     ignoreContainer: 'ignorable',
   },

@@ -4,6 +4,7 @@ import { namesOf } from '../../../core/model/node-names';
 import { advise } from '../../../core/model/rules/remedy';
 import { idsOf, observation, type Rule } from '../../../core/model/rules/rule';
 import { text } from '../../../core/model/text';
+import { userAction } from '../../../core/model/user-actions';
 
 /** Healing can discard writes, and the partition was made on purpose, so a repair leaves it alone. */
 export const partitioned: Rule = {
@@ -36,7 +37,7 @@ export const partitioned: Rule = {
               ),
             ),
         ),
-        remedy: advise(text('Heal Partition')),
+        remedy: advise(text('Use {0}.', userAction('heal'))),
         explains: [{ rules: ['too-few-good-replicas'] }],
       },
     ];

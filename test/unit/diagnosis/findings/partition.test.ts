@@ -69,7 +69,7 @@ describe('a recorded partition', () => {
         id,
         remedy.kind === 'advice' && render(remedy.text),
       ]);
-      expect(advice).toEqual([['partitioned/network', 'Heal Partition']]);
+      expect(advice).toEqual([['partitioned/network', 'Use Heal Partition.']]);
     },
   );
 

@@ -51,6 +51,9 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.pause': 'Freezes a node with its connections open.',
       'redisTopologyLab.unpause': null,
       'redisTopologyLab.kill': 'Sends SIGKILL, as in a crash.',
+      'redisTopologyLab.partition':
+        'Cuts the selected nodes off from the others, while [clients still reach both sides](guide.md#split-the-network).',
+      'redisTopologyLab.heal': 'Says what an old master will discard, and keeps that in a backup.',
       'redisTopologyLab.drill': 'Runs a [drill](drills.md) with your program, or with test clients.',
       'redisTopologyLab.openEndpoint':
         'Opens [one address that follows the master](drills.md#one-address-that-follows-the-master).',

@@ -55,7 +55,6 @@ export function lossEvent(loss: DataLoss, shape: Shape, wasRequested: boolean): 
     nodes: [loss.node],
     about: `data ${loss.node} ${loss.stream}`,
     state: 'lost',
-    // Whoever had the backup made has been told already.
-    ...(!isKept && { loss: 'new' }),
+    loss: 'new',
   };
 }

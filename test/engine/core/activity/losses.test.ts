@@ -221,13 +221,13 @@ onServers('redis:8.8', (image) => {
   });
 });
 
-test('a heal by another process is reported with its backup, and not in the header', async () => {
+test('a heal by another process is reported with its backup, in the header too', async () => {
   const { id, heir, ledger, report } = await splitBrain('sentinel', 'redis:8.0', ON_HOST);
   await succeed('heal', id);
   const entry = await report();
   const [backup] = lab.monitor.store.saved.filter(({ topology }) => topology.id === id);
   onTestFinished(() => succeed('remove-backup', backup?.name ?? '').then(() => {}));
   expect(render(entry.what)).toContain(`the backup "${backup?.name}" has its data`);
-  expect(entry.loss).toBeUndefined();
+  expect(entry.loss).toBe('new');
   expectFigure(entry, await ledger.lostOn(heir));
 });

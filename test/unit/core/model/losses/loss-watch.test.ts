@@ -188,7 +188,7 @@ describe('a master that goes on beside its heir', () => {
     expect(told()).toEqual([]);
   });
 
-  test('names the backup that an operation has made, and leaves the header alone', () => {
+  test('names the backup that an operation has made, in the header too', () => {
     const backup = (name: string) =>
       ({ name, at: Date.now(), topology: { id: 't' }, shards: [{ node: 'n0' }] }) as unknown as Backup;
     const earlier = backup('too early');
@@ -201,7 +201,7 @@ describe('a master that goes on beside its heir', () => {
     expect(told()).toEqual([
       'n0 discarded 300 writes that it had acknowledged; the backup "n0 before" has its data',
     ]);
-    expect(losses.map((loss) => lossEvent(loss, 'sentinel', false).loss)).toEqual([undefined]);
+    expect(losses.map((loss) => lossEvent(loss, 'sentinel', false).loss)).toEqual(['new']);
   });
 
   test('a detached replica loses its own writes when it follows again, and its master none', () => {

@@ -38,7 +38,7 @@ test.each([
   ['add shop master', /A new master is a shard: redis-topology-lab add shop shard/],
   [
     'drill shop --fault crash',
-    /choices are kill, freeze, disconnect, restart, maxmemory, busy, slow, save-error, flaky, machine\./,
+    /choices are kill, freeze, disconnect, partition, restart, maxmemory, busy, slow, save-error, flaky, machine\./,
   ],
   ['restore shop', /missing required argument 'backup'\nFor example: redis-topology-lab restore /],
 ])('“%s” is answered with what works', async (line, answer) => {

@@ -1,6 +1,8 @@
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { Redis } from 'ioredis';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { startTopology } from '../../../../src/cli/library/start-topology';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { existing } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
@@ -191,6 +193,20 @@ test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, an
   await restart();
   await expect.poll(linked, { timeout: 20_000 }).toBe(2);
 }, 120_000);
+
+test('the test library cuts off a replica and heals that', async () => {
+  await using topology = await startTopology({ image: 'redis:7.0', replicas: 1 });
+  const [master] = await topology.status();
+  const client = new Redis(existing(master?.port), '127.0.0.1');
+  onTestFinished(() => client.disconnect());
+  await topology.partition('replica');
+  await client.set(KEY, 1);
+  expect(await client.wait(1, 500)).toBe(0);
+  await expect(topology.failover()).rejects.toThrow('is partitioned');
+  await topology.heal();
+  expect(await client.wait(1, 10_000)).toBe(1);
+  client.disconnect();
+});
 
 describe('on an image like the official Debian ones', () => {
   let image = '';

@@ -26,6 +26,8 @@ export interface Stake {
   readonly winner: NodeSnapshot | undefined;
   /** False if the winner, or the backup of the node's own master, is proven to have all of its writes. */
   readonly needsBackup: boolean;
+  /** It has a winner that no election across the partition can replace, so it may be told to follow that one. */
+  readonly isDecided: boolean;
 }
 
 export interface HealPlan {
@@ -39,12 +41,15 @@ export function planHeal(topology: TopologySnapshot): HealPlan {
     const winner = replacementOf(node, topology);
     return winner || mayBeReplaced(node, topology) ? [{ node, winner }] : [];
   });
-  const stakes = found.map(({ node, winner }): Stake => {
+  const stakes = found.flatMap(({ node, winner }): Stake[] => {
     const master = rootMaster(node, topology);
     const isCovered =
       (winner && hasAllWritesOf(winner, node)) ||
       found.some((other) => other.node !== node && other.node === master && hasAllWritesOf(master, node));
-    return { node, winner, needsBackup: !isCovered };
+    // It only has to catch up.
+    if (isCovered && winner && masterOf(node, topology) === winner) return [];
+    const isDecided = winner !== undefined && !mayBeReplaced(winner, topology);
+    return [{ node, winner, needsBackup: !isCovered, isDecided }];
   });
   return { stakes, silent: dataNodes(topology).filter((node) => isUp(node) && !observedRole(node)) };
 }

@@ -5,10 +5,11 @@
 
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { Backup } from '../../core/model/backup';
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
 import { refuseLoss } from '../../core/model/loss';
 import { namesOf } from '../../core/model/node-names';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { addressOf, parseClientList } from '../../core/model/parse/client-list';
 import { NOTHING_CHANGED, nothingChanged } from '../../core/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -93,6 +94,7 @@ function whilePaused<T>(
 class Healing {
   readonly #backups = new Map<string, Backup>();
   readonly #remarks: Text[] = [];
+  #reconnectedAt = 0;
 
   constructor(
     private readonly monitor: NodeControl,
@@ -126,7 +128,11 @@ class Healing {
       throw error;
     }
     // From here on, stopping would let a doomed master accept writes again, so it cannot be canceled.
-    const demoted = await this.#demote(topology, stakes);
+    const demoted = await this.#demote(
+      topology,
+      stakes.filter(({ isDecided }) => isDecided),
+    );
+    this.#reconnectedAt = performance.now();
     await reconnect(monitor, topologyId, operation);
     const doubted = await reportingWait(
       operation.step,
@@ -197,7 +203,7 @@ class Healing {
     return left;
   }
 
-  /** Whether every node that could help to replace a master has it as one, and awaits no reply to a ping from it. */
+  /** Whether every node that could help to replace a master has it as one, and hears from it again. */
   async #isTrusted(master: NodeSnapshot, topology: TopologySnapshot): Promise<boolean> {
     const trusts = async (node: NodeSnapshot): Promise<boolean> => {
       const connection = await this.monitor.connectionTo(node.id);
@@ -209,23 +215,36 @@ class Healing {
       }
       const [view] = viewsOf(node);
       if (!view) return true;
+      const sinceMs = performance.now() - this.#reconnectedAt;
       const reply = await connection.run(['SENTINEL', 'MASTER', view.masterName]);
       const words = Array.isArray(reply) ? reply.map(String) : [];
       const field = (name: string): string => words[words.indexOf(name) + 1] ?? '';
       return (
         `${field('ip')}:${field('port')}` === `${hostOf(master)}:${master.port}` &&
         !/_down|failover/.test(field('flags')) &&
-        field('last-ping-sent') === '0'
+        Number(field('last-ok-ping-reply')) < sinceMs
       );
     };
     const others = topology.nodes.filter((node) => node !== master && node.container?.state === 'running');
     try {
+      await this.#freeSentinels(master);
       return others.every(observedRole) && (await settleAll(others.map(trusts))).every(Boolean);
     } catch (error) {
       if (!isServerTrouble(error)) throw error;
       this.monitor.log.debug(`asking about ${master.name}: ${errorMessage(error)}`);
       return false;
     }
+  }
+
+  /**
+   * The pause also holds back a sentinel's PUBLISH, and its pings behind that, so it would replace a healthy master. On a new
+   * connection, it pings first.
+   */
+  async #freeSentinels({ id }: NodeSnapshot): Promise<void> {
+    const connection = existing(this.paused.get(id));
+    for (const client of parseClientList(String(await connection.run(['CLIENT', 'LIST']))))
+      if (client.name.startsWith('sentinel-') && client.command === 'publish')
+        await connection.batch([['CLIENT', 'KILL', 'ADDR', addressOf(client)]]);
   }
 
   async #finish(

@@ -57,6 +57,14 @@ describe('what healing a Sentinel topology puts at stake', () => {
     expect(stakes(replica(0), {}, [2, 3, 4])).toEqual([]);
   });
 
+  test('no replica is told to follow a master that it may be about to replace', () => {
+    const sentinels = [2, 3, 4].map((n) => observed(n, sentinel(), { intended: 'sentinel' }));
+    const whole = topology('sentinel', [observed(0, master(200)), observed(1, replica(0)), ...sentinels]);
+    const plan = planHeal({ ...whole, partition: { nodes: ['t/n0'], since: 1 } });
+    expect(plan.stakes.filter(({ isDecided }) => isDecided)).toEqual([]);
+    expect(plan.stakes.map(({ node }) => node.name)).toEqual(['n0']);
+  });
+
   test('the highest epoch wins, also if only one sentinel has it', () => {
     // The majority is with n0, and could still elect it again.
     expect(stakes(master(), MOVED, [1, 2])).toEqual(['n0>n1', 'n1>?']);

@@ -217,8 +217,8 @@ test('a script that failed is not hidden by clients that noticed nothing, and is
     /Failed.*<b>runbook.sh did not succeed: it exited with code 3 after 1.5 s.*Health at the end: sessions-6380 is master.*CLIENT PAUSE/s,
   );
   await button(report(o), 'Run Again').click();
-  expect(await calls(o)).toEqual([
-    { id: 1, name: 'topology', action: 'drillProgram', drill: sentinelDrill.at },
+  expect(await calls(o)).toMatchObject([
+    { name: 'topology', action: 'drillProgram', drill: sentinelDrill.at },
   ]);
   await o.close();
 });

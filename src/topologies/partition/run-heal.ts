@@ -156,9 +156,22 @@ class Healing {
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       const loss = text('The previous data of {0} could not be backed up ({1}).', node.name, error.message);
-      refuseLoss(this.operation, [loss], NOTHING_CHANGED);
+      if (!(await this.#hasCopiedSince(node))) refuseLoss(this.operation, [loss], NOTHING_CHANGED);
       this.#remarks.push(loss);
     }
+  }
+
+  /** A replica that an interrupted heal has reconnected may copy its master at any moment. Refusing then saves nothing. */
+  async #hasCopiedSince({ id, answer: before }: NodeSnapshot): Promise<boolean> {
+    if (before.kind !== 'data' || before.replication.role !== 'replica') return false;
+    const { nodes } = await this.monitor.query(this.topologyId, { retry: true });
+    const now = nodes.find((node) => node.id === id)?.answer;
+    return (
+      now?.kind === 'data' &&
+      now.replication.role === 'replica' &&
+      now.replication.link === 'up' &&
+      now.replication.replicationId !== before.replication.replicationId
+    );
   }
 
   async #discard(names: readonly string[]): Promise<void> {

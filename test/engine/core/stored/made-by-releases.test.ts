@@ -24,6 +24,12 @@ import { makeWith, type Release } from './make-with';
 
 const CHANGES = { maxmemoryMb: 64, extraConfig: ['maxmemory-policy allkeys-lru'] };
 
+/** The release may have read what today's window stored meanwhile. Its texts carry ids, which only today's reader removes. */
+const withoutEventIds = (activity: readonly unknown[]): unknown[] =>
+  JSON.parse(JSON.stringify(activity), function (name, value) {
+    return name === 'id' && 'key' in this && 'args' in this ? undefined : value;
+  });
+
 testRows<[Release, Partial<Spec> | undefined]>([
   forRelease(['1.0.0', undefined]),
   forRelease(['1.1.0', undefined]),
@@ -78,7 +84,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
       expect(activity).not.toEqual([]);
       await expect
         .poll(() => app.timeline.latest(id, 200), { timeout: 20_000 })
-        .toEqual(expect.arrayContaining([...activity]));
+        .toEqual(expect.arrayContaining(withoutEventIds(activity)));
 
       const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
       const owners = [...masters, ...masters, ...masters].slice(0, 3);
@@ -116,7 +122,8 @@ test('an exercise that 1.2.0 began goes on at the same step', { tags: ['release'
 
   const { progress } = await makeWith('1.2.0', { specs: [], exerciseSpec });
   expect(progress).toEqual({ shape: 'replication', done: 1 });
-  expect((await read()).exercise).toEqual(progress);
+  // Today's progress also notes which keys a node has merely copied.
+  expect((await read()).exercise).toMatchObject({ shape: 'replication', done: 1 });
   await doExerciseStep(app, await read(), work());
-  expect((await read()).exercise).toEqual({ shape: 'replication', done: 2 });
+  expect((await read()).exercise).toMatchObject({ shape: 'replication', done: 2 });
 });

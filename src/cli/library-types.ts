@@ -165,7 +165,7 @@ export interface TestTopology {
   restart(node: string, options?: ChangeOptions): Promise<void>;
   /** Cuts nodes off from the others, while clients still reach both sides. Needs Docker. `nodes`: as in {@link kill}. */
   partition(...nodes: readonly string[]): Promise<void>;
-  /** Ends the partition. A master that was replaced meanwhile discards the writes that only it has. */
+  /** Ends the partition. Needs `acceptLoss` if a master may have been replaced, because that discards its writes. */
   heal(options?: ChangeOptions): Promise<void>;
   /** Moves slots of a cluster while clients keep working. */
   reshard(request: ReshardRequest, options?: ChangeOptions): Promise<ReshardResult>;

@@ -6,7 +6,9 @@ import type { Backup } from '../../core/model/backup';
 import type { Activity } from '../../core/model/conditions';
 import { natMapOf } from '../../core/model/connection-info';
 import { existing, Failure } from '../../core/model/failure';
+import { refuseLoss } from '../../core/model/loss';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NOTHING_CHANGED } from '../../core/model/partly-done';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isPaused, observedRole } from '../../core/model/topology';
@@ -42,6 +44,7 @@ import { openTopology } from '../../topologies/find-topologies';
 import { loadedTopology } from '../../topologies/loaded-topology';
 import { LOG_LINES, logLines, readNodeLogs } from '../../topologies/nodes/node-logs';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
+import { planHeal } from '../../topologies/partition/plan-heal';
 import { proposeReshard } from '../../topologies/slots/migration';
 import type { NodeActionName } from '../../topologies/start-stop/node-actions';
 import { proposeNodeAction } from '../../topologies/start-stop/propose-node-action';
@@ -238,6 +241,12 @@ function testTopology(
     heal: ({ acceptLoss } = {}) =>
       run((topology) =>
         withoutBackups(app, topology, operation, async () => {
+          const losses = planHeal(topology)
+            .stakes.filter(({ needsBackup }) => needsBackup)
+            .map(({ node }) =>
+              text('{0} may discard writes, and the test library keeps no backup.', node.name),
+            );
+          refuseLoss({ acceptLoss }, losses, NOTHING_CHANGED);
           await proposeHeal(app, topology).run({ ...operation, acceptLoss });
         }),
       ),

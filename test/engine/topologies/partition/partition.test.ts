@@ -208,6 +208,13 @@ test('the test library cuts off a replica and heals that', async () => {
   client.disconnect();
 });
 
+test('the test library, which keeps no backup, heals a master at stake only if the loss is accepted', async () => {
+  await using topology = await startTopology({ image: 'redis:7.0', shape: 'sentinel', clients: 'host' });
+  await topology.partition('master');
+  await expect(topology.heal()).rejects.toThrow('the test library keeps no backup');
+  await topology.heal({ acceptLoss: true });
+}, 90_000);
+
 describe('on an image like the official Debian ones', () => {
   let image = '';
   beforeAll(async () => {

@@ -15,7 +15,7 @@ import { Rootfs } from './rootfs';
 export const recipeLabel = 'topology-lab.recipe';
 
 /** Raise this with every change to what is built here: images with a lower number are rebuilt. */
-export const recipe = 1;
+export const recipe = 2;
 
 const serverUser = 999;
 

@@ -28,7 +28,7 @@ export const redis7: Contract = {
 /** Like the default images: Debian's programs, and no `nc`. */
 export const redis8: Contract = {
   ...redis7,
-  programs: ['bash', 'coreutils', 'dash', 'findutils', 'grep', 'sed'],
+  programs: ['bash', 'coreutils', 'dash', 'findutils', 'grep', 'perl-base', 'sed'],
   script: 'entry-point-8.sh',
   module: true,
 };

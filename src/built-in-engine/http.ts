@@ -33,8 +33,11 @@ export interface Route {
   readonly handler: Handler;
 }
 
-/** An HTTP server for these routes of Docker's API. */
-export function serve(routes: readonly Route[]): Server {
+/**
+ * An HTTP server for these routes of Docker's API.
+ * @param report gets the errors that no client can be told
+ */
+export function serve(routes: readonly Route[], report: (error: unknown) => void): Server {
   // As in Docker. dockerode repeats the labels of a volume in the URL.
   const maxHeaderSize = 2 ** 20;
   const server = createServer(
@@ -44,12 +47,15 @@ export function serve(routes: readonly Route[]): Server {
   // Archives of any size are uploaded in a single request.
   server.requestTimeout = 0;
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    void upgrade(routes, request, socket, head);
+    upgrade(routes, request, socket, head).catch((error: unknown) => {
+      socket.destroy();
+      report(error);
+    });
   });
   return server;
 }
 
-/** Handles a request that wants to take over the connection. */
+/** Handles a request that wants to take over the connection. @throws Refusal if its body breaks off */
 async function upgrade(
   routes: readonly Route[],
   request: IncomingMessage,
@@ -58,14 +64,16 @@ async function upgrade(
 ): Promise<void> {
   socket.on('error', () => socket.destroy());
   const length = Number(request.headers['content-length'] ?? 0);
+  const broken = (why: unknown): never => {
+    throw new Refusal(400, `the body of ${request.method} ${request.url} is incomplete: ${why}`);
+  };
+  // Node 26 never ends a request whose connection closes in the middle of its body.
+  socket.once('close', () => request.complete || request.destroy());
   // Node 26 delivers the body with the request. The Node of VS Code leaves it on the connection.
-  const body = await buffer(request).catch(() => undefined);
-  if (!body) return void socket.destroy();
-  let received = Buffer.concat([body, head]);
+  let received = Buffer.concat([await buffer(request).catch(broken), head]);
   while (received.length < length) {
     const piece = (socket.read() ?? (await nextPiece(socket))) as Buffer | undefined;
-    if (!piece) return;
-    received = Buffer.concat([received, piece]);
+    received = Buffer.concat([received, piece ?? broken('the client closed the connection')]);
   }
   if (received.length > length) socket.unshift(received.subarray(length));
   const response = new ServerResponse(request);

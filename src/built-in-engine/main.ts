@@ -47,7 +47,7 @@ async function main(folder: string): Promise<void> {
   const containers = new Containers(join(folder, 'containers'), images, volumes, networks, events);
   await containers.resume();
   const parts = { images, volumes, networks, containers, execs: new Execs(), events };
-  const server = serve([...routesOf(parts), ending(folder, containers)]);
+  const server = serve([...routesOf(parts), ending(folder, containers)], report);
   server.listen(socket, () => chmodSync(socket, 0o600));
 }
 

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type AddressInfo, connect } from 'node:net';
+import { type AddressInfo, connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
@@ -15,15 +15,30 @@ const echo: Handler = async (call) => {
   input.pipe(output);
 };
 
+/** A client of a new server, and the errors that the server has reported. */
+async function connected(): Promise<{ client: Socket; reported: unknown[] }> {
+  const reported: unknown[] = [];
+  const server = serve([{ method: 'POST', path: /^\/talk$/, status: 200, handler: echo }], (error) =>
+    reported.push(error),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const client = connect({ port: (server.address() as AddressInfo).port, host: '127.0.0.1', noDelay: true });
+  return { client, reported };
+}
+
+test('a body that breaks off is reported, and its connection is closed', async () => {
+  const { client, reported } = await connected();
+  await text(client.end(HEAD + BODY.slice(0, 4)));
+  await expect.poll(() => reported.join()).toContain('the body of POST /talk is incomplete');
+});
+
 test.for([
   ['all at once', [`${HEAD}${BODY}input`]],
   ['part by part', [HEAD, BODY, 'input']],
   ['with a split body', [HEAD + BODY.slice(0, 4), `${BODY.slice(4)}input`]],
 ] as const)('a request that takes over its connection keeps body and input apart: %s', async ([, pieces]) => {
-  const server = serve([{ method: 'POST', path: /^\/talk$/, status: 200, handler: echo }]);
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  const client = connect({ port: (server.address() as AddressInfo).port, host: '127.0.0.1', noDelay: true });
+  const { client } = await connected();
   const reply = text(client);
   for (const piece of pieces) {
     client.write(piece);

@@ -37,16 +37,17 @@ export function render(t: Text, translate: Translate = (template) => template): 
     t.args,
   );
   return template.replace(
-    /\{(\d+)\}( (?=([\p{sc=Han}{])))?/gu,
-    (hole, n: string, space: string = '', next?: string) => {
+    /((?<=\p{sc=Han}) )?\{(\d+)\}( (?=([\p{sc=Han}{])))?/gu,
+    (hole, lead: string = '', n: string, space: string = '', next?: string) => {
       const arg = t.args[Number(n)];
       if (arg === undefined) return hole;
       const part = typeof arg === 'string' ? withUnit(arg) : arg;
-      if (typeof part !== 'object') return `${part}${space}`;
+      if (typeof part !== 'object') return `${lead}${part}${space}`;
       const words = render(part, translate);
       // Chinese has a space after Latin letters and digits, but none between its own characters or sentences.
       const closed = next === '{' ? /[。？！：]$/u : /[\p{sc=Han}。？！：）]$/u;
-      return space && closed.test(words) ? words : words + space;
+      const before = /^\p{sc=Han}/u.test(words) ? '' : lead;
+      return before + (space && closed.test(words) ? words : words + space);
     },
   );
 }

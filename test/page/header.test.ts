@@ -322,7 +322,9 @@ test('a client that cannot connect is named in the header, and its cure is one c
     reason: what('no port is published'),
   } as const;
   await o.send({ kind: 'access', access: { machine: 'laptop', host, container, remote } });
-  await sidePanel(o).getByText('A client on this machine: can connect (tried from laptop)').waitFor();
+  await sidePanel(o)
+    .getByText('A client on this machine: can connect (tried from the computer “laptop”)')
+    .waitFor();
   expect(await header(o).textContent()).not.toContain('cannot connect');
   const cure = {
     nodes: [

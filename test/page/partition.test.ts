@@ -16,12 +16,12 @@ test('a split brain shows what each side believes, the writes at stake, and the 
   expect(await side(o, 'Cut off').locator('dd').allTextContents()).toEqual([
     'sessions-6379',
     'sessions-6380, sessions-6381',
-    '0 of 3 sentinels: no majority',
+    'no majority (0 of 3 sentinels)',
   ]);
   expect(await side(o, 'The other nodes').locator('dd').allTextContents()).toEqual([
     'sessions-6380',
     'sessions-6379',
-    '3 of 3 sentinels: a majority',
+    'a majority (3 of 3 sentinels)',
   ]);
   expect(await shape(o).locator('.crown').count()).toBe(2);
   expect(await side(o, 'Cut off').locator('.sole-writes strong').textContent()).toBe('412 writes');
@@ -31,6 +31,27 @@ test('a split brain shows what each side believes, the writes at stake, and the 
   expect(await side(o, 'The other nodes').locator(':focus').count()).toBe(1);
   await button(header(o), 'Heal Partition').click();
   expect(await calls(o)).toMatchObject([{ name: 'topology', action: 'heal' }]);
+  await o.close();
+});
+
+test('the sides of a cluster dispute the same slots, and each counts the masters that it knows', async () => {
+  const o = await open();
+  await o.show(clusterSplitBrain());
+  expect((await headerWords(o)).says).toMatch(/ are both master of the same slots$/);
+  expect(await shape(o).locator('dd:last-child').allTextContents()).toEqual([
+    'no majority (1 of the 3 masters that it knows)',
+    'a majority (3 of the 3 masters that it knows)',
+  ]);
+  await o.close();
+});
+
+test('a backup is promised, except in an exercise', async () => {
+  const o = await open();
+  const said = () => shape(o).locator('.sole-writes').textContent();
+  await o.show(splitBrain());
+  expect(await said()).toMatch(/Heal Partition keeps them in a backup\.$/);
+  await o.show({ ...splitBrain(), exercise: { shape: 'sentinel', done: 6 } });
+  expect(await said()).toMatch(/a replica of sessions-6380\.$/);
   await o.close();
 });
 

@@ -8,6 +8,7 @@ import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { tintClass } from '../slots/tints';
 import type { Scene } from '../state/scene';
+import { actionLabel } from '../widgets/action-labels';
 import { withWholeNames } from '../widgets/whole-names';
 import { nodeCard } from './node-card';
 import { shardRows } from './shard';
@@ -59,7 +60,7 @@ function side(key: string, title: string, of: Side, split: Split, scene: Scene):
               shardRows([shard], scene),
             ),
           )),
-      ...of.nodes.map((node) => soleWrites(node, split)),
+      ...of.nodes.map((node) => soleWrites(node, split, scene)),
       sentinels.length > 0 &&
         el(
           'ul',
@@ -81,10 +82,11 @@ function beliefs({ masters, down, votes }: Side, { rivals }: Split, { snapshot }
   // Of many masters, those matter about which the sides disagree.
   const disputed = rivals.flatMap((pair) => pair.masters);
   const ordered = masters.toSorted((a, b) => Number(disputed.includes(b)) - Number(disputed.includes(a)));
+  // After a failover, the sides of a cluster know different masters, so their counts do not add up.
   const count =
     votes &&
     (isCluster
-      ? t('{0} of {1} masters', votes.here, votes.all)
+      ? t('{0} of the {1} masters that it knows', votes.here, votes.all)
       : t('{0} of {1} sentinels', votes.here, votes.all));
   return el(
     'dl',
@@ -93,17 +95,18 @@ function beliefs({ masters, down, votes }: Side, { rivals }: Split, { snapshot }
     ...row(t('Considers down'), namesOf(down)),
     ...(count
       ? row(
-          t('Votes'),
-          isMajority(votes.here, votes.all) ? t('{0}: a majority', count) : t('{0}: no majority', count),
+          isCluster ? t('Reaches') : t('Votes'),
+          isMajority(votes.here, votes.all) ? t('a majority ({0})', count) : t('no majority ({0})', count),
         )
       : []),
   );
 }
 
 /** The count changes every second, so it is no live region. */
-function soleWrites(node: NodeSnapshot, split: Split): Child {
+function soleWrites(node: NodeSnapshot, split: Split, { snapshot, runningDrill }: Scene): Child {
   const successor = successorOf(node, split);
   if (!node.soleWrites || !successor) return undefined;
+  const isLeftToRedis = Boolean(snapshot.exercise ?? runningDrill);
   return el(
     'p',
     { key: `writes ${node.id}`, class: 'sole-writes' },
@@ -111,5 +114,7 @@ function soleWrites(node: NodeSnapshot, split: Split): Child {
     ...withWholeNames(
       t('Only {0} has them. It discards them when it becomes a replica of {1}.', node.name, successor.name),
     ),
+    !isLeftToRedis &&
+      el('span', { class: 'way-back' }, t('{0} keeps them in a backup.', actionLabel('heal'))),
   );
 }

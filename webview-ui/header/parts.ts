@@ -1,5 +1,6 @@
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { IconName } from '../widgets/icons';
+import { withWholeNames } from '../widgets/whole-names';
 
 /** The topology's overall state. `outage`: clients are affected, the only reason for a red header. */
 export type Tone = 'ok' | 'warning' | 'error' | 'outage' | 'busy' | 'off';
@@ -22,7 +23,12 @@ export const told = (...pairs: readonly (readonly [label: string, words: string]
     'dl',
     { key: 'told', class: 'cells told' },
     ...pairs.map(([label, words]) =>
-      el('div', { key: label, class: 'cell' }, el('dt', {}, label), el('dd', { title: words }, words)),
+      el(
+        'div',
+        { key: label, class: 'cell' },
+        el('dt', {}, label),
+        el('dd', { title: words }, ...withWholeNames(words)),
+      ),
     ),
   );
 

@@ -4,7 +4,7 @@ import { isBeingWired } from '../model/exercise-steps';
 import { type SlotRange, slotsWithout, uniteSlots } from '../model/slot-ranges';
 import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { eventWords } from '../stored/event-texts';
-import { electionEvents } from './cluster-elections';
+import { electionEvents, vacancyEvents } from './cluster-elections';
 import {
   clusterViewEvents,
   nodeEvent,
@@ -119,6 +119,7 @@ export class ChangeDetector {
       const events = [
         ...(before.reach === 'silent' ? [this.#answersAgain(change)] : []),
         ...(now.election ? electionEvents(change, shardOf(snapshot, now.election.old)) : []),
+        ...vacancyEvents(change),
         ...replicationEvents(change),
         ...(snapshot.shape === 'cluster' ? this.#clusterNotes(change) : []),
       ];

@@ -5,8 +5,8 @@ import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../model/snaps
 import type { Text } from '../model/text';
 import { masterOf, nodeAt, peersOf } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
-import type { Election, NodeChange, NodeState } from './node-state';
-import { ROUND_MS, type TimelineEvent, type Witness } from './timeline-event';
+import type { Election, NodeChange, NodeState, Vacancy } from './node-state';
+import { nameOf, ROUND_MS, type TimelineEvent, type Witness } from './timeline-event';
 
 const viewIn = (answer: NodeState['answer']): ClusterView | undefined =>
   answer?.kind === 'data' ? answer.cluster : undefined;
@@ -78,6 +78,44 @@ export function electionEvents(change: NodeChange, shard: number): TimelineEvent
         { ...lost, details: [...details, ...(await whyLost(change, election, view.myId, witness))] },
       ],
     },
+  ];
+}
+
+/** @param old id of the node's master, if it has one */
+export function vacancyOf(
+  old: string | undefined,
+  failing: NodeState['failing'],
+  before: NodeState,
+  at: number,
+): Vacancy | undefined {
+  if (old === undefined || failing.get(old)?.flag !== 'fail') return undefined;
+  return before.vacancy?.old === old ? before.vacancy : { old, after: before.at || at };
+}
+
+/** The other reasons in such a line are the stages of an election. */
+const TOO_STALE = /^Currently unable to failover: (Disconnected from .*)/;
+
+/**
+ * Why a replica starts no election, if its log says so. Some servers log that only after cluster-node-timeout, so the
+ * log is read whenever the wait has doubled.
+ */
+export function vacancyEvents({ node, before, now: { vacancy }, at }: NodeChange): TimelineEvent[] {
+  if (!vacancy || vacancy.isExplained) return [];
+  const doublings = (until: number): number => Math.floor(Math.log2((until - vacancy.after) / ROUND_MS));
+  if (doublings(at) < 0 || doublings(at) === doublings(before.at)) return [];
+  const explain = async (event: TimelineEvent, { logOf }: Witness): Promise<TimelineEvent[]> => {
+    const line = (await logOf(node.id))?.find(
+      ({ at: time = 0, message }) => time >= vacancy.after && TOO_STALE.test(message),
+    );
+    if (!line?.at || vacancy.isExplained) return [];
+    vacancy.isExplained = true;
+    const details = [eventWords('logSays', line.message.replace(TOO_STALE, '$1'))];
+    return [{ ...event, at: line.at, isExact: true, details }];
+  };
+  const what = eventWords('noCandidacy', node.name, nameOf(vacancy.old));
+  const about = `votes ${node.id}`;
+  return [
+    { at, kind: 'cluster', severity: 'error', what, nodes: [node.id], about, state: 'barred', explain },
   ];
 }
 

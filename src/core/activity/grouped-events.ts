@@ -1,5 +1,5 @@
 import { formatDuration } from '../model/format';
-import type { Text } from '../model/text';
+import { nameList, type Text, text } from '../model/text';
 import type { EventId } from '../stored/event-texts';
 import { eventWords } from '../stored/event-texts';
 import type { Severity, TimelineEntry, Topic } from './entry';
@@ -255,6 +255,9 @@ function headline(f: Failover, sorted: EventGroup): { what: Text; severity: Seve
  */
 const TOGETHER_MS = 3000;
 
+/** A node's pings to its peers lie up to half of cluster-node-timeout apart, which is 7.5 s by default. ms */
+const OPINIONS_MS = 10_000;
+
 /** The engine's last event about an operation can arrive after its reply to us. ms */
 const AFTERWARDS_MS = 3000;
 
@@ -286,11 +289,19 @@ export function belongsTo(group: EventGroup, event: TimelineEvent): boolean {
     const pause = event.at - first.lastSaid;
     return isStep && (state === UNDER_WAY || pause <= (settles ? SETTLED_MS : AFTERWARDS_MS));
   }
-  if (happening === 'settling') return false;
-  const last = Math.max(...group.map((t) => t.lastSaid));
-  const known = group.some((t) => t.note.about === event.about);
-  return first.note.happening === happening && !known && event.at - last <= TOGETHER_MS;
+  if (group.some((t) => t.note.about === event.about)) return false;
+  const pause = event.at - Math.max(...group.map((t) => t.lastSaid));
+  if (isOpinion(event))
+    return (
+      pause <= OPINIONS_MS &&
+      group.every(({ note, by }) => isOpinion(note) && note.state === event.state && by.includes(event.by))
+    );
+  return happening !== 'settling' && first.note.happening === happening && pause <= TOGETHER_MS;
 }
+
+/** Whether one node of a cluster suspects another, or no longer does. A node that is cut off says so of every peer. */
+const isOpinion = (event: TimelineEvent): event is TimelineEvent & { readonly by: string } =>
+  event.kind === 'cluster' && event.by !== undefined && event.about.startsWith('seen ');
 
 /** Whether an event is about slots that a migration moved, or says that the user's programs came through it well. */
 function isPartOfMigration({ note, lastSaid }: ReportedEvent, event: TimelineEvent): boolean {
@@ -376,7 +387,13 @@ const OF_SEVERAL: Readonly<Record<EngineAction, EventId>> = {
 /** Sums up the same event on several nodes in one sentence. */
 function sameOfAll(group: EventGroup): Text {
   const all = (state: string) => group.every((t) => t.note.state === state);
+  const [first] = group;
+  if (first && isOpinion(first.note)) {
+    const by = first.by.filter((name) => group.every((t) => t.by.includes(name)));
+    const what = eventWords(all('down') ? 'severalSuspected' : 'severalBack', group.length);
+    return text('{0}: {1}', nameList(by), what);
+  }
   if (all('stopped')) return eventWords('severalStopped', group.length);
   if (all('signalled')) return eventWords('severalSignaled', group.length);
-  return eventWords(OF_SEVERAL[group[0]?.note.happening as EngineAction], group.length);
+  return eventWords(OF_SEVERAL[first?.note.happening as EngineAction], group.length);
 }

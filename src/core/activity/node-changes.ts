@@ -4,7 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { masterOf, nodeAt, observedRole, ownSlots, peersOf, selfPeer } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
-import { electionOf } from './cluster-elections';
+import { electionOf, vacancyOf } from './cluster-elections';
 import type { Severity } from './entry';
 import type { Failing, NodeChange, NodeState } from './node-state';
 import { explainLink, LINKED, servedEvents, syncWatchOf } from './resynchronizations';
@@ -30,12 +30,17 @@ export function sightingOf(
   const syncs = syncWatchOf(node, snapshot, before, link);
   // A master that counts a synchronization has not refused it, whether it lists the replica or not.
   const isServed = linkUp || sync === 'accepted' || syncs.served !== before.syncs.served;
+  const failing = sameView ? before.failing : failingPeers(node, snapshot);
   return {
     answer,
     reach: 'answers',
     ...link,
     syncs,
     election: electionOf(node, snapshot, before, at),
+    vacancy:
+      failing.size > 0
+        ? vacancyOf(masterOf(node, snapshot)?.id ?? following, failing, before, at)
+        : undefined,
     syncing: sync === 'accepted',
     unlisted: isServed ? 0 : before.unlisted + Number(sync === 'unlisted'),
     replicationId: replication.replicationId,
@@ -44,7 +49,7 @@ export function sightingOf(
       (before.hadReplicas && before.replicationId === replication.replicationId),
     clusterState: cluster?.state,
     slots: sameView ? before.slots : ownSlots(node),
-    failing: sameView ? before.failing : failingPeers(node, snapshot),
+    failing,
   };
 }
 

@@ -18,6 +18,7 @@ export interface NodeState {
   readonly unlisted: number;
   readonly syncs: SyncWatch;
   readonly election: Election | undefined;
+  readonly vacancy: Vacancy | undefined;
   readonly replicationId: string | undefined;
   /** Whether it has had a replica under this replication id. */
   readonly hadReplicas: boolean;
@@ -45,6 +46,7 @@ export const NEVER_SEEN: NodeState = {
   unlisted: 0,
   syncs: { served: undefined, checkedAt: 0, received: [] },
   election: undefined,
+  vacancy: undefined,
   replicationId: undefined,
   hadReplicas: false,
   clusterState: undefined,
@@ -71,6 +73,16 @@ export interface Election {
   readonly seenAt: number;
   /** The votes that the node had received in earlier elections. */
   readonly earlierVotes: number;
+}
+
+/** A replica's master has been marked FAIL, and has not been replaced. */
+export interface Vacancy {
+  /** Id of the master. */
+  readonly old: string;
+  /** The replica's last answer before that, ms since 1970. */
+  readonly after: number;
+  /** Set once its log has said why it starts no election. */
+  isExplained?: true;
 }
 
 export interface NodeChange {

@@ -68,6 +68,7 @@ const EVENT_TEXTS = {
 
   // Clusters
   suspected: text('{0} is not responding (PFAIL)'),
+  severalSuspected: text('{0} nodes are not responding (PFAIL)'),
   mastersAgree: text('a majority of the masters agree that {0} is down (FAIL)'),
   afterPfail: text('Each had marked it PFAIL, after cluster-node-timeout without a reply.'),
   elected: text('{0} wins the election with {1} of {2} votes'),
@@ -81,7 +82,10 @@ const EVENT_TEXTS = {
   asksAgain: text(
     'It may ask again {0} after this attempt began: four times cluster-node-timeout, and at least 4 s.',
   ),
+  noCandidacy: text('{0} cannot start an election to replace {1}'),
+  logSays: text('Its log says: “{0}”'),
   backInCluster: text('{0} is back in the cluster'),
+  severalBack: text('{0} nodes are back in the cluster'),
   clusterDown: text('the cluster is down'),
   clusterUp: text('the cluster is up'),
   moreSlots: text('{0} serves more slots'),
@@ -148,18 +152,20 @@ const EVENT_TEXTS = {
   ),
   causeEmpty: text('{0} found no data on disk and stayed master, and replicas copy even an empty master.'),
   limitMinReplicas: text(
-    'With min-replicas-to-write 1, a master without replicas refuses writes after min-replicas-max-lag seconds.',
+    'To limit such losses, set min-replicas-to-write to 1: a master without replicas then refuses writes after min-replicas-max-lag seconds.',
   ),
   limitNodeTimeout: text(
     'A master that is cut off from the majority refuses writes after cluster-node-timeout.',
   ),
   limitPause: text(
-    'min-replicas-to-write 1 shortens that time, and CLIENT PAUSE WRITE until the old master is a replica prevents the loss.',
+    'To shorten that time, set min-replicas-to-write to 1. To prevent the loss, use CLIENT PAUSE WRITE until the old master is a replica.',
   ),
   limitLag: text(
-    'With min-replicas-to-write 1, min-replicas-max-lag limits how far replicas may lag, and WAIT tells a client whether they have its write.',
+    'To limit such losses, set min-replicas-to-write to 1: min-replicas-max-lag then limits how far replicas may lag. WAIT tells a client whether they have its write.',
   ),
-  limitPersistence: text('With appendonly yes, a master loads its writes again when it restarts.'),
+  limitPersistence: text(
+    'To prevent this, set appendonly to yes: a master then loads its writes again when it restarts.',
+  ),
 
   // Why sentinels elected and chose as they did
   leadsWith: text('leads the failover, with {0} of {1} votes'),

@@ -40,7 +40,7 @@ export const SHUT_OUT: Readonly<Record<ClientPlace, Text>> = {
 /** The answer for one place, how we know, and why. It follows {@link CLIENT_IN}. */
 export function accessAnswer(access: ClientAccess, place: ClientPlace): Text {
   const { answer, isTried, reason, way } = access[place];
-  const basis = isTried ? text('tried from {0}', access.machine) : text('worked out');
+  const basis = isTried ? text('tried from the computer “{0}”', access.machine) : text('worked out');
   if (answer === 'no') return text('cannot connect ({0}): {1}', basis, reason ?? '');
   if (answer === 'unknown')
     return text('unknown ({0}): {1}', isTried ? basis : text('not tried'), reason ?? '');

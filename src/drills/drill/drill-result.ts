@@ -210,7 +210,7 @@ function whyLost({ fault, shape, victim }: DrillResult, masterAfter: string): Te
     );
   return fault === 'partition'
     ? text(
-        'This was a split brain: {1} went on accepting writes without its replicas, and discarded them when it became a replica of {0}. With min-replicas-to-write 1, a master refuses writes once its replicas have been silent for min-replicas-max-lag seconds.',
+        'This was a split brain: {1} went on accepting writes without its replicas, and discarded them when it became a replica of {0}. To limit such losses, set min-replicas-to-write to 1: a master then refuses writes once its replicas have been silent for min-replicas-max-lag seconds.',
         masterAfter,
         victim.name,
       )

@@ -1,14 +1,17 @@
 import { shortNameList } from '../node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { nameList, type Text, text } from '../text';
-import { masterOf, mastersOf } from '../topology';
+import { masterOf, mastersOf, ownSlots } from '../topology';
 import { isCutOff, type Split } from './sides';
 
 /** A partition in a few words. */
 export function splitHeadline({ sides: [few], rivals: [first, ...more] }: Split): Text {
   if (!first) return text('Network partition around {0}', shortNameList(few.nodes));
   if (more.length > 0) return text('Split brain: {0} shards have two masters each', more.length + 1);
-  return text('Split brain: {0} and {1} are both master', first.masters[0].name, first.masters[1].name);
+  const [one, other] = first.masters;
+  return ownSlots(one).length > 0
+    ? text('Split brain: {0} and {1} are both master of the same slots', one.name, other.name)
+    : text('Split brain: {0} and {1} are both master', one.name, other.name);
 }
 
 /** A whole topology of the usual size can be named. */

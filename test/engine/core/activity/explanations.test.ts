@@ -182,6 +182,27 @@ onServers('redis:8.8', (image) => {
     expect(next - began).toBeGreaterThanOrEqual(9900);
   });
 
+  test('cluster: a replica that was disconnected for too long starts no election', {
+    tags: ['release'],
+  }, async () => {
+    const { master, replicas } = await watch('cluster', image, { nodeTimeoutMs: 2000 });
+    const [replica] = replicas;
+    // Its data may be 3 s old, not counting the node timeout.
+    const settings = ['cluster-replica-validity-factor', '1', 'repl-ping-replica-period', '1'];
+    await fixture.run(replica, 'CONFIG', 'SET', ...settings, 'masterauth', 'wrong');
+    await fixture.run(master, 'CLIENT', 'KILL', 'TYPE', 'replica');
+    await expect
+      .poll(() => fixture.run(replica, 'INFO', 'replication'))
+      .toMatch(/link_down_since_seconds:[5-9]/);
+    await kill(master);
+    await told(
+      RegExp(
+        `^${replica.name} cannot start an election to replace ${master.name} \\| Its log says: “Disconnected from .*validity-factor`,
+      ),
+      40_000,
+    );
+  });
+
   test('cluster: an election without a majority, and the next with its votes and rank', async () => {
     const { master, replicas } = await watch('cluster', image, { nodeTimeoutMs: 2000 });
     const [replica] = replicas;

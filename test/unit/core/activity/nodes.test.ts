@@ -214,6 +214,27 @@ test('cluster: one failover from the first doubt to the slots', () => {
   ]);
 });
 
+test('cluster: what a node that is cut off says of its peers is one entry, and so is their return', () => {
+  const w = watch('cluster', [0, 1, 2, 3]);
+  const ids = ['a', 'b', 'c', 'd'];
+  const suspecting = (me: string, suspects: string): Answer => {
+    const seen = view(me, { a: [A], b: [B], c: [], d: [] });
+    const peers = seen?.peers.map((p) =>
+      suspects.includes(p.id) ? { ...p, flags: ['master', 'fail?'] } : p,
+    );
+    return master(100, [], seen && { ...seen, peers: peers ?? [] });
+  };
+  w.round(Object.fromEntries(ids.map((id, n) => [n, suspecting(id, '')])));
+  w.round({ 0: suspecting('a', 'bc'), 1: suspecting('b', 'a') });
+  w.round({ 0: suspecting('a', 'bcd') }, 6000);
+  w.round({ 0: suspecting('a', '') });
+  expect(w.timeline.latest(50).map((entry) => [read(entry)[0], entry.steps?.length])).toEqual([
+    ['cluster: n0: 3 nodes are not responding (PFAIL)', 3],
+    ['cluster: n1: n0 is not responding (PFAIL)', undefined],
+    ['cluster: n0: 3 nodes are back in the cluster', 3],
+  ]);
+});
+
 test('cluster: why a replica was promoted is told before it, whoever was asked first', () => {
   const w = watch('cluster', [0, 0, 1]);
   const owners = { a: [A], b: [B] };

@@ -111,7 +111,7 @@ test('a diagnosis tells of versions, nodes, findings and views, and of no secret
     extension: '0.1.0',
     access,
   });
-  expect(told).toContain('A client on this machine: can connect (tried from vm)');
+  expect(told).toContain('A client on this machine: can connect (tried from the computer “vm”)');
   expect(told).toContain('# t\n');
   expect(told).toContain('1970-01-01T00:00:00.000Z · Docker 27 · Topology Lab 0.1.0');
   expect(told).toContain('✖ n1 is not connected to its master');

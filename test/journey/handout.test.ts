@@ -2,8 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { wordsText } from '../../src/core/model/exercise-plan';
 import type { StepId } from '../../src/core/model/exercise-steps';
-import { LESSONS } from '../../src/learn/exercises/goals/lessons';
+import { builtInStep } from '../../src/learn/exercises/plan-of';
 import { chineseStyleProblems } from '../lab/chinese-style';
 import { HANDOUT } from '../lab/handout';
 import { resultsDir } from '../lab/paths';
@@ -13,7 +14,7 @@ import { journey } from './journey';
 import { Learner, settings } from './learner';
 
 const reach = (learner: Learner, step: StepId): Promise<void> =>
-  learner.reach(chinese(LESSONS[step].title.key));
+  learner.reach(wordsText(builtInStep(step).title).chinese ?? '');
 
 /** `LAB_HANDOUT` names a real handout, with a `###` heading for each shape. */
 const [REPLICATION = '', SENTINEL = '', CLUSTER = ''] = process.env.LAB_HANDOUT

@@ -1,8 +1,9 @@
 import { isStopped } from '../../src/core/model/capabilities';
+import { wordsText } from '../../src/core/model/exercise-plan';
 import { currentStep, describeProgress } from '../../src/core/model/exercise-steps';
 import { seriousIn } from '../../src/core/model/health/topology-health';
 import { text } from '../../src/core/model/text';
-import { LESSONS } from '../../src/learn/exercises/goals/lessons';
+import { builtInStep } from '../../src/learn/exercises/plan-of';
 import { localize, t } from '../l10n';
 import type { Scene } from '../state/scene';
 
@@ -14,11 +15,13 @@ export function exerciseSentence({ snapshot, health, findings }: Scene): string 
   const isExplained = snapshot.exercise !== undefined && seriousIn(findings).length > 0;
   if (!step || !progress) return isExplained ? t('The topology has a problem') : undefined;
   if (health.level !== 'pending' && !isExplained) return undefined;
-  return localize(text('{0}: {1}', progress, LESSONS[step].title));
+  return localize(text('{0}: {1}', progress, wordsText(builtInStep(step).title)));
 }
 
 /** What the current step asks for. It replaces the header's figures, unless the header has to explain why nothing works. */
 export function taskInHeader({ snapshot, outage, trouble }: Scene): string | undefined {
   const step = currentStep(snapshot);
-  return step && !outage && !trouble && !isStopped(snapshot) ? localize(LESSONS[step].task) : undefined;
+  return step && !outage && !trouble && !isStopped(snapshot)
+    ? localize(wordsText(builtInStep(step).text))
+    : undefined;
 }

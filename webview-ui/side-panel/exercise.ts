@@ -1,3 +1,4 @@
+import { wordsText } from '../../src/core/model/exercise-plan';
 import {
   currentStep,
   isBeingWired,
@@ -11,9 +12,9 @@ import { groupBy } from '../../src/core/model/util/group-by';
 import { futileMeetings } from '../../src/learn/console/addresses';
 import { joinWords } from '../../src/learn/console/command-line';
 import { planStep, type StepAction } from '../../src/learn/console/exercise-step';
-import { EXERCISES, LESSONS } from '../../src/learn/exercises/goals/lessons';
 import { shortcomings } from '../../src/learn/exercises/goals/progress';
 import { mistake, type Shortcoming } from '../../src/learn/exercises/goals/shortcoming';
+import { builtInStep, WIRING_PLANS } from '../../src/learn/exercises/plan-of';
 import type { TopologyAction } from '../../src/protocol';
 import { taskInHeader } from '../header/exercise';
 import { localize, t } from '../l10n';
@@ -44,7 +45,7 @@ export function exercisePanel(scene: Scene): readonly VNode[] {
       },
       heading(
         'exercise-title',
-        t('Exercise: {0}', localize(EXERCISES[shape].title)),
+        t('Exercise: {0}', localize(wordsText(WIRING_PLANS[shape].title))),
         undefined,
         iconButton('close', actionLabel('endExercise'), end, { kind: 'small' }),
       ),
@@ -116,7 +117,7 @@ function feedback(scene: Scene, step: StepId): VNode[] {
 
 /** @param ahead 0 for the current step, negative for those that are done */
 function stepItem(scene: Scene, step: StepId, ahead: number): VNode {
-  const { title, verify } = LESSONS[step];
+  const { title, explanation: verify = '' } = builtInStep(step);
   return el(
     'li',
     { key: step, class: ahead < 0 ? 'done' : undefined, 'aria-current': ahead === 0 ? 'step' : undefined },
@@ -125,20 +126,20 @@ function stepItem(scene: Scene, step: StepId, ahead: number): VNode {
       'p',
       { key: 'title', class: 'goal' },
       ahead < 0 && screenReaderOnly(t('{0}: ', t('Done'))),
-      localize(title),
+      localize(wordsText(title)),
     ),
-    ahead === -1 && el('p', { key: 'verify', class: 'dim' }, localize(verify)),
+    ahead === -1 && el('p', { key: 'verify', class: 'dim' }, localize(wordsText(verify))),
     ...(ahead === 0 ? instructions(scene, step) : []),
   );
 }
 
 function instructions(scene: Scene, step: StepId): Child[] {
   const { snapshot } = scene;
-  const { task, hint, verify } = LESSONS[step];
+  const { text: task, hint = '', explanation: verify = '' } = builtInStep(step);
   return [
-    !taskInHeader(scene) && el('p', { key: 'task' }, localize(task)),
+    !taskInHeader(scene) && el('p', { key: 'task' }, localize(wordsText(task))),
     // The last step is about verifying, and a write already ticks it.
-    step === STEPS[snapshot.shape].at(-1) && el('p', { key: 'verify' }, localize(verify)),
+    step === STEPS[snapshot.shape].at(-1) && el('p', { key: 'verify' }, localize(wordsText(verify))),
     ...feedback(scene, step),
     ...openFindings(
       scene,
@@ -151,7 +152,7 @@ function instructions(scene: Scene, step: StepId): Child[] {
       revealButton(scene, `${step} commands`, t('Show Commands')),
       actionButton(scene, 'doExerciseStep', 'small'),
     ),
-    revealed.has(`${step} hint`) && el('p', { key: 'hint', class: 'clue' }, localize(hint)),
+    revealed.has(`${step} hint`) && el('p', { key: 'hint', class: 'clue' }, localize(wordsText(hint))),
     revealed.has(`${step} commands`) && commands(scene, planStep(step, snapshot)),
   ];
 }

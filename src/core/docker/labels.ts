@@ -62,6 +62,8 @@ export const LABEL = {
   exercise: `${PREFIX}exercise`,
   /** Beside it: the keys that the nodes have merely copied, as JSON. */
   copiedKeys: `${PREFIX}copied-keys`,
+  /** On each volume that keeps a note of an exercise, such as its plan or an answer: the compressed note. */
+  exerciseNote: `${PREFIX}exercise-note`,
   /** On the volume that keeps the commands of an exercise: the compressed entries (learn/exercises/transcript.ts). */
   transcript: `${PREFIX}transcript`,
   /** On the volume that offers an unused topology to the next run (reuse-offers.ts). */

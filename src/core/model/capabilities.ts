@@ -1,4 +1,4 @@
-import { currentStep, nextExercise } from './exercise-steps';
+import { nextExercise, openStep } from './exercise-steps';
 import { openSlots } from './slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';
@@ -182,7 +182,7 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (startableNodes(topology).length > 0) found.push('startableAll');
   if (topology.partition) found.push('healable');
   if (topology.exercise) found.push('exercise');
-  if (currentStep(topology)) found.push('exerciseStep');
+  if (openStep(topology) !== undefined) found.push('exerciseStep');
   else if (topology.exercise && nextExercise(topology.exercise.shape)) found.push('exerciseDone');
   if (able.has('stoppable')) found.push('stoppableAll');
   return found;

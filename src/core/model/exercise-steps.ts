@@ -1,3 +1,5 @@
+import { hasBuiltInSteps } from './exercise-plan';
+import { type ExerciseProgress, notesOf } from './exercise-progress';
 import type { TopologySnapshot } from './snapshot';
 import type { Shape } from './spec';
 import { type Text, text } from './text';
@@ -5,7 +7,7 @@ import { type Text, text } from './text';
 /** The name under which the learner's sentinels monitor the master. */
 export const MASTER_NAME = 'mymaster';
 
-/** The steps of each exercise. Progress is stored as a count, so steps can only be added at the end. */
+/** The built-in steps, which wire each shape. Progress is stored as a count, so steps can only be added at the end. */
 const STEP_IDS = {
   replication: ['firstReplica', 'secondReplica', 'write'],
   sentinel: ['replicas', 'monitor', 'timeouts', 'failover', 'rejoin', 'writeAgain'],
@@ -33,20 +35,43 @@ const WIRING: readonly StepId[] = [
   'slots',
 ];
 
-/** The step that the learner is at; undefined if there is no exercise, or all its steps are done. */
+export function stepCount(progress: ExerciseProgress): number {
+  return (notesOf(progress, 'start')[0]?.plan.steps ?? STEPS[progress.shape]).length;
+}
+
+/** The index of the step that the learner is at; undefined if there is no exercise, or all its steps are done. */
+export const openStep = ({ exercise, state }: TopologySnapshot): number | undefined =>
+  exercise && state === 'complete' && exercise.done < stepCount(exercise) ? exercise.done : undefined;
+
+/** The steps of an exercise whose checks are code; none for any other. */
+export function builtInSteps(progress: ExerciseProgress): readonly StepId[] {
+  const [start] = notesOf(progress, 'start');
+  return !start || hasBuiltInSteps(start.plan) ? STEPS[progress.shape] : [];
+}
+
+/** The step that the learner is at, if it is a built-in one. */
 export const currentStep = ({ exercise, state }: TopologySnapshot): StepId | undefined =>
-  exercise && state === 'complete' ? STEPS[exercise.shape][exercise.done] : undefined;
+  exercise && state === 'complete' ? builtInSteps(exercise)[exercise.done] : undefined;
+
+const kindOfOpen = (snapshot: TopologySnapshot): string | undefined =>
+  snapshot.exercise && openStep(snapshot) !== undefined
+    ? notesOf(snapshot.exercise, 'start')[0]?.plan.kind
+    : undefined;
 
 /** Whether a learner has yet to connect the nodes. */
-export const isBeingWired = (snapshot: TopologySnapshot): boolean =>
-  WIRING.some((step) => step === currentStep(snapshot));
+export function isBeingWired(snapshot: TopologySnapshot): boolean {
+  const step = currentStep(snapshot);
+  return step ? WIRING.includes(step) : kindOfOpen(snapshot) === 'wiring';
+}
+
+/** Whether a learner is meant to find the cause of a fault, and has not asked for the findings. */
+export const hidesFindings = (snapshot: TopologySnapshot): boolean =>
+  kindOfOpen(snapshot) === 'repair' &&
+  !notesOf(snapshot.exercise ?? {}, 'help').some(({ help }) => help === 'findings');
 
 /** Where the learner is, in words; undefined if no step is left. */
 export function describeProgress(snapshot: TopologySnapshot): Text | undefined {
-  const { exercise } = snapshot;
-  return (
-    exercise &&
-    currentStep(snapshot) &&
-    text('Exercise, step {0} of {1}', exercise.done + 1, STEPS[exercise.shape].length)
-  );
+  const step = openStep(snapshot);
+  if (!snapshot.exercise || step === undefined) return undefined;
+  return text('Exercise, step {0} of {1}', step + 1, stepCount(snapshot.exercise));
 }

@@ -1,3 +1,4 @@
+import type { ExerciseProgress } from './exercise-progress';
 import type { Failure } from './failure';
 import type { NodeEvidence } from './observed/evidence';
 import type { Partition } from './observed/partition';
@@ -353,22 +354,6 @@ export interface UnfinishedRestore {
   readonly refusesClients?: boolean;
   /** Whether that is all: the data had not been touched yet, or was complete. */
   readonly isDataWhole?: boolean;
-}
-
-/** How far a learner has got with the exercise about a shape. */
-export interface ExerciseProgress {
-  readonly shape: Shape;
-  /** How many steps are done. */
-  readonly done: number;
-  /** By node id: in the replication exercise, and after the failover of the Sentinel exercise. */
-  readonly copiedKeys?: Readonly<Record<string, CopiedKeys>> | undefined;
-}
-
-/** The keys that a node had as a replica, or when it was first seen promoted. */
-export interface CopiedKeys {
-  readonly count: number;
-  /** The id of its {@link FormerHistory} at that time; empty if it had none. */
-  readonly history: string;
 }
 
 /** Why servers that were found together may be only a part of their topology. */

@@ -12,6 +12,8 @@ export interface Text {
   readonly action?: string;
   /** The template that the editor shows instead (`inEditor`). */
   readonly editorKey?: string;
+  /** The whole text in Chinese, if a user's file provides it. */
+  readonly chinese?: string;
 }
 
 export type TextArg = string | number | Text;
@@ -32,6 +34,7 @@ export const inEditor = (usual: Text, editor: Text): Text => ({ ...usual, editor
 
 /** Renders a text, in English unless `translate` is given. Placeholders without an argument are left as they are. */
 export function render(t: Text, translate: Translate = (template) => template): string {
+  if (typeof t.chinese === 'string' && isChinese(translate)) return t.chinese;
   const template = withSingulars(
     chineseJoiner(t, translate) ?? translate(t.key, t.action, t.editorKey),
     t.args,
@@ -52,12 +55,14 @@ export function render(t: Text, translate: Translate = (template) => template): 
   );
 }
 
+const isChinese = (translate: Translate): boolean => /\p{sc=Han}/u.test(translate('{0} s'));
+
 /**
  * The Chinese form of a template that only joins its arguments; undefined for other templates and languages. The bundle
  * cannot list these, because `joinTexts` makes one for each number of arguments.
  */
 function chineseJoiner({ key, args }: Text, translate: Translate): string | undefined {
-  if (/[a-z/]/i.test(key) || !/\p{sc=Han}/u.test(translate('{0} s'))) return undefined;
+  if (/[a-z/]/i.test(key) || !isChinese(translate)) return undefined;
   const isNumbered = typeof args[0] === 'number';
   const areNames = args.every((arg) => typeof arg !== 'object');
   return key

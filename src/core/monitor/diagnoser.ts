@@ -21,9 +21,14 @@ export interface Diagnoser {
   /**
    * Finds all problems of a topology that nobody has been watching. Takes more samples while one cannot tell whether
    * something will pass.
+   * @param options `evenIfHidden` is for the checks of an exercise that hides its findings
    * @throws Failure, Cancelled
    */
-  diagnose(topologyId: string, signal?: AbortSignal): Promise<Examination | undefined>;
+  diagnose(
+    topologyId: string,
+    signal?: AbortSignal,
+    options?: { readonly evenIfHidden?: boolean },
+  ): Promise<Examination | undefined>;
   /** Tries what a client on this machine would. @returns the verdict, given the topology with its evidence */
   walkAsClient(topologyId: string): Promise<(examined: TopologySnapshot) => ClientAccess | undefined>;
   dispose(): void;

@@ -1,9 +1,11 @@
 import type { Backup } from '../model/backup';
+import type { ExerciseProgress } from '../model/exercise-progress';
+import { uniteProgress } from '../model/exercise-progress';
 import type { Failure } from '../model/failure';
 import type { DataLoss } from '../model/losses/data-loss';
 import { LossWatch } from '../model/losses/loss-watch';
 import type { InterruptedDrill } from '../model/observed/interrupted-drill';
-import type { ExerciseProgress, JoiningNode, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';
 import { getOrCreate } from '../model/util/cache';
 import { deepEqual } from '../model/util/deep-equal';
@@ -187,11 +189,13 @@ export class Store {
     this.#progressed.emit(id);
   }
 
-  /** Notes how far an exercise has got, unless it is known to be further. Its topology may be listed later. */
+  /** Adds to what is known of an exercise. Its topology may be listed later. */
   setExercise(id: string, record: ExerciseRecord): void {
     const known = this.#exercises.get(id);
-    if (known === 'ended' || (known && record !== 'ended' && record.done <= known.done)) return;
-    this.#exercises.set(id, record);
+    if (known === 'ended') return;
+    const united = known && record !== 'ended' ? uniteProgress(known, record) : record;
+    if (united === known) return;
+    this.#exercises.set(id, united);
     const before = this.#topologies.get(id);
     if (!before) return;
     this.#topologies = new Map(this.#topologies).set(

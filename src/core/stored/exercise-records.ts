@@ -1,9 +1,26 @@
+import { LABEL } from '../docker/labels';
+import {
+  type ExerciseNote,
+  type ExerciseProgress,
+  HELP,
+  notesOf,
+  uniteProgress,
+} from '../model/exercise-progress';
 import { STEPS } from '../model/exercise-steps';
-import type { ExerciseProgress } from '../model/snapshot';
 import type { Shape } from '../model/spec';
-import { isNumber, isString, objectWith, recordOf } from '../model/util/guards';
-import { parseJson } from '../model/util/json';
-import type { ExerciseRecord } from '../monitor/store';
+import { isText } from '../model/text';
+import {
+  type Guard,
+  isNumber,
+  isString,
+  listOf,
+  objectWith,
+  oneOf,
+  optional,
+  recordOf,
+} from '../model/util/guards';
+import { isRecord, parseJson } from '../model/util/json';
+import { unpackRecords } from './records';
 
 interface Copies {
   /** ms since 1970. */
@@ -17,16 +34,62 @@ const isCopies = objectWith<Copies>({
 });
 
 /** Releases up to 1.8 wrote none. */
-export function parseCopies(json: string | undefined): Copies {
+function parseCopies(json: string | undefined): Copies {
   const value = parseJson(json);
   return isCopies(value) ? { at: value.at, nodes: value.nodes } : { at: 0, nodes: undefined };
 }
 
-/** Anyone can write labels, so an invalid one yields undefined. */
-export function readExerciseRecord(value = ''): ExerciseRecord | undefined {
-  if (value === 'ended') return value;
-  const match = /^(replication|sentinel|cluster)-(\d+)$/.exec(value);
-  if (!match) return undefined;
-  const shape = match[1] as Shape;
-  return { shape, done: Math.min(Number(match[2]), STEPS[shape].length) };
+const isWords: Guard = (value) =>
+  isString(value) || objectWith({ en: isString, 'zh-cn': optional(isString) })(value);
+
+const isPlan = objectWith({
+  title: isWords,
+  topology: objectWith({ shape: oneOf(Object.keys(STEPS)) }),
+  steps: listOf(objectWith({ title: isWords, text: isWords, check: optional(listOf(isRecord)) })),
+});
+
+const isSeen = objectWith({
+  node: isString,
+  line: isString,
+  reply: listOf(isString),
+  what: optional(isText),
+});
+
+const NOTES: Readonly<Record<ExerciseNote['kind'], Guard>> = {
+  start: objectWith({ plan: isPlan, names: recordOf(isString) }),
+  ready: isRecord,
+  answer: objectWith({ step: isNumber, choice: isNumber }),
+  help: objectWith({ step: isNumber, help: oneOf(HELP) }),
+  ran: objectWith({ step: isNumber, seen: listOf(isSeen) }),
+  done: objectWith({ step: isNumber, seen: listOf(isSeen) }),
+};
+
+export const isExerciseNote = (value: unknown): value is ExerciseNote =>
+  objectWith<ExerciseNote>({ at: isNumber, kind: oneOf(Object.keys(NOTES)) })(value) &&
+  NOTES[value.kind](value);
+
+export interface StoredExercise {
+  /** How far it has got, or had got when it was ended. */
+  readonly progress: ExerciseProgress | undefined;
+  readonly isEnded: boolean;
+}
+
+/** Reads the labels of one topology's volumes. Anyone can write labels, so invalid ones are left out. */
+export function readStoredExercise(volumes: readonly Readonly<Record<string, string>>[]): StoredExercise {
+  const counts = volumes.flatMap((labels) => {
+    const [, shape, done] = /^(replication|sentinel|cluster)-(\d+)$/.exec(labels[LABEL.exercise] ?? '') ?? [];
+    return shape
+      ? { shape: shape as Shape, done: Number(done), ...parseCopies(labels[LABEL.copiedKeys]) }
+      : [];
+  });
+  const [count] = counts.sort((a, b) => b.done - a.done || b.at - a.at);
+  const notes = volumes.flatMap(({ [LABEL.exerciseNote]: packed }) =>
+    packed ? (unpackRecords(packed, isExerciseNote) ?? []) : [],
+  );
+  const shape = count?.shape ?? notesOf({ notes }, 'start')[0]?.plan.topology.shape;
+  const done = shape && count ? Math.min(count.done, STEPS[shape].length) : 0;
+  return {
+    progress: shape && uniteProgress({ shape, done, copiedKeys: count?.nodes }, { shape, done, notes }),
+    isEnded: volumes.some((labels) => labels[LABEL.exercise] === 'ended'),
+  };
 }

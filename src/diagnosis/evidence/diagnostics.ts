@@ -3,6 +3,7 @@ import { listAllContainers } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { hasSlowNodes, isSlow } from '../../core/model/answers/slow-nodes';
+import { hidesFindings } from '../../core/model/exercise-steps';
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
 import { isSilent } from '../../core/model/health/node-health';
 import { asShown, shownState } from '../../core/model/health/shown-state';
@@ -135,7 +136,11 @@ export class Diagnostics implements Diagnoser {
     return this.#judge(topologyId);
   }
 
-  async diagnose(topologyId: string, signal?: AbortSignal): Promise<Examination | undefined> {
+  async diagnose(
+    topologyId: string,
+    signal?: AbortSignal,
+    { evenIfHidden = false } = {},
+  ): Promise<Examination | undefined> {
     const { now } = this.#source;
     const rules = await this.#load();
     await this.#awaitSlowNodes(topologyId, signal);
@@ -147,7 +152,7 @@ export class Diagnostics implements Diagnoser {
       if (signal) throwIfCancelled(signal);
       const topology = this.examined(topologyId);
       if (!first || !topology) return undefined;
-      const findings = rules.evaluateNow(topology, now(), this.#rules(topologyId, rules));
+      const findings = rules.evaluateNow(topology, now(), this.#rules(topologyId, rules, evenIfHidden));
       if (now() - began >= rules.settleTimeMs(first, topology, findings))
         return {
           topology,
@@ -272,7 +277,9 @@ export class Diagnostics implements Diagnoser {
     return this.#loaded;
   }
 
-  #rules(id: string, { ALL_RULES, openSlotsRule }: Rules): readonly Rule[] {
+  #rules(id: string, { ALL_RULES, openSlotsRule }: Rules, evenIfHidden = false): readonly Rule[] {
+    const topology = this.#source.store.get(id);
+    if (!evenIfHidden && topology && hidesFindings(topology)) return [];
     return this.#isMoving(id) ? ALL_RULES.filter((r) => r !== openSlotsRule) : ALL_RULES;
   }
 

@@ -8,8 +8,11 @@ export interface ConsoleEntry {
   readonly revision: number;
   /** ms since 1970. */
   readonly at: number;
-  /** `lab`: sent by Do It for Me. `check`: sent for an exercise's report. `action`: a node action, such as Stop Node. */
-  readonly by: 'user' | 'lab' | 'check' | 'action';
+  /**
+   * `lab`: sent by Do It for Me. `step`: one of a step's actions. `check`: sent for an exercise's report. `action`: a node
+   * action, such as Stop Node.
+   */
+  readonly by: 'user' | 'lab' | 'step' | 'check' | 'action';
   /** The index of the exercise's step; the number of its steps once all are done. */
   readonly step?: number | undefined;
   /** Empty for a Docker command. */

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { builtInSteps } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
 import { getOrCreate } from '../../core/model/util/cache';
 import { deepEqual } from '../../core/model/util/deep-equal';
@@ -20,7 +21,8 @@ const collections = new WeakMap<Transcript, Collection>();
  * state. What fails is logged, and tried again next time.
  */
 export async function collectEvidence(monitor: Monitor, topologyId: string): Promise<void> {
-  if (!monitor.store.get(topologyId)?.exercise) return;
+  const progress = monitor.store.get(topologyId)?.exercise;
+  if (!progress || builtInSteps(progress).length === 0) return;
   const own = getOrCreate(collections, transcriptOf(monitor, topologyId), () => ({
     collected: new Set<string>(),
     turn: Promise.resolve(),

@@ -1,8 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { readLogTail } from '../../core/docker/containers/logs';
 import { readFile } from '../../core/docker/files/files';
+import type { Seen } from '../../core/model/exercise-progress';
 import { MASTER_NAME } from '../../core/model/exercise-steps';
 import { existing } from '../../core/model/failure';
+import { NEVER } from '../../core/model/operation-context';
 import { decode } from '../../core/model/parse/typed-command';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
@@ -15,16 +17,13 @@ import {
   ownSlots,
   sentinelNodes,
 } from '../../core/model/topology';
-import { ConsoleConnection } from '../../core/redis/console-connection';
 import { timeLimits } from '../../core/time-limits';
+import { settleAll } from '../../topologies/nodes/wait';
 import { joinWords, splitLine } from '../console/command-line';
 import { type ConsoleEntry, hasWorked } from '../console/entry';
-import { maskLine, maskReply } from '../console/hide-passwords';
-import { printReply } from '../console/print-reply';
 import { type EvidenceId, REPLICATION_FIELDS } from './goals/evidence';
+import { Clients, excerpt } from './runner/clients';
 import type { Monitor } from './transcript';
-
-type Seen = Pick<ConsoleEntry, 'node' | 'line' | 'reply' | 'isCut'>;
 
 const CLUSTER_FIELDS = /^cluster_(state|slots_(assigned|ok|fail)|known_nodes|size):/;
 
@@ -39,12 +38,6 @@ const EVENTS =
   / [#*] [+-](monitor|slave|sentinel|[so]down|new-epoch|try-failover|vote-for-leader|elected-leader|(selected|promoted)-slave|slave-reconf-done|failover-(end|abort)\S*|switch-master) /;
 
 const LOG_LINES = 5000;
-
-/** A value is cut after this many characters. */
-const MAX_LINE = 300;
-
-/** Scattered slots would fill hundreds of pages. */
-const MAX_LINES = 60;
 
 const allShow = (seen: readonly Seen[], expected: RegExp): boolean =>
   seen.every(({ reply }) => reply.some((line) => expected.test(line)));
@@ -167,34 +160,10 @@ export class Probes {
     return { node: '', line: `docker logs ${name}`, reply: events.slice(0, end + 1) };
   }
 
-  #ask(nodes: readonly NodeSnapshot[], line: string, kept = /(?:)/): Promise<Seen[]> {
-    return Promise.all(
-      nodes.map(async ({ id, name }) => {
-        const target = existing(this.#monitor.targetTo(id));
-        const login = await target.login?.();
-        const passwords = new Set(login ? [login.password] : []);
-        const masked = maskLine(line, passwords);
-        const connection = new ConsoleConnection();
-        try {
-          await connection.open(target);
-          const read = await connection.send(
-            existing(splitLine(line)),
-            AbortSignal.timeout(timeLimits.reply),
-          );
-          const lines = printReply(maskReply(read.reply, masked, passwords), masked.words).filter((one) =>
-            kept.test(one),
-          );
-          const isCut = read.isCut || lines.length > MAX_LINES || lines.some((one) => one.length > MAX_LINE);
-          return {
-            node: name,
-            line: masked.line,
-            reply: lines.slice(0, MAX_LINES).map((one) => one.slice(0, MAX_LINE)),
-            isCut,
-          };
-        } finally {
-          connection.close();
-        }
-      }),
-    );
+  async #ask(nodes: readonly NodeSnapshot[], line: string, kept = /(?:)/): Promise<Seen[]> {
+    const clients = new Clients(this.#monitor, timeLimits.reply, NEVER);
+    const sent = nodes.map((node) => clients.send(node, existing(splitLine(line))));
+    const answers = await settleAll(sent).finally(() => clients.close());
+    return answers.map(({ seen }) => excerpt({ ...seen, reply: seen.reply.filter((one) => kept.test(one)) }));
   }
 }

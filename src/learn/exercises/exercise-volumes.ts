@@ -1,15 +1,14 @@
 import type { Engine } from '../../core/docker/engine';
-import { LABEL } from '../../core/docker/labels';
 import { listTopologyVolumes } from '../../core/docker/volumes/volumes';
+import type { ExerciseProgress } from '../../core/model/exercise-progress';
 import { EXERCISE_ORDER } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
 import { seriousIn } from '../../core/model/health/topology-health';
-import type { ExerciseProgress, TopologySnapshot } from '../../core/model/snapshot';
+import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Diagnoser } from '../../core/monitor/diagnoser';
-import { writeExercise } from '../../core/monitor/listing/exercise-records';
+import { exercisesIn, writeExercise } from '../../core/monitor/listing/exercise-records';
 import type { TopologySource } from '../../core/monitor/roles';
 import type { Store } from '../../core/monitor/store';
-import { readExerciseRecord } from '../../core/stored/exercise-records';
 import { awaitsDiagnosis } from './goals/progress';
 import { flushTranscripts, type Monitor } from './transcript';
 
@@ -20,20 +19,11 @@ export interface Exercise {
 
 /** How far each exercise has got, or had got when it was ended. @throws Failure */
 export async function listExercises(engine: Engine, store: Store): Promise<Exercise[]> {
-  const found = new Map<string, Exercise>();
-  for (const { labels } of await listTopologyVolumes(engine)) {
-    const topology = store.get(labels[LABEL.topology] ?? '');
-    const progress = readExerciseRecord(labels[LABEL.exercise]);
-    if (
-      topology &&
-      typeof progress === 'object' &&
-      progress.done > (found.get(topology.id)?.progress.done ?? -1)
-    )
-      found.set(topology.id, { topology, progress });
-  }
-  return EXERCISE_ORDER.flatMap((shape) =>
-    [...found.values()].filter(({ progress }) => progress.shape === shape),
-  );
+  const found = exercisesIn(await listTopologyVolumes(engine)).flatMap(([id, { progress }]) => {
+    const topology = store.get(id);
+    return topology && progress ? { topology, progress } : [];
+  });
+  return EXERCISE_ORDER.flatMap((shape) => found.filter(({ progress }) => progress.shape === shape));
 }
 
 /** Writes the progress that this process sees to the engine, with the replies that show why a step was ticked. */

@@ -1,61 +1,107 @@
 import type { Application } from '../../core/application';
-import { currentStep, MASTER_NAME } from '../../core/model/exercise-steps';
-import { Failure } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
+import { isBuiltIn } from '../../core/docker/engine';
+import { type ExercisePlan, hasBuiltInSteps, nameNodes } from '../../core/model/exercise-plan';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { defaultSpec, type Shape, type Spec } from '../../core/model/spec';
+import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { writeExercise } from '../../core/monitor/listing/exercise-records';
+import { packNote, writeExercise, writeExerciseNote } from '../../core/monitor/listing/exercise-records';
 import { createTopology } from '../../topologies/create/create-topology';
+import { nodeSpecs } from '../../topologies/create/plan-topology';
+import { removeTopology } from '../../topologies/removal/remove-topology';
 import { runOperation } from '../../topologies/run-operation';
+import { specFromFields } from '../../topologies/topology-file/topology-fields';
 import { collectEvidence } from './exercise-evidence';
-import { LESSONS } from './goals/lessons';
-import { SENTINEL_SETTINGS } from './goals/nodes';
-import { performStep } from './perform-step';
+import { WIRING_PLANS } from './plan-of';
+import { ActionRun } from './runner/actions';
+import { addNote } from './runner/runner';
 
-/** The topology that a learner has built at the end of an exercise. */
-export function exerciseSpec(shape: Shape, name: string, image: string): Spec {
-  const spec = defaultSpec(shape, name, image);
-  return spec.shape === 'sentinel' ? { ...spec, ...SENTINEL_SETTINGS, masterName: MASTER_NAME } : spec;
+/** @param image counts only if the plan names none @throws Failure */
+export function exerciseSpec({ topology, kind }: ExercisePlan, name: string, image: string): Spec {
+  // With `host`, the nodes would share one network, which no route can divide. The console reaches them either way.
+  const clients = topology.shape !== 'replication' && kind !== 'wiring' && { clients: 'containers' };
+  return specFromFields({ image, ...clients, ...topology, name }, name);
 }
 
+/** What must not be shown is not stored either. */
+const withoutHelp = (plan: ExercisePlan): ExercisePlan => ({
+  ...plan,
+  steps: plan.steps.map(({ hint: _, solution: __, ...step }) => step),
+});
+
 /**
- * Starts the servers of an exercise without connecting them.
+ * Creates the topology of an exercise, and prepares it.
  * @returns the topology's id
  * @throws Failure, Cancelled; nothing is left behind in either case
  */
 export async function startExercise(
-  { monitor, timeline }: Application,
+  app: Application,
   spec: Spec,
   operation: OperationContext,
+  given: ExercisePlan = WIRING_PLANS[spec.shape],
 ): Promise<string> {
-  const { id } = await createTopology(monitor, spec, {}, operation, { exercise: true });
-  const nodes = (monitor.store.get(id)?.nodes ?? []).map((node) => node.id);
-  timeline.note(id, {
-    severity: 'info',
-    what: text('Started an exercise with {0} unconnected nodes', nodes.length),
-    nodes,
+  const { monitor, timeline } = app;
+  const plan = given.help === false ? withoutHelp(given) : given;
+  const engine = await monitor.connect();
+  const start = {
+    kind: 'start',
+    at: monitor.now(),
+    plan,
+    names: nameNodes(spec.shape, nodeSpecs(spec)),
+  } as const;
+  packNote(start);
+  const actions = [plan.prepare, ...plan.steps.flatMap((step) => [step.actions, step.solution])].flatMap(
+    (some) => some ?? [],
+  );
+  if (
+    actions.some((one) => 'do' in one && one.do === 'partition') &&
+    (engine.machines.length > 0 || (await isBuiltIn(engine)))
+  )
+    throw new Failure(text('This exercise partitions nodes, which this engine cannot do'), {
+      next: text('Create the topology on a single Docker engine.'),
+    });
+  const { id } = await createTopology(monitor, spec, {}, operation, {
+    unconnected: plan.kind === 'wiring',
+    // Before the containers exist, so that no window sees them as a broken topology.
+    async beforeLaunch(id) {
+      await writeExerciseNote(engine, { id, name: spec.name }, start);
+      if (hasBuiltInSteps(plan))
+        await writeExercise(engine, { id, name: spec.name }, { shape: spec.shape, done: 0 });
+    },
   });
-  await monitor.askAll(id);
+  const nodes = (monitor.store.get(id)?.nodes ?? []).map((node) => node.id);
+  const what =
+    plan.kind === 'wiring'
+      ? text('Started an exercise with {0} unconnected nodes', nodes.length)
+      : text('Started an exercise');
+  timeline.note(id, { severity: 'info', what, nodes });
+  try {
+    await prepare(app, await monitor.query(id), plan, operation);
+  } catch (error) {
+    await removeTopology(monitor, id, { ...operation, signal: NEVER }).catch((failed: unknown) =>
+      app.notify(text('{0} could not be removed: {1}', spec.name, errorMessage(failed))),
+    );
+    throw error;
+  }
   await collectEvidence(monitor, id);
   return id;
 }
 
-/** Does the current step for the learner, and waits until it is ticked. @throws LossRefused, Failure, Cancelled */
-export async function doExerciseStep(
+async function prepare(
   app: Application,
   topology: TopologySnapshot,
+  { prepare }: ExercisePlan,
   operation: OperationContext,
 ): Promise<void> {
-  const step = currentStep(topology);
-  if (!step) throw new Failure(text('{0} has no exercise step left to do', topology.name));
-  const { title } = LESSONS[step];
-  const ended = () => ({ severity: 'info' as const, what: text('Done for you: {0}', title) });
-  const shown = { doing: title, entry: { nodes: [], gathers: [], ended } };
-  await collectEvidence(app.monitor, topology.id);
-  await runOperation(app, topology, shown, operation, (own) =>
-    performStep(app.monitor, topology.id, step, own),
+  if (!prepare) return;
+  const doing = text('Preparing the exercise');
+  operation.step(doing);
+  // What it does and waits for would give a repair away.
+  await runOperation(app, topology, { doing }, { ...operation, step: () => {} }, (own) =>
+    new ActionRun(app, topology.id, own, { isStrict: true, onSeen: () => {} }).perform(prepare),
   );
+  await addNote(app, topology, { kind: 'ready' });
 }
 
 /** Turns an exercise into an ordinary topology, whose nodes stay as they are. @throws Failure */

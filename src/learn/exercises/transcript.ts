@@ -31,7 +31,7 @@ export async function flushTranscripts(monitor: Monitor): Promise<void> {
   await Promise.all([...(transcripts.get(monitor)?.values() ?? [])].map((one) => one.flush()));
 }
 
-const isInConsole = ({ by }: ConsoleEntry): boolean => by === 'user' || by === 'lab';
+const isInConsole = ({ by }: ConsoleEntry): boolean => by !== 'check' && by !== 'action';
 
 /**
  * The commands of a topology's console. Those of an exercise are stored on the engine at once; all others stay in memory,

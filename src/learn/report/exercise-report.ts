@@ -1,11 +1,13 @@
 import { type Document, note, type Section, type SectionPart, stamp } from '../../core/document';
+import { wordsText } from '../../core/model/exercise-plan';
+import type { ExerciseProgress } from '../../core/model/exercise-progress';
 import { STEPS } from '../../core/model/exercise-steps';
 import type { Finding } from '../../core/model/rules/rule';
-import type { ExerciseProgress, TopologySnapshot } from '../../core/model/snapshot';
+import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nameList, type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { ConsoleEntry } from '../console/entry';
-import { EXERCISES } from '../exercises/goals/lessons';
+import { WIRING_PLANS } from '../exercises/plan-of';
 import { containerTable, finalLayout, layoutsOf, resultParts } from './exercise-result';
 import { byStep, isSameCommand, quoted, stepParts, wasHelped } from './exercise-steps';
 import { THEORY } from './exercise-theory';
@@ -55,7 +57,12 @@ function summary({ topology, progress: { shape, done }, entries, findings }: Exe
           nameList(helped),
         )
       : text('Steps done: {0} of {1}.', done, steps.length);
-  return text('{0} exercise. {1} {2}', EXERCISES[shape].title, progress, findingsSentence(findings));
+  return text(
+    '{0} exercise. {1} {2}',
+    wordsText(WIRING_PLANS[shape].title),
+    progress,
+    findingsSentence(findings),
+  );
 }
 
 function findingsSentence(findings: ExerciseWork['findings']): Text {
@@ -77,7 +84,7 @@ function chapter(work: ExerciseWork, number: number, appendix: Appendix): Sectio
   const open = findings.map(({ what, why }) => note(text('{0}. {1}', what, why)));
   const refer = (entry: ConsoleEntry): Text => appendix.refer(entry, entries);
   return {
-    title: text('Exercise {0}: {1}', number, EXERCISES[shape].title),
+    title: text('Exercise {0}: {1}', number, wordsText(WIRING_PLANS[shape].title)),
     parts: [
       heading(text('{0}.1 Aim', number)),
       note(aim),

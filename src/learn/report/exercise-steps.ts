@@ -1,12 +1,13 @@
 import { type Cell, note, type SectionPart, stamp } from '../../core/document';
+import { wordsText } from '../../core/model/exercise-plan';
 import type { StepId } from '../../core/model/exercise-steps';
 import { type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { type ConsoleEntry, hasWorked, promptOf } from '../console/entry';
 import { REPLICATION_FIELDS } from '../exercises/goals/evidence';
 import type { NodeLayout } from '../exercises/goals/layout';
-import { LESSONS } from '../exercises/goals/lessons';
 import { STEP_CHECKS } from '../exercises/goals/step-checks';
+import { builtInStep } from '../exercises/plan-of';
 import { type Credit, creditsOf, isRefusal } from './exercise-credit';
 
 export interface StepWork {
@@ -115,7 +116,7 @@ type Refer = (entry: ConsoleEntry) => Text;
 export function stepParts(step: StepWork, number: number, isDone: boolean, refer: Refer): SectionPart[] {
   const { id, sent, credits, checks } = step;
   const { purpose, shows } = STEP_CHECKS[id];
-  const title = text('Step {0}. {1}', number, LESSONS[id].title);
+  const title = text('Step {0}. {1}', number, wordsText(builtInStep(id).title));
   const worked = solutionOf(step, isDone);
   const linesOf = (entry: ConsoleEntry): Cell[] => {
     const outcome = credits.get(entry)?.outcome;

@@ -30,7 +30,6 @@ import {
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { specProblems } from '../../core/model/validate-spec';
-import { writeExercise } from '../../core/monitor/listing/exercise-records';
 import { withReachableClients } from '../../core/monitor/reachability';
 import type { Provisioner, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
@@ -84,8 +83,8 @@ export interface CreationOptions extends Pick<LaunchOptions, 'file' | 'temporary
   readonly machines?: readonly string[] | undefined;
   /** Only starts the servers, for someone who connects them by hand. */
   readonly unconnected?: boolean;
-  /** Makes it the exercise about its shape, which begins with unconnected nodes. */
-  readonly exercise?: boolean;
+  /** Gets the topology's id when its network exists, but no container yet. */
+  readonly beforeLaunch?: (id: string) => Promise<void>;
   readonly loadData?: LoadData | undefined;
 }
 
@@ -102,7 +101,7 @@ export async function createTopology(
   operation: OperationContext,
   options: CreationOptions = {},
 ): Promise<{ id: string }> {
-  let chosen = options.exercise || options.unconnected ? spec : await withReachableClients(monitor, spec);
+  let chosen = options.unconnected ? spec : await withReachableClients(monitor, spec);
   for (let hasStartedOver = false; ;) {
     try {
       return await createOnce(monitor, chosen, secrets, operation, options);
@@ -124,8 +123,8 @@ async function createOnce(
     file,
     id = randomUUID(),
     machines,
-    exercise = false,
-    unconnected = exercise,
+    beforeLaunch,
+    unconnected = false,
     loadData,
     temporary = false,
     firstPublishedAs,
@@ -170,8 +169,7 @@ async function createOnce(
         secrets,
         operation,
       );
-      // Before the containers exist, so that no window sees them as a broken topology.
-      if (exercise) await writeExercise(engine, { id, name: spec.name }, { shape: spec.shape, done: 0 });
+      await beforeLaunch?.(id);
       if (sharesNetwork(spec)) {
         const topology = { ...network.labels, machine: places[0] };
         const ports = await sharedPorts(engine, plan.nodes);

@@ -1,13 +1,14 @@
 import { env, type Uri, window } from 'vscode';
 import { type Document, markdownText } from '../../core/document';
 import { topologyCapabilities } from '../../core/model/capabilities';
+import { wordsText } from '../../core/model/exercise-plan';
 import { STEPS } from '../../core/model/exercise-steps';
 import { Cancelled, errorMessage } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { explainTopology, reportTopology } from '../../diagnosis/reports/report';
 import type { Exercise } from '../../learn/exercises/exercise-volumes';
-import { EXERCISES } from '../../learn/exercises/goals/lessons';
+import { WIRING_PLANS } from '../../learn/exercises/plan-of';
 import { htmlText } from '../../learn/report/exercise-html';
 import { exercisesOn, reportExercises } from '../../learn/report/report-exercises';
 import { plainName } from '../../topologies/export/blueprint';
@@ -40,7 +41,9 @@ export const saveReport: Command = async (from, args) => {
     topology.origin === 'created' ||
     (isRunning && topology.origin === 'discovered' && (await mayWrite(topology)));
   const title = exercises.length > 0 ? t('Exercise report') : t('Report on {0}', topology.name);
-  const shapes = new Set(exercises.map(({ progress }) => localize(EXERCISES[progress.shape].title)));
+  const shapes = new Set(
+    exercises.map(({ progress }) => localize(wordsText(WIRING_PLANS[progress.shape].title))),
+  );
   const name =
     shapes.size > 0
       ? [t('Redis exercise report'), ...shapes].join(' ').replaceAll(' ', '-').toLowerCase()
@@ -101,7 +104,7 @@ async function chooseExercises(
   const items = all.map((exercise) => {
     const { shape, done } = exercise.progress;
     return {
-      label: localize(EXERCISES[shape].title),
+      label: localize(wordsText(WIRING_PLANS[shape].title)),
       description: `${exercise.topology.name} · ${done}/${STEPS[shape].length}`,
       picked: exercise === ranked.find(({ progress }) => progress.shape === shape),
       exercise,

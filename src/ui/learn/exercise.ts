@@ -1,10 +1,12 @@
+import { wordsText } from '../../core/model/exercise-plan';
 import { currentStep, EXERCISE_ORDER, nextExercise, STEPS } from '../../core/model/exercise-steps';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { serverImagesAmong } from '../../core/model/images/official-images';
 import type { Shape } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { doExerciseStep, endExercise, exerciseSpec, startExercise } from '../../learn/exercises/exercise';
-import { EXERCISES } from '../../learn/exercises/goals/lessons';
+import { endExercise, exerciseSpec, startExercise } from '../../learn/exercises/exercise';
+import { WIRING_PLANS } from '../../learn/exercises/plan-of';
+import { doExerciseStep } from '../../learn/exercises/runner/runner';
 import type { Command, CommandContext } from '../core/command-context';
 import { askInDialog, runWithProgress } from '../core/dialogs/confirm';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
@@ -21,9 +23,9 @@ export const startExerciseCommand: Command = async (from, [on]) => {
   const context = next ? from : await chooseEngine(from, []);
   await context.monitor.connect();
   const items = EXERCISE_ORDER.map((shape) => ({
-    label: localize(EXERCISES[shape].title),
+    label: localize(wordsText(WIRING_PLANS[shape].title ?? '')),
     description: t('{0} steps', STEPS[shape].length),
-    detail: localize(EXERCISES[shape].summary),
+    detail: localize(wordsText(WIRING_PLANS[shape].summary ?? '')),
     shape,
   }));
   const shape = next ?? (await quickPick(items, { placeHolder: t('Select an exercise') })).shape;
@@ -37,7 +39,7 @@ async function createExercise(context: CommandContext, shape: Shape, image?: str
   const taken = await takenNames();
   let name = 'learn';
   for (let n = 2; taken.includes(name); n++) name = `learn${n}`;
-  const spec = exerciseSpec(shape, name, image ?? defaultImage);
+  const spec = exerciseSpec(WIRING_PLANS[shape], name, image ?? defaultImage);
   const id = await withNotificationProgress(log, t('Creating {0}', name), true, async (operation) =>
     startExercise(context, await withFreePorts(spec), operation),
   ).catch(async (error: unknown) => {

@@ -2,8 +2,12 @@ import type { ContainerRow } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { LABEL, writeTopologyLabels } from '../../docker/labels';
 import { createVolume, type VolumeRow } from '../../docker/volumes/volumes';
+import { type ExerciseNote, keyOfNote } from '../../model/exercise-progress';
+import { Failure } from '../../model/failure';
 import type { TopologySnapshot } from '../../model/snapshot';
-import { parseCopies, readExerciseRecord } from '../../stored/exercise-records';
+import { text } from '../../model/text';
+import { readStoredExercise, type StoredExercise } from '../../stored/exercise-records';
+import { packRecords } from '../../stored/records';
 import type { ExerciseRecord, Store } from '../store';
 
 /**
@@ -29,6 +33,34 @@ export function writeExercise(
   });
 }
 
+/** Of two notes with one key, the engine keeps the first. @throws Failure */
+export async function writeExerciseNote(
+  engine: Engine,
+  { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
+  note: ExerciseNote,
+): Promise<void> {
+  await createVolume(engine, {
+    name: `${name}-${id.slice(0, 8)}-${keyOfNote(note)}`,
+    labels: { ...writeTopologyLabels({ topology: id, name }), [LABEL.exerciseNote]: packNote(note) },
+  });
+}
+
+/** @throws Failure if it does not fit into a label */
+export function packNote(note: ExerciseNote): string {
+  const packed = packRecords([note]);
+  if (packed) return packed;
+  throw new Failure(text('The exercise is too large to be stored'), {
+    next: text('Shorten its texts, or split it into two.'),
+  });
+}
+
+/** By the id of each topology that has any of these volumes. */
+export const exercisesIn = (volumes: readonly VolumeRow[]): [string, StoredExercise][] =>
+  [...Map.groupBy(volumes, ({ labels }) => labels[LABEL.topology] ?? '')].map(([id, own]) => [
+    id,
+    readStoredExercise(own.map(({ labels }) => labels)),
+  ]);
+
 /** Puts the engine's records into the store, if any of these containers may belong to an exercise. @throws Failure */
 export async function readExercises(
   listVolumes: () => Promise<readonly VolumeRow[]>,
@@ -37,17 +69,8 @@ export async function readExercises(
 ): Promise<void> {
   const known = rows.flatMap(({ labels }) => (labels ? [store.get(labels.topology)] : []));
   if (known.every((topology) => topology && !topology.exercise)) return;
-  const volumes = (await listVolumes()).map(({ labels }) => ({
-    labels,
-    ...parseCopies(labels[LABEL.copiedKeys]),
-  }));
-  // Of the records of one step, the store keeps the first.
-  for (const { labels, nodes } of volumes.sort((a, b) => b.at - a.at)) {
-    const record = readExerciseRecord(labels[LABEL.exercise]);
-    if (record)
-      store.setExercise(
-        labels[LABEL.topology] ?? '',
-        record === 'ended' ? record : { ...record, copiedKeys: nodes },
-      );
+  for (const [id, { progress, isEnded }] of exercisesIn(await listVolumes())) {
+    const record = isEnded ? 'ended' : progress;
+    if (record) store.setExercise(id, record);
   }
 }

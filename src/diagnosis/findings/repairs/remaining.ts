@@ -1,4 +1,4 @@
-import { currentStep } from '../../../core/model/exercise-steps';
+import { openStep } from '../../../core/model/exercise-steps';
 import { nodeHealth } from '../../../core/model/health/node-health';
 import { topologyHealth } from '../../../core/model/health/topology-health';
 import { isOwnersChoice } from '../../../core/model/rules/owners-choice';
@@ -50,7 +50,7 @@ export function recheck(
       : text('{0} could not be checked: {1}', name, nodeHealth(node, examined).sentence);
   });
   const { level, sentence } = topologyHealth(examined);
-  const isWell = level === 'ok' || (level === 'pending' && currentStep(examined) !== undefined);
+  const isWell = level === 'ok' || (level === 'pending' && openStep(examined) !== undefined);
   if (remaining.length + unchecked.length === 0 && !isWell) unchecked.push(sentence);
   const advice = findings.filter((finding) => !remaining.includes(finding));
   return { resolved: remaining.length + unchecked.length === 0, remaining, advice, unchecked, examined };

@@ -1,4 +1,5 @@
-import type { CopiedKeys, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { CopiedKeys } from '../../../core/model/exercise-progress';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, keysOf, mastersOf } from '../../../core/model/topology';
 import { type Check, notYet, ofNodes } from './shortcoming';

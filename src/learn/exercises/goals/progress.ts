@@ -1,5 +1,6 @@
-import { currentStep, STEPS, type StepId } from '../../../core/model/exercise-steps';
-import type { ExerciseProgress, TopologySnapshot } from '../../../core/model/snapshot';
+import type { ExerciseProgress } from '../../../core/model/exercise-progress';
+import { builtInSteps, currentStep, STEPS, type StepId } from '../../../core/model/exercise-steps';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { deepEqual } from '../../../core/model/util/deep-equal';
 import { allHaveMet, slotsAreShared, threePairs } from './cluster-goals';
 import { copiedKeysIn, mastersHaveOwnKeys } from './copied-keys';
@@ -44,7 +45,7 @@ export const isReached = (step: StepId, snapshot: TopologySnapshot): boolean =>
  * @returns the same object if nothing has changed
  */
 export function advance(progress: ExerciseProgress, snapshot: TopologySnapshot): ExerciseProgress {
-  const [step, next] = snapshot.state === 'complete' ? STEPS[progress.shape].slice(progress.done) : [];
+  const [step, next] = snapshot.state === 'complete' ? builtInSteps(progress).slice(progress.done) : [];
   if (step && next && isReached(step, snapshot))
     return advance({ ...progress, done: progress.done + 1 }, snapshot);
   const countsKeys = progress.shape === 'replication' || step === 'rejoin' || step === 'writeAgain';

@@ -5,7 +5,7 @@ import {
   type ShownRole,
   topologyCapabilities,
 } from '../../../core/model/capabilities';
-import { currentStep } from '../../../core/model/exercise-steps';
+import { openStep } from '../../../core/model/exercise-steps';
 import { shortId } from '../../../core/model/format';
 import {
   describeInRow,
@@ -159,7 +159,7 @@ export function healthWord(level: Level): string {
 
 /** An exercise waits for the learner, whereas a spinner would tell the learner to wait. */
 export const exerciseIcon = (level: Level, topology: TopologySnapshot): { readonly icon?: string } =>
-  level === 'pending' && currentStep(topology) ? { icon: 'mortar-board' } : {};
+  level === 'pending' && openStep(topology) !== undefined ? { icon: 'mortar-board' } : {};
 
 /** A node that is not a member yet: it is being added, or its addition was interrupted. */
 function joiningRow(node: JoiningNode, topology: TopologySnapshot): Row {

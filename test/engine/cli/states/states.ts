@@ -5,6 +5,7 @@ import { defaultSpec, type Shape, type Spec } from '../../../../src/core/model/s
 import { containerOf, findNodeByName } from '../../../../src/core/model/topology';
 import { applicationOn } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { start } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { mustRun } from './in-process';
@@ -221,7 +222,7 @@ export const STATES: Readonly<Record<StateName, State>> = {
     async reach(stage, shape) {
       const { name, firstPort, ...ports } = await stage.spec(shape);
       const more = 'firstSentinelPort' in ports && { firstSentinelPort: ports.firstSentinelPort };
-      const spec = { ...exerciseSpec(shape, name, IMAGE), firstPort, ...more } as Spec;
+      const spec = { ...exerciseSpec(WIRING_PLANS[shape], name, IMAGE), firstPort, ...more } as Spec;
       await startExercise(applicationOn(stage.fixture.monitor, 'test', '0'), spec, work());
       return stage.find(spec);
     },

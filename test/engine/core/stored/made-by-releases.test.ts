@@ -7,7 +7,7 @@ import type { Spec } from '../../../../src/core/model/spec';
 import { observedRole } from '../../../../src/core/model/topology';
 import { verifyAndDiagnose } from '../../../../src/diagnosis/findings/verify';
 import { applicationOn } from '../../../../src/features';
-import { doExerciseStep } from '../../../../src/learn/exercises/exercise';
+import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { deleteBackups, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { selectBackup } from '../../../../src/topologies/backup/propose-restore';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { TopologyOptions } from '../../../../src/cli/library-types';
 import type { TimelineEntry } from '../../../../src/core/activity/entry';
-import type { ExerciseProgress } from '../../../../src/core/model/snapshot';
+import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
 import type { Spec } from '../../../../src/core/model/spec';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
 import { projectDir } from '../../../lab/paths';

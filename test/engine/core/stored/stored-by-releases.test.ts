@@ -11,7 +11,7 @@ import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { containerOf, sentinelsMaster } from '../../../../src/core/model/topology';
 import { applicationOn } from '../../../../src/features';
-import { doExerciseStep } from '../../../../src/learn/exercises/exercise';
+import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
 import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';

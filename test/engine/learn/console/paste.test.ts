@@ -5,7 +5,9 @@ import type { Shape } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { applicationOn } from '../../../../src/features';
-import { doExerciseStep, exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
+import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../../fixtures/fixture';
@@ -22,7 +24,7 @@ let me: Typist;
 async function begin(shape: Shape): Promise<void> {
   fixture = new Fixture();
   app = applicationOn(fixture.monitor, 'a window', '0');
-  const spec = { ...exerciseSpec(shape, uniqueName('t-paste'), 'redis:8.0'), ...nextPorts() };
+  const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-paste'), 'redis:8.0'), ...nextPorts() };
   me = new Typist(app, await startExercise(app, await choosePorts(await fixture.engine(), spec), work()));
   await pollTopology(fixture.monitor, me.id);
 }

@@ -8,6 +8,7 @@ import { render, type Text } from '../../../../src/core/model/text';
 import { keysOf, observedRole, selfPeer } from '../../../../src/core/model/topology';
 import { applicationOn } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
 import { htmlText } from '../../../../src/learn/report/exercise-html';
 import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
@@ -42,7 +43,7 @@ afterEach(async () => {
 });
 
 async function begin(shape: Shape): Promise<void> {
-  const spec = { ...exerciseSpec(shape, uniqueName('t-learn'), 'redis:8.0'), ...nextPorts() };
+  const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), 'redis:8.0'), ...nextPorts() };
   me = new Typist(app, await startExercise(app, await choosePorts(await fixture.engine(), spec), work()));
   learners.push(me);
 }

@@ -12,12 +12,9 @@ import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { verifyAndDiagnose } from '../../../../src/diagnosis/findings/verify';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
 import { applicationOn } from '../../../../src/features';
-import {
-  doExerciseStep,
-  endExercise,
-  exerciseSpec,
-  startExercise,
-} from '../../../../src/learn/exercises/exercise';
+import { endExercise, exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
+import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
 import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
@@ -54,7 +51,7 @@ afterEach(async () => {
 });
 
 async function begin(shape: Shape, image = 'redis:8.8'): Promise<void> {
-  const spec = { ...exerciseSpec(shape, uniqueName('t-learn'), image), ...nextPorts() };
+  const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), image), ...nextPorts() };
   id = await startExercise(app, await choosePorts(await fixture.engine(), spec), work());
   await pollTopology(fixture.monitor, id);
 }

@@ -9,6 +9,7 @@ import { applicationOn } from '../../../../src/features';
 import { addressWords } from '../../../../src/learn/console/addresses';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
 import { layoutsOf } from '../../../../src/learn/report/exercise-result';
 import { byStep, solutionOf } from '../../../../src/learn/report/exercise-steps';
@@ -58,7 +59,10 @@ export class Student {
   static async begin(shape: Shape): Promise<Student> {
     const window = openWindow();
     const engine = await window.fixture.engine();
-    const spec = { ...exerciseSpec(shape, uniqueName('t-learn'), serverImage('redis:8.0')), ...nextPorts() };
+    const spec = {
+      ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), serverImage('redis:8.0')),
+      ...nextPorts(),
+    };
     const me = new Student(window, await startExercise(window.app, await choosePorts(engine, spec), work()));
     onTestFinished(async () => {
       await me.close();

@@ -9,13 +9,10 @@ import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { containerOf, selfPeer } from '../../../../src/core/model/topology';
 import { applicationOn } from '../../../../src/features';
-import {
-  doExerciseStep,
-  endExercise,
-  exerciseSpec,
-  startExercise,
-} from '../../../../src/learn/exercises/exercise';
+import { endExercise, exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
 import { shortcomings } from '../../../../src/learn/exercises/goals/progress';
+import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
+import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
 import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
@@ -36,7 +33,7 @@ function openWindow(): void {
 
 async function begin(shape: Shape, image = 'redis:8.0'): Promise<void> {
   openWindow();
-  const spec = { ...exerciseSpec(shape, uniqueName('t-learn'), image), ...nextPorts() };
+  const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), image), ...nextPorts() };
   me = new Typist(app, await startExercise(app, await choosePorts(await fixture.engine(), spec), work()));
   await pollTopology(fixture.monitor, me.id);
 }

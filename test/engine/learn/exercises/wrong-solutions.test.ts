@@ -11,8 +11,10 @@ import { selfPeer, sentinelsMaster, votingMasters } from '../../../../src/core/m
 import { writeExercise } from '../../../../src/core/monitor/listing/exercise-records';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { applicationOn } from '../../../../src/features';
-import { doExerciseStep, exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
 import { awaitsDiagnosis, shortcomings } from '../../../../src/learn/exercises/goals/progress';
+import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
+import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
 import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
@@ -31,7 +33,7 @@ class Learner {
 
   static async begin(shape: Shape): Promise<Learner> {
     const me = new Learner();
-    const spec = { ...exerciseSpec(shape, uniqueName('t-learn'), 'redis:8.0'), ...nextPorts() };
+    const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), 'redis:8.0'), ...nextPorts() };
     const engine = await me.fixture.engine();
     me.id = await startExercise(me.app, await choosePorts(engine, spec), work());
     onTestFinished(async () => {

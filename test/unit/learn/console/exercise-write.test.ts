@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Answer, ExerciseProgress, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
+import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { planStep } from '../../../../src/learn/console/exercise-step';
 import { advance, isReached } from '../../../../src/learn/exercises/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';

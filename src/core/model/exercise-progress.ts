@@ -1,0 +1,75 @@
+import type { ExercisePlan, NodeNames } from './exercise-plan';
+import type { Shape } from './spec';
+import type { Text } from './text';
+
+/** How far a learner has got with an exercise. */
+export interface ExerciseProgress {
+  readonly shape: Shape;
+  /** How many steps are done. */
+  readonly done: number;
+  /** By node id: in the replication exercise, and after the failover of the Sentinel exercise. */
+  readonly copiedKeys?: Readonly<Record<string, CopiedKeys>> | undefined;
+  /** Oldest first. Without a `start` among them, it is the wiring exercise of its shape. */
+  readonly notes?: readonly ExerciseNote[] | undefined;
+}
+
+/** The keys that a node had as a replica, or when it was first seen promoted. */
+export interface CopiedKeys {
+  readonly count: number;
+  /** The id of its former history at that time; empty if it had none. */
+  readonly history: string;
+}
+
+/** What a server replied. Contains no passwords. */
+export interface Seen {
+  /** Empty for a Docker command or a finding. */
+  readonly node: string;
+  readonly line: string;
+  /** Lines as redis-cli prints them. */
+  readonly reply: readonly string[];
+  readonly isCut?: boolean | undefined;
+  /** What a finding says. */
+  readonly what?: Text | undefined;
+}
+
+export const HELP = ['hint', 'findings', 'solution', 'doItForMe'] as const;
+
+/** Something that happened in an exercise. Notes are only ever added, so windows need no lock. `at`: ms since 1970. */
+export type ExerciseNote = { readonly at: number } & (
+  | { readonly kind: 'start'; readonly plan: ExercisePlan; readonly names: NodeNames }
+  /** The plan's preparation has ended. */
+  | { readonly kind: 'ready' }
+  /** `choice` counts from 1. */
+  | { readonly kind: 'answer'; readonly step: number; readonly choice: number }
+  | { readonly kind: 'help'; readonly step: number; readonly help: (typeof HELP)[number] }
+  /** The actions of a step have run, or its checks have passed. Built-in steps have neither note. */
+  | { readonly kind: 'ran' | 'done'; readonly step: number; readonly seen: readonly Seen[] }
+);
+
+type NoteOf<Kind> = ExerciseNote & { readonly kind: Kind };
+
+export const notesOf = <Kind extends ExerciseNote['kind']>(
+  { notes = [] }: Pick<ExerciseProgress, 'notes'>,
+  kind: Kind,
+  step?: number,
+): NoteOf<Kind>[] =>
+  notes.filter(
+    (note): note is NoteOf<Kind> =>
+      note.kind === kind && (step === undefined || ('step' in note && note.step === step)),
+  );
+
+/** Of the notes with one key, the first counts. So an answer cannot be changed, whereas actions can run again. */
+export const keyOfNote = (note: ExerciseNote): string =>
+  [note.kind, 'step' in note && `${note.step}`, 'help' in note && note.help, note.kind === 'ran' && note.at]
+    .filter(Boolean)
+    .join('-');
+
+/** What two records say together. @returns `known` itself if `more` adds nothing */
+export function uniteProgress(known: ExerciseProgress, more: ExerciseProgress): ExerciseProgress {
+  const all = [...(known.notes ?? []), ...(more.notes ?? [])].sort((a, b) => a.at - b.at);
+  const notes = [...Map.groupBy(all, keyOfNote).values()].flatMap((same) => same.slice(0, 1));
+  const further = more.done > known.done ? more : known;
+  const done = Math.max(further.done, ...notesOf({ notes }, 'done').map(({ step }) => step + 1));
+  const isSame = done === known.done && notes.every((note) => known.notes?.includes(note));
+  return isSame ? known : { ...further, done, ...(notes.length > 0 && { notes }) };
+}

@@ -1,0 +1,89 @@
+/**
+ * What an exercise may send. Its file may be anybody's, so these are lists of what is known to stay within the topology: no
+ * scripts, modules, files or logins, and no address but those of its nodes. PUBLISH is missing because sentinels dial
+ * what they hear on a channel.
+ */
+
+import { isCommand } from '../../../core/model/parse/typed-command';
+import { type Text, text } from '../../../core/model/text';
+import { addressAt } from '../../console/addresses';
+import { subcommands } from '../../console/command-line';
+
+const names = (list: string): string[] => list.split(/\s+/);
+
+/** A check is repeated until it passes, so it may only read. */
+const READING = [
+  ...names(`PING ECHO INFO ROLE DBSIZE LASTSAVE EXISTS TYPE TTL PTTL KEYS SCAN GET MGET STRLEN GETRANGE GETBIT BITCOUNT
+    HGET HMGET HGETALL HEXISTS HLEN HKEYS HVALS LLEN LINDEX LRANGE SCARD SISMEMBER SMEMBERS ZCARD ZCOUNT ZRANGE ZRANK
+    ZSCORE XLEN XRANGE XPENDING`),
+  'CONFIG GET',
+  'CLIENT LIST',
+  'MEMORY USAGE',
+  'OBJECT ENCODING',
+  'SLOWLOG LEN',
+  ...subcommands('ACL', 'LOG USERS WHOAMI'),
+  ...subcommands('CLUSTER', 'INFO NODES SLOTS SHARDS MYID REPLICAS KEYSLOT COUNTKEYSINSLOT GETKEYSINSLOT'),
+  ...subcommands('SENTINEL', 'MASTER MASTERS REPLICAS SENTINELS CKQUORUM GET-MASTER-ADDR-BY-NAME'),
+];
+
+const CHANGING = [
+  ...names(`SET SETEX SETNX MSET APPEND SETBIT INCR INCRBY DECR DECRBY DEL UNLINK RENAME EXPIRE PEXPIRE PERSIST HSET HDEL
+    HINCRBY LPUSH RPUSH LPOP RPOP SADD SREM ZADD ZREM ZINCRBY XADD PFADD FLUSHDB FLUSHALL SELECT MULTI EXEC DISCARD WATCH
+    WAIT WAITAOF ASKING READONLY READWRITE SAVE BGSAVE BGREWRITEAOF REPLICAOF SLAVEOF FAILOVER MIGRATE`),
+  ...subcommands('CONFIG', 'SET REWRITE RESETSTAT'),
+  ...subcommands('CLIENT', 'KILL PAUSE UNPAUSE'),
+  ...subcommands(
+    'CLUSTER',
+    'MEET FORGET REPLICATE FAILOVER RESET BUMPEPOCH SETSLOT ADDSLOTS ADDSLOTSRANGE DELSLOTS DELSLOTSRANGE FLUSHSLOTS',
+  ),
+  ...subcommands('SENTINEL', 'MONITOR REMOVE SET RESET FAILOVER DEBUG'),
+];
+
+const SETTINGS =
+  names(`appendfsync appendonly save stop-writes-on-bgsave-error maxmemory maxmemory-policy maxclients
+  timeout client-output-buffer-limit slowlog-log-slower-than masterauth masteruser replica-priority replica-read-only
+  replica-serve-stale-data repl-backlog-size repl-backlog-ttl repl-diskless-sync repl-diskless-sync-delay repl-diskless-load
+  repl-ping-replica-period repl-timeout min-replicas-to-write min-replicas-max-lag cluster-node-timeout
+  cluster-require-full-coverage cluster-allow-reads-when-down cluster-allow-replica-migration cluster-replica-no-failover
+  cluster-replica-validity-factor cluster-migration-barrier`);
+
+const SENTINEL_SETTINGS = names(
+  'quorum down-after-milliseconds failover-timeout parallel-syncs auth-pass auth-user',
+);
+
+/** Why an exercise may not change this setting; undefined if it may. */
+export const whyNotSettable = (name: string, allowed: readonly string[] = SETTINGS): Text | undefined =>
+  allowed.includes(name.toLowerCase())
+    ? undefined
+    : text('An exercise may not set “{0}”. It may set: {1}.', name.slice(0, 60), allowed.join(', '));
+
+/** Why an exercise may not send this command; undefined if it may. @param words with their placeholders */
+export function whyNotAllowed(words: readonly string[], isCheck: boolean): Text | undefined {
+  const hasSubcommands = [...READING, ...CHANGING].some((one) =>
+    one.startsWith(`${words[0]?.toUpperCase()} `),
+  );
+  const name = words
+    .slice(0, hasSubcommands ? 2 : 1)
+    .join(' ')
+    .slice(0, 60);
+  if (isCommand(words, ...READING)) return undefined;
+  if (!isCommand(words, ...CHANGING))
+    return text('An exercise may not send “{0}”. The manual lists the commands that it may send.', name);
+  if (isCheck) return text('A check may only read, but “{0}” changes something. Make it an action.', name);
+  const firstRefused = (from: number, allowed?: readonly string[]): Text | undefined =>
+    words.flatMap((word, i) => (i >= from && (i - from) % 2 === 0 && whyNotSettable(word, allowed)) || [])[0];
+  if (isCommand(words, 'CONFIG SET')) return firstRefused(2);
+  if (isCommand(words, 'SENTINEL SET')) return firstRefused(3, SENTINEL_SETTINGS);
+  const at = addressAt(words);
+  // A third argument would be the port of the cluster bus.
+  const hasBusPort = isCommand(words, 'CLUSTER MEET') && words.length > 4;
+  const address =
+    at === undefined || isCommand(words.slice(1), 'NO ONE') ? undefined : words.slice(at, at + 2).join(' ');
+  return address === undefined || (!hasBusPort && /^<[\w-]+\.host> <[\w-]+\.port>$/.test(address))
+    ? undefined
+    : text(
+        '“{0}” may only be given the address of a node of the exercise, such as {1}.',
+        name,
+        '<replica1.host> <replica1.port>',
+      );
+}

@@ -1,0 +1,86 @@
+import type { Application } from '../../core/application';
+import type { ExercisePlan } from '../../core/model/exercise-plan';
+import { currentStep } from '../../core/model/exercise-steps';
+import { existing, Failure, withCause } from '../../core/model/failure';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import type { Spec } from '../../core/model/spec';
+import { type Text, text } from '../../core/model/text';
+import { removeTopology } from '../../topologies/removal/remove-topology';
+import { startExercise } from './exercise';
+import { isReached } from './goals/progress';
+import { wordsIn } from './plan-of';
+import { runChecks } from './runner/checks';
+import { answerQuestion, awaitStep, doExerciseStep, runStepActions } from './runner/runner';
+
+export interface TestedStep {
+  readonly title: Text;
+  /** Undefined if it began unsolved, and its solution solved it. */
+  readonly problem?: Text;
+  readonly ms: number;
+}
+
+export interface TestedExercise {
+  /** How long creation and preparation took. */
+  readonly readyMs: number;
+  /** Up to the first that failed. */
+  readonly steps: readonly TestedStep[];
+}
+
+/** Goes through an exercise on a topology of its own, which is then removed. @throws Failure if it cannot begin; Cancelled */
+export async function testExercise(
+  app: Application,
+  plan: ExercisePlan,
+  spec: Spec,
+  operation: OperationContext,
+): Promise<TestedExercise> {
+  const began = performance.now();
+  const id = await startExercise(app, spec, operation, { ...plan, help: true });
+  const readyMs = performance.now() - began;
+  const steps: TestedStep[] = [];
+  try {
+    const progress = existing(app.monitor.store.get(id)?.exercise);
+    for (const [index, step] of plan.steps.entries()) {
+      const title = wordsIn(progress, step.title);
+      operation.step(text('Step {0}. {1}', index + 1, title));
+      const from = performance.now();
+      const problem = await testStep(app, id, plan, index, { ...operation, step: () => {} }).catch(
+        (error: unknown) => {
+          if (!(error instanceof Failure)) throw error;
+          return error.next ? text('{0}. {1}', withCause(error), error.next) : withCause(error);
+        },
+      );
+      steps.push({ title, ms: performance.now() - from, ...(problem && { problem }) });
+      if (problem) break;
+    }
+    return { readyMs, steps };
+  } finally {
+    await removeTopology(app.monitor, id, { ...operation, signal: NEVER, step: () => {} });
+  }
+}
+
+async function testStep(
+  app: Application,
+  id: string,
+  plan: ExercisePlan,
+  index: number,
+  operation: OperationContext,
+): Promise<Text | undefined> {
+  const { question, actions, check = [], solution } = existing(plan.steps[index]);
+  const checks = check.flatMap((one) => ('builtIn' in one ? [] : one));
+  const passes = async (): Promise<boolean> => {
+    const topology = await app.monitor.query(id);
+    const builtIn = currentStep(topology);
+    if (topology.exercise?.done !== index) return true;
+    if (builtIn) return isReached(builtIn, topology);
+    return checks.length > 0 && !(await runChecks(app, topology, checks, operation.signal)).missing;
+  };
+  const topology = await app.monitor.query(id);
+  if (await passes()) return text('Its checks pass before anything is done.');
+  if (question) await answerQuestion(app, id, index, question.answer ?? 1);
+  if (actions) await runStepActions(app, id, index, operation);
+  if (actions && solution && (await passes()))
+    return text('Its checks pass after its actions, without its solution.');
+  if (solution || checks.length < check.length) await doExerciseStep(app, topology, operation);
+  else await awaitStep(app, id, index, operation);
+  return undefined;
+}

@@ -11,7 +11,6 @@ const execute = promisify(execFile);
 const RUNS = 3;
 const GOAL_MS = 2000;
 
-/** Its substitute has `ip`, which that of Redis 8 lacks. */
 const IMAGE = 'valkey/valkey:9.1';
 
 const SENTINEL = ['--shape', 'sentinel', '--set', 'downAfterMs=2000', '--set', 'failoverTimeoutMs=5000'];

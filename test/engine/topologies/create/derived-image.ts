@@ -1,7 +1,3 @@
-import { join } from 'node:path';
-import { aptRoot } from '../../../lab/images/apt-root';
-import { packageFile } from '../../../lab/images/packages';
-import { Rootfs } from '../../../lab/images/rootfs';
 import { run } from '../../../lab/run';
 import { uniqueName } from '../../../lab/run-record';
 
@@ -27,20 +23,4 @@ export async function derivedImage(
     await docker('rm', '--volumes', name);
   }
   return `${name}:8.0`;
-}
-
-/** redis:8.0 with Perl, which the official image has and the substitute lacks. */
-export async function imageWithPerl(): Promise<string> {
-  const look = ['--entrypoint', 'sh', 'redis:8.0', '-c', 'command -v perl; true'];
-  if ((await docker('run', '--rm', '--network', 'none', ...look)).trim() !== '') return derivedImage([]);
-  return derivedImage([], async (container) => {
-    const apt = await aptRoot('trixie');
-    const root = new Rootfs();
-    try {
-      await root.unpack([await packageFile(apt, 'perl-base'), await packageFile(apt, 'libcrypt1')]);
-      await docker('cp', join(root.dir, 'usr'), `${container}:/`);
-    } finally {
-      root.remove();
-    }
-  });
 }

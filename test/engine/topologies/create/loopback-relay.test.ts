@@ -14,22 +14,16 @@ import { cliCommand } from '../../../../src/topologies/nodes/cli-command';
 import { succeed } from '../../../fixtures/command-line';
 import { Fixture } from '../../../fixtures/fixture';
 import { run } from '../../../lab/run';
-import { imageWithPerl, removeImage } from './derived-image';
 
 const fixture = new Fixture();
-let image = '';
 let id = '';
 
 beforeAll(async () => {
-  image = await imageWithPerl();
   const changes = { clients: 'host', replicasPerMaster: 0, tls: true } as const;
-  ({ id } = await fixture.create(await fixture.spec('cluster', image, changes)));
+  ({ id } = await fixture.create(await fixture.spec('cluster', 'redis:8.0', changes)));
 }, 300_000);
 
-afterAll(async () => {
-  await fixture.dispose();
-  await removeImage(image);
-});
+afterAll(() => fixture.dispose());
 
 function nodeAt(index: number): NodeSnapshot {
   const found = fixture.get(id).nodes[index];

@@ -1,15 +1,14 @@
 /** Makes and removes a partition, and leaves all else to the servers. The caller holds the topology's lock. */
 
-import { inspectContainer } from '../../core/docker/containers/containers';
 import { type Engine, isBuiltIn } from '../../core/docker/engine';
 import { replaceFile } from '../../core/docker/files/file-owners';
 import { readPlainFile } from '../../core/docker/files/files';
 import {
-  type CutNode,
   hasSavedCut,
   isSameRun,
   markPartitionComplete,
   markPartitionUnfinished,
+  presentRun,
   readPartitionRecord,
   removePartitionRecord,
   SIDE_DOOR,
@@ -91,11 +90,6 @@ export async function cutOff(
   }
 }
 
-async function presentRun(engine: Engine, node: NodeSnapshot): Promise<CutNode> {
-  const container = containerOf(node).id;
-  return { id: node.id, container, startedAt: (await inspectContainer(engine, container)).State.StartedAt };
-}
-
 async function bindOf(monitor: NodeControl, { id }: NodeSnapshot): Promise<string> {
   const reply = await (await monitor.connectionTo(id)).run(['CONFIG', 'GET', 'bind']);
   return String(Array.isArray(reply) ? reply[1] : reply);
@@ -123,12 +117,14 @@ const leaveLoopback = (monitor: NodeControl, node: NodeSnapshot, ip: string): Pr
 
 /**
  * Removes a topology's partition, also an unfinished one. A master that was replaced then discards its writes.
+ * @param settle runs once the nodes reach each other, while the partition is still recorded
  * @throws Failure; the record then remains, and running it again continues
  */
 export async function reconnect(
   monitor: NodeControl,
   topologyId: string,
   { step, proveLock }: Pick<OperationContext, 'step' | 'proveLock'>,
+  settle?: () => Promise<void>,
 ): Promise<void> {
   const engine = await monitor.connect();
   const record = await readPartitionRecord(engine, topologyId);
@@ -148,7 +144,9 @@ export async function reconnect(
       }),
     );
     await settleAll(dead.map((close) => close()));
+    await settle?.();
     step(text('Removing the record of the partition'));
+    await proveLock?.();
     await removePartitionRecord(engine, topologyId);
   } finally {
     await monitor.relistAfterwards();

@@ -1,8 +1,9 @@
 /**
  * Heals a partition so that every acknowledged write is afterwards on the master or in a backup. Masters that are at stake hold
- * back writes from before their backup until they are replicas, or until nobody doubts them any more.
+ * back writes from before their backup until they are replicas, or until nobody doubts them any more, however long that takes.
  */
 
+import { removePauseRecords } from '../../core/docker/records/partition-records';
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { Backup } from '../../core/model/backup';
 import { errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
@@ -10,27 +11,22 @@ import { refuseLoss } from '../../core/model/loss';
 import { namesOf } from '../../core/model/node-names';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import { addressOf, parseClientList } from '../../core/model/parse/client-list';
-import { NOTHING_CHANGED, nothingChanged } from '../../core/model/partly-done';
+import { answeredIn, parseClusterNodes } from '../../core/model/parse/cluster-nodes';
+import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
+import { afterChanges, NOTHING_CHANGED, nothingChanged } from '../../core/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import {
-  findNodeByName,
-  hostOf,
-  mastersOf,
-  observedRole,
-  selfPeer,
-  viewsOf,
-} from '../../core/model/topology';
+import { hostOf, isAt, isUp, mastersOf, observedRole, selfPeer, viewsOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { poll } from '../../core/wait';
 import { backUpNode, discardBackup } from '../backup/create-backup';
 import { DROP_CLIENTS, REWRITE } from '../failover/failover-plan';
-import { failWith, isServerTrouble, ownConnection } from '../nodes/node-handle';
+import { explained, isServerTrouble } from '../nodes/node-handle';
 import { reportingWait, settleAll } from '../nodes/wait';
-import { withWritesPaused } from '../slots/write-pause';
 import { reconnect } from './cut';
+import { PausedMasters } from './paused-masters';
 import { type HealPlan, planHeal, replacementOf, type Stake } from './plan-heal';
 
 export interface Healed {
@@ -67,84 +63,89 @@ export async function runHeal(
   const plan = planHeal(topology);
   refuseUnseenLoss(plan, operation);
   const masters = plan.stakes.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
-  const paused = new Map(masters.map((node) => [node.id, ownConnection(monitor, node)]));
+  const paused = new PausedMasters(monitor, topology, operation);
   try {
-    const rest = await whilePaused(masters, paused, (isUnbroken) =>
-      new Healing(monitor, topologyId, paused, isUnbroken, operation).run(),
-    ).catch(failWith(text('The partition of {0} could not be healed', topology.name)));
+    const rest = await new Healing(monitor, topology, paused, operation).run(masters);
     const nodes = topology.nodes.filter(({ id }) => partition.nodes.includes(id)).map(({ name }) => name);
     return { nodes, ...rest };
+  } catch (error) {
+    const left = topology.nodes.filter((node) => paused.has(node));
+    throw afterChanges(
+      explained(text('The partition of {0} could not be healed', topology.name), error),
+      left.length > 0
+        ? [text('Writes on {0} stay paused until you use {1} again.', namesOf(left), userAction('heal'))]
+        : [],
+    );
   } finally {
-    for (const connection of paused.values()) connection.close();
+    paused.close();
   }
 }
 
-function whilePaused<T>(
-  [first, ...others]: readonly NodeSnapshot[],
-  connections: ReadonlyMap<string, NodeConnection>,
-  act: (isUnbroken: () => boolean) => Promise<T>,
-): Promise<T> {
-  const control = first && connections.get(first.id);
-  if (!first || !control) return act(() => true);
-  return withWritesPaused({ name: first.name, control }, (isOwnUnbroken) =>
-    whilePaused(others, connections, (areUnbroken) => act(() => isOwnUnbroken() && areUnbroken())),
-  );
-}
+const streamOf = ({ answer }: NodeSnapshot): string | undefined =>
+  answer.kind === 'data' ? answer.replication.replicationId : undefined;
 
 class Healing {
   readonly #backups = new Map<string, Backup>();
   readonly #remarks: Text[] = [];
-  #reconnectedAt = 0;
+  /** The ids of the nodes that we have made replicas. */
+  readonly #demoted = new Set<string>();
 
   constructor(
     private readonly monitor: NodeControl,
-    private readonly topologyId: string,
-    /** By the ids of the masters whose writes are paused. */
-    private readonly paused: ReadonlyMap<string, NodeConnection>,
-    private readonly isUnbroken: () => boolean,
+    private readonly before: TopologySnapshot,
+    private readonly paused: PausedMasters,
     private readonly operation: OperationContext,
   ) {}
 
-  async run(): Promise<Omit<Healed, 'nodes'>> {
-    const { monitor, topologyId, operation } = this;
-    // Only now do the offsets stand still.
-    const topology = await monitor.query(topologyId, { retry: true });
-    const plan = planHeal(topology);
-    const { stakes } = plan;
-    try {
-      refuseUnseenLoss(plan, operation);
-      for (const { node, needsBackup } of stakes) if (needsBackup) await this.#backUp(topology, node);
-      throwIfCancelled(operation.signal);
-      await operation.proveLock?.();
-      const isHeld = ({ node }: Stake): boolean =>
-        observedRole(node) !== 'master' || this.paused.has(node.id);
-      if (!this.isUnbroken() || !stakes.every(isHeld))
-        throw new Failure(text('A master may have accepted writes after its backup began'), {
-          next: nothingChanged(text('Try again.')),
-          remedies: ['retry'],
-        });
-    } catch (error) {
-      await this.#discard([...this.#backups.keys()]);
+  async run(masters: readonly NodeSnapshot[]): Promise<Omit<Healed, 'nodes'>> {
+    const { monitor, operation } = this;
+    const stakes = await this.#secure(masters).catch(async (error: unknown) => {
+      // Only a complete partition keeps the other side from making a master discard its data at any moment.
+      if (!this.before.partition?.isUnfinished)
+        await this.#undo().catch((failed: unknown) =>
+          monitor.log.warn(`resuming the writes of ${this.before.name}: ${errorMessage(failed)}`),
+        );
       throw error;
-    }
-    // From here on, stopping would let a doomed master accept writes again, so it cannot be canceled.
-    const demoted = await this.#demote(
-      topology,
-      stakes.filter(({ isDecided }) => isDecided),
+    });
+    // From here on, only the end lets clients write again, so it cannot be canceled.
+    for (const { node, winner, isDecided } of stakes) if (isDecided) await this.#demote(node, winner);
+    await reconnect(monitor, this.before.id, operation, () => this.#settle(stakes));
+    const backups = [...this.#backups].map(([node, { name }]) => ({ node, backup: name }));
+    const saved = backups.map(({ node, backup }) =>
+      text('The previous data of {0} is in the backup “{1}”.', node, backup),
     );
-    this.#reconnectedAt = performance.now();
-    await reconnect(monitor, topologyId, operation);
-    const doubted = await reportingWait(
-      operation.step,
-      text('Waiting for the nodes to agree on their masters'),
-      () =>
-        poll(
-          () => this.#undecided(stakes, demoted),
-          (left) => left.length === 0,
-          { timeoutMs: DECIDED_MS, everyMs: 100, signal: NEVER },
-        ),
-    );
-    return this.#finish(stakes, demoted, doubted);
+    return { backups, remarks: [...saved, ...this.#remarks] };
+  }
+
+  #query(): Promise<TopologySnapshot> {
+    return this.monitor.query(this.before.id, { retry: true });
+  }
+
+  /** Pauses the masters, and backs up what is at stake. */
+  async #secure(masters: readonly NodeSnapshot[]): Promise<readonly Stake[]> {
+    const { operation, paused } = this;
+    await paused.pause(masters);
+    // Only now do the offsets stand still.
+    const topology = await this.#query();
+    const plan = planHeal(topology);
+    refuseUnseenLoss(plan, operation);
+    if (plan.stakes.some(({ node }) => observedRole(node) === 'master' && !paused.has(node)))
+      throw new Failure(text('The masters changed while their writes were being paused'), {
+        next: nothingChanged(text('Try again.')),
+        remedies: ['retry'],
+      });
+    for (const { node, needsBackup } of plan.stakes) if (needsBackup) await this.#backUp(topology, node);
+    throwIfCancelled(operation.signal);
+    return plan.stakes;
+  }
+
+  async #undo(): Promise<void> {
+    const { monitor, paused, before } = this;
+    await this.operation.proveLock?.();
+    await this.#discard([...this.#backups.keys()]);
+    for (const node of before.nodes) if (paused.has(node)) await paused.resume(node);
+    await removePauseRecords(await monitor.connect(), before.id);
+    await monitor.relistAfterwards();
   }
 
   async #backUp(topology: TopologySnapshot, node: NodeSnapshot): Promise<void> {
@@ -164,7 +165,7 @@ class Healing {
   /** A replica that an interrupted heal has reconnected may copy its master at any moment. Refusing then saves nothing. */
   async #hasCopiedSince({ id, answer: before }: NodeSnapshot): Promise<boolean> {
     if (before.kind !== 'data' || before.replication.role !== 'replica') return false;
-    const { nodes } = await this.monitor.query(this.topologyId, { retry: true });
+    const { nodes } = await this.#query();
     const now = nodes.find((node) => node.id === id)?.answer;
     return (
       now?.kind === 'data' &&
@@ -182,70 +183,117 @@ class Healing {
     }
   }
 
-  /** Sentinels would take ten seconds to do it, and minutes for replicas. Cluster nodes do it at once. @returns their ids */
-  async #demote(
-    topology: TopologySnapshot,
-    stakes: readonly Pick<Stake, 'node' | 'winner'>[],
-  ): Promise<Set<string>> {
-    const demoted = new Set<string>();
-    for (const { node, winner } of topology.shape === 'sentinel' ? stakes : []) {
-      if (!winner) continue;
-      this.operation.step(text('Making {0} a replica of {1}', node.name, winner.name));
-      await this.operation.proveLock?.();
-      const connection = this.paused.get(node.id) ?? (await this.monitor.connectionTo(node.id));
-      await connection.run(['REPLICAOF', hostOf(winner) ?? '', String(winner.port)]);
-      demoted.add(node.id);
-    }
-    return demoted;
+  /** Sentinels would take ten seconds to do it, and minutes for replicas. Cluster nodes do it at once. */
+  async #demote(node: NodeSnapshot, winner: NodeSnapshot | undefined): Promise<void> {
+    if (!winner || this.before.shape !== 'sentinel') return;
+    this.operation.step(text('Making {0} a replica of {1}', node.name, winner.name));
+    const connection = await this.#connectionTo(node);
+    await this.operation.proveLock?.();
+    await connection.run(['REPLICAOF', hostOf(winner) ?? '', String(winner.port)]);
+    this.#demoted.add(node.id);
   }
 
-  /** The masters that may still be replaced. Demotes those that have been. */
-  async #undecided(stakes: readonly Stake[], demoted: Set<string>): Promise<NodeSnapshot[]> {
-    if (stakes.every(({ node }) => demoted.has(node.id) || !this.paused.has(node.id))) return [];
-    const topology = await this.monitor.query(this.topologyId);
-    const left: NodeSnapshot[] = [];
-    for (const node of topology.nodes.filter(({ id }) => this.paused.has(id) && !demoted.has(id))) {
-      // A node that was a master a moment ago loads only what its new master has sent.
-      if (observedRole(node) === 'replica' || isLoadingData(node) || node.container?.state === 'exited')
-        continue;
+  async #connectionTo(node: NodeSnapshot): Promise<NodeConnection> {
+    return this.paused.has(node) ? this.paused.connectionTo(node) : this.monitor.connectionTo(node.id);
+  }
+
+  /** Ends every pause, once the nodes reach each other again. */
+  async #settle(stakes: readonly Stake[]): Promise<void> {
+    const { paused, operation } = this;
+    const reconnectedAt = performance.now();
+    const doubted = await reportingWait(
+      operation.step,
+      text('Waiting for the nodes to agree on their masters'),
+      () =>
+        poll(
+          () => this.#undecided(reconnectedAt),
+          (left) => left.length === 0,
+          { timeoutMs: DECIDED_MS, everyMs: 100, signal: NEVER },
+        ),
+    );
+    const losses = doubted.map(({ name }) =>
+      text('The nodes do not agree yet on {0}, so it may discard the writes that it accepts.', name),
+    );
+    refuseLoss(operation, losses, text('{0} shows the cause.', userAction('showStatus')));
+    this.#remarks.push(...losses);
+    const topology = await this.#query();
+    for (const node of topology.nodes.filter(isUp)) {
+      // An interrupted heal may have demoted it.
+      const wasDemoted =
+        topology.shape === 'sentinel' && paused.has(node) && observedRole(node) === 'replica';
+      if (wasDemoted || this.#demoted.has(node.id)) {
+        const connection = await this.#connectionTo(node);
+        // Not earlier, because the file must not get the `bind` of the partition.
+        await connection.run(REWRITE);
+        // As sentinels do, so that clients ask them for the master again.
+        if (paused.has(node)) await connection.run(DROP_CLIENTS);
+      }
+      if (paused.has(node)) await paused.resume(node);
+    }
+    const masters = mastersOf(topology).filter((node) => !doubted.some(({ id }) => id === node.id));
+    // With another replication id, it has restarted or been a replica meanwhile.
+    const stays = ({ node }: Stake): boolean =>
+      masters.some((now) => now.id === node.id && streamOf(now) === streamOf(node));
+    await this.#discard(stakes.filter(stays).map(({ node }) => node.name));
+    if (topology.shape === 'replication' && masters.length > 1)
+      this.#remarks.push(
+        text('{0} are still masters. Use {1} to choose one.', namesOf(masters), userAction('repair')),
+      );
+  }
+
+  /** The masters that may still be replaced. Demotes those that have been, and resumes those that will not be. */
+  async #undecided(reconnectedAt: number): Promise<NodeSnapshot[]> {
+    const isOpen = (node: NodeSnapshot): boolean => this.paused.has(node) && !this.#demoted.has(node.id);
+    if (!this.before.nodes.some(isOpen)) return [];
+    const topology = await this.monitor.query(this.before.id);
+    // A node that was a master a moment ago loads only what its new master has sent.
+    const masters = topology.nodes.filter(
+      (node) => isOpen(node) && isUp(node) && observedRole(node) !== 'replica' && !isLoadingData(node),
+    );
+    for (const node of masters) {
       const winner = replacementOf(node, topology);
-      for (const id of await this.#demote(topology, [{ node, winner }])) demoted.add(id);
-      if (demoted.has(node.id)) continue;
-      if (winner || !observedRole(node) || !(await this.#isTrusted(node, topology))) left.push(node);
+      await this.#demote(node, winner);
+      if (winner || !observedRole(node)) continue;
+      const until = await this.#trustedUntil(node, topology, reconnectedAt);
+      if (until > 0) await this.paused.resume(node, until);
     }
-    return left;
+    return masters.filter(isOpen);
   }
 
-  /** Whether every node that could help to replace a master has it as one, and hears from it again. */
-  async #isTrusted(master: NodeSnapshot, topology: TopologySnapshot): Promise<boolean> {
-    const trusts = async (node: NodeSnapshot): Promise<boolean> => {
+  /**
+   * Whether every node that could help to replace a master has it as one, and hears from it again.
+   * @returns 0 if not; otherwise the time from which its pause could make a sentinel doubt it again
+   */
+  async #trustedUntil(
+    master: NodeSnapshot,
+    topology: TopologySnapshot,
+    reconnectedAt: number,
+  ): Promise<number> {
+    const ask = async (node: NodeSnapshot): Promise<number> => {
       const connection = await this.monitor.connectionTo(node.id);
       if (topology.shape === 'cluster') {
-        const lines = String(await connection.run(['CLUSTER', 'NODES'])).split('\n');
-        const line = lines.find((one) => one.startsWith(`${selfPeer(master)?.id} `));
-        const [, , flags = '', , pingSent] = line?.split(' ') ?? [];
-        return /master/.test(flags) && !/fail/.test(flags) && pingSent === '0';
+        const reply = String(await connection.run(['CLUSTER', 'NODES']));
+        const peer = parseClusterNodes(reply).peers.find(({ id }) => id === selfPeer(master)?.id);
+        const isWell = peer?.flags.includes('master') && !peer.flags.some((flag) => /^fail\??$/.test(flag));
+        return peer && isWell && answeredIn(reply).includes(peer.id) ? Number.POSITIVE_INFINITY : 0;
       }
-      const [view] = viewsOf(node);
-      if (!view) return true;
-      const sinceMs = performance.now() - this.#reconnectedAt;
-      const reply = await connection.run(['SENTINEL', 'MASTER', view.masterName]);
-      const words = Array.isArray(reply) ? reply.map(String) : [];
-      const field = (name: string): string => words[words.indexOf(name) + 1] ?? '';
-      return (
-        `${field('ip')}:${field('port')}` === `${hostOf(master)}:${master.port}` &&
-        !/_down|failover/.test(field('flags')) &&
-        Number(field('last-ok-ping-reply')) < sinceMs
-      );
+      const name = viewsOf(node)[0]?.masterName;
+      if (name === undefined) return Number.POSITIVE_INFINITY;
+      const askedAt = performance.now();
+      const fields = existing(fieldsOf(await connection.run(['SENTINEL', 'MASTER', name])));
+      const { masterIp, masterPort, flags, downAfterMs } = sentinelView(fields, [], [], '');
+      const heardAt = askedAt - Number(fields.get('last-ok-ping-reply'));
+      const isWell = isAt(master, masterIp, masterPort) && !flags.some((flag) => /_down|failover/.test(flag));
+      return isWell && heardAt > reconnectedAt ? heardAt + downAfterMs : 0;
     };
     const others = topology.nodes.filter((node) => node !== master && node.container?.state === 'running');
     try {
       await this.#freeSentinels(master);
-      return others.every(observedRole) && (await settleAll(others.map(trusts))).every(Boolean);
+      return others.every(observedRole) ? Math.min(...(await settleAll(others.map(ask)))) : 0;
     } catch (error) {
       if (!isServerTrouble(error)) throw error;
       this.monitor.log.debug(`asking about ${master.name}: ${errorMessage(error)}`);
-      return false;
+      return 0;
     }
   }
 
@@ -253,50 +301,10 @@ class Healing {
    * The pause also holds back a sentinel's PUBLISH, and its pings behind that, so it would replace a healthy master. On a new
    * connection, it pings first.
    */
-  async #freeSentinels({ id }: NodeSnapshot): Promise<void> {
-    const connection = existing(this.paused.get(id));
+  async #freeSentinels(master: NodeSnapshot): Promise<void> {
+    const connection = this.paused.connectionTo(master);
     for (const client of parseClientList(String(await connection.run(['CLIENT', 'LIST']))))
       if (client.name.startsWith('sentinel-') && client.command === 'publish')
         await connection.batch([['CLIENT', 'KILL', 'ADDR', addressOf(client)]]);
-  }
-
-  async #finish(
-    stakes: readonly Stake[],
-    demoted: ReadonlySet<string>,
-    doubted: readonly NodeSnapshot[],
-  ): Promise<Omit<Healed, 'nodes'>> {
-    const { monitor } = this;
-    const topology = await monitor.query(this.topologyId, { retry: true });
-    const masters = mastersOf(topology).filter((node) => !doubted.some(({ id }) => id === node.id));
-    const stays = ({ node }: Stake): boolean => masters.includes(findNodeByName(topology, node.name));
-    // Not earlier, because the file must not get the `bind` of the partition.
-    for (const id of demoted) {
-      const connection = this.paused.get(id) ?? (await monitor.connectionTo(id));
-      await connection.run(REWRITE);
-      // As sentinels do, so that clients ask them for the master again.
-      if (this.paused.has(id)) await connection.run(DROP_CLIENTS);
-    }
-    await this.#discard(stakes.filter(stays).map(({ node }) => node.name));
-    const backups = [...this.#backups].map(([node, { name }]) => ({ node, backup: name }));
-    const remarks = [
-      ...backups.map(({ node, backup }) =>
-        text('The previous data of {0} is in the backup “{1}”.', node, backup),
-      ),
-      ...this.#remarks,
-    ];
-    if (!this.isUnbroken() && !stakes.every(stays))
-      remarks.push(text('The pause of writes was interrupted, so the last of them may be in no backup.'));
-    if (doubted.length > 0)
-      remarks.push(
-        text(
-          'The nodes do not agree yet on {0}, which accepts writes again and may still discard them.',
-          namesOf(doubted),
-        ),
-      );
-    if (topology.shape === 'replication' && masters.length > 1)
-      remarks.push(
-        text('{0} are still masters. Use {1} to choose one.', namesOf(masters), userAction('repair')),
-      );
-    return { backups, remarks };
   }
 }

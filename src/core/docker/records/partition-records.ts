@@ -1,12 +1,14 @@
 /**
  * An empty volume records a partition from before it is made until after it is healed, so that any process can undo it. A
- * second one exists only while the partition is known to be complete.
+ * second one exists only while the partition is known to be complete. Further ones name the masters whose writes a heal has paused.
  */
 
+import { randomUUID } from 'node:crypto';
 import { sets } from '../../model/config/directives';
 import { DATA_CONF } from '../../model/config/node-paths';
 import { isPartitioned, type Partition } from '../../model/observed/partition';
-import type { TopologySnapshot } from '../../model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
+import { containerOf } from '../../model/topology';
 import { isRecord, parseJson } from '../../model/util/json';
 import type { ContainerRow } from '../containers/container-row';
 import { inspectContainer } from '../containers/containers';
@@ -48,6 +50,11 @@ const recordOf = (topologyId: string): string => PARTITION_VOLUME + topologyId;
 
 const markOf = (topologyId: string): string => `${recordOf(topologyId)}-complete`;
 
+const pausePrefixOf = (topologyId: string): string => `${recordOf(topologyId)}-paused-`;
+
+const pauseVolumesIn = (volumes: readonly VolumeRow[], topologyId: string): VolumeRow[] =>
+  volumes.filter(({ name }) => name.startsWith(pausePrefixOf(topologyId)));
+
 const write = (engine: Engine, { id: topology, name, file }: Owner, volume: string, value: string) =>
   createVolume(engine, {
     name: volume,
@@ -73,8 +80,36 @@ export const markPartitionUnfinished = (engine: Engine, topologyId: string): Pro
   removeVolume(engine, markOf(topologyId));
 
 /** @throws Failure */
+export const writePauseRecord = (engine: Engine, owner: Owner, node: CutNode): Promise<void> =>
+  write(engine, owner, pausePrefixOf(owner.id) + randomUUID(), JSON.stringify(node));
+
+/** The ids of the nodes whose writes may still be paused. @throws Failure */
+export const readPauseRecords = async (engine: Engine, topologyId: string): Promise<string[]> =>
+  pausedIn(engine, await listVolumesWith(engine, LABEL.partition), topologyId);
+
+/** A pause ends with the run of its server. */
+async function pausedIn(
+  engine: Engine,
+  volumes: readonly VolumeRow[],
+  topologyId: string,
+): Promise<string[]> {
+  const nodes = pauseVolumesIn(volumes, topologyId)
+    .map(({ labels }) => parseJson(labels[LABEL.partition]))
+    .filter(isCutNode);
+  const arePaused = await Promise.all(nodes.map((node) => isSameRun(engine, node)));
+  return [...new Set(nodes.filter((_, i) => arePaused[i]).map(({ id }) => id))];
+}
+
+/** @throws Failure */
+export async function removePauseRecords(engine: Engine, topologyId: string): Promise<void> {
+  for (const { name } of pauseVolumesIn(await listVolumesWith(engine, LABEL.partition), topologyId))
+    await removeVolume(engine, name);
+}
+
+/** @throws Failure */
 export async function removePartitionRecord(engine: Engine, topologyId: string): Promise<void> {
   await markPartitionUnfinished(engine, topologyId);
+  await removePauseRecords(engine, topologyId);
   await removeVolume(engine, recordOf(topologyId));
 }
 
@@ -98,6 +133,12 @@ function recordIn(volumes: readonly VolumeRow[], topologyId: string): PartitionR
 
 const isCutNode = (value: unknown): value is CutNode =>
   isRecord(value) && [value.id, value.container, value.startedAt].every((word) => typeof word === 'string');
+
+/** @throws Failure */
+export async function presentRun(engine: Engine, node: NodeSnapshot): Promise<CutNode> {
+  const container = containerOf(node).id;
+  return { id: node.id, container, startedAt: (await inspectContainer(engine, container)).State.StartedAt };
+}
 
 /** Whether a node still runs as it did when it was cut off. @throws Failure */
 export async function isSameRun(engine: Engine, { container, startedAt }: CutNode): Promise<boolean> {
@@ -128,25 +169,29 @@ export interface LeftPartition {
   readonly usesBind: boolean;
 }
 
-/** By the ids of the topologies in which some node is still cut off. @throws Failure */
+/** By the ids of the topologies in which some node is still cut off, or paused by a heal. @throws Failure */
 export async function readPartitions(
   engine: Engine,
   volumes: readonly VolumeRow[],
   rows: readonly ContainerRow[],
 ): Promise<Map<string, LeftPartition>> {
   const found = new Map<string, LeftPartition>();
-  const containerOf = ({ id }: CutNode): string | undefined =>
+  const containerNow = ({ id }: CutNode): string | undefined =>
     rows.find(({ labels }) => labels && `${labels.topology}/${labels.node}` === id)?.facts.id;
   for (const topology of new Set(volumes.map(({ labels }) => labels[LABEL.topology] ?? ''))) {
     const record = recordIn(volumes, topology);
     if (!record) continue;
     const areCut = await Promise.all(
-      record.nodes.map((node) => isStillCut(engine, record, node, containerOf(node))),
+      record.nodes.map((node) => isStillCut(engine, record, node, containerNow(node))),
     );
-    const nodes = record.nodes.filter((_, i) => areCut[i]).map(({ id }) => id);
-    const isComplete = volumes.some(({ name }) => name === markOf(topology));
+    const cut = record.nodes.filter((_, i) => areCut[i]).map(({ id }) => id);
+    const paused = await pausedIn(engine, volumes, topology);
+    // Only healing ends the pause, so there must be something to heal even if the cut has ended by itself.
+    const nodes = cut.length > 0 ? cut : paused;
+    const isComplete = paused.length === 0 && volumes.some(({ name }) => name === markOf(topology));
     const partition: Partition = { nodes, since: record.since, ...(!isComplete && { isUnfinished: true }) };
-    if (nodes.length > 0) found.set(topology, { partition, usesBind: record.bind !== undefined });
+    if (nodes.length > 0)
+      found.set(topology, { partition, usesBind: cut.length > 0 && record.bind !== undefined });
   }
   return found;
 }

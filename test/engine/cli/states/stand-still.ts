@@ -14,6 +14,7 @@ import { proposeHeal, proposePartition } from '../../../../src/topologies/partit
  * Another process, which gets no further than a given step.
  * - `create STEP SPEC` is killed at that step.
  * - So are `partition STEP TOPOLOGY`, which cuts off the master, and `heal STEP TOPOLOGY`.
+ * - `frozen-heal STEP TOPOLOGY` prints a line at that step, stops until it gets SIGCONT, and then finishes.
  * - `restore STEP TOPOLOGY BACKUP` prints a line after that step, and waits there, alive and holding its lease.
  */
 async function main([job, lastStep = '', subject = '', backup = '']: readonly string[]): Promise<void> {
@@ -23,7 +24,17 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
     signal: NEVER,
     step: (what: Text) => isLast(what) && process.kill(process.pid, 'SIGKILL'),
   };
-  if (job === 'create') await setUpTopology(app, JSON.parse(subject), undefined, doomed);
+  if (job === 'frozen-heal') {
+    let hasStopped = false;
+    const step = (what: Text): void => {
+      if (hasStopped || !isLast(what)) return;
+      hasStopped = true;
+      writeSync(1, 'stopping\n');
+      process.kill(process.pid, 'SIGSTOP');
+    };
+    await proposeHeal(app, await readTopology(app, subject)).run({ signal: NEVER, step });
+    if (hasStopped) process.exit(0);
+  } else if (job === 'create') await setUpTopology(app, JSON.parse(subject), undefined, doomed);
   else if (job === 'partition')
     await proposePartition(app, await readTopology(app, subject), ['master']).run(doomed);
   else if (job === 'heal') await proposeHeal(app, await readTopology(app, subject)).run(doomed);

@@ -3,10 +3,9 @@ import { once } from 'node:events';
 import { afterAll, expect } from 'vitest';
 import { existing } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { observedRole } from '../../../../src/core/model/topology';
 import { succeed } from '../../../fixtures/command-line';
 import { expireWork } from '../../../fixtures/expire-work';
-import { headOf, replicasOf } from '../../../fixtures/shards';
+import { headOf } from '../../../fixtures/shards';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { Stage } from '../../cli/states/stage';
 import { connect, KEY, PartitionLab } from './lab';
@@ -55,9 +54,7 @@ testRows<['containers' | 'host']>(PLACES)(
     const old = headOf(t);
     await lab.partition(t.id, old);
     await connect(old).set(KEY, 7);
-    await lab.see(t.id, 'a new master', 40_000, ({ nodes }) =>
-      nodes.some((n) => observedRole(n) === 'master' && replicasOf(t).some(({ id }) => id === n.id)),
-    );
+    await lab.untilReplaced(t);
     for (const step of ['Copying the data', 'a replica of', 'Reconnecting', 'Removing the record'])
       expect((await killAt('heal', step, t)).partition?.nodes, step).toEqual([old.id]);
     await lab.heal(t.id);

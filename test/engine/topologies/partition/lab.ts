@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Redis } from 'ioredis';
+import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { existing } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { containerOf } from '../../../../src/core/model/topology';
+import { containerOf, observedRole } from '../../../../src/core/model/topology';
 import { withLoaded } from '../../../../src/topologies/backup/restore/loaded-server';
 import {
   type HealOutcome,
@@ -16,6 +16,7 @@ import { removeByLabel } from '../../../../src/topologies/removal/remove-topolog
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { quickFailover, work } from '../../../fixtures/fixture';
+import { replicasOf } from '../../../fixtures/shards';
 
 /** Its slot belongs to the first master of a cluster. */
 export const KEY = 'b';
@@ -27,8 +28,9 @@ export const QUICK: Readonly<Record<Shape, Partial<Spec>>> = {
 };
 
 /** A client with one connection to a published port, which it never opens again. */
-export function connect(node: NodeSnapshot): Redis {
+export function connect(node: NodeSnapshot, access: RedisOptions = {}): Redis {
   const redis = new Redis(existing(containerOf(node).publishedPort), '127.0.0.1', {
+    ...access,
     enableReadyCheck: false,
     retryStrategy: () => null,
   });
@@ -40,11 +42,12 @@ export function connect(node: NodeSnapshot): Redis {
 export class Writer {
   /** The last value that was acknowledged. */
   last = 0;
+  refusals = 0;
   readonly #redis: Redis;
   readonly #running: Promise<void>;
 
-  constructor(node: NodeSnapshot) {
-    this.#redis = connect(node);
+  constructor(node: NodeSnapshot, access?: RedisOptions) {
+    this.#redis = connect(node, access);
     this.#running = this.#run();
   }
 
@@ -60,8 +63,11 @@ export class Writer {
 
   async #run(): Promise<void> {
     while (this.isConnected) {
-      // A refusal is no acknowledgment.
-      this.last = await this.#redis.incr(KEY).catch(() => this.last);
+      try {
+        this.last = await this.#redis.incr(KEY);
+      } catch {
+        this.refusals++;
+      }
       await sleep(2);
     }
   }
@@ -84,6 +90,20 @@ export class PartitionLab extends AppFixture {
   async partition(id: string, ...nodes: readonly Pick<NodeSnapshot, 'name'>[]): Promise<void> {
     const names = nodes.map(({ name }) => name);
     await proposePartition(this.app, await this.monitor.query(id), names).run(work());
+  }
+
+  masterAmong(id: string, ids: readonly string[]): Promise<NodeSnapshot> {
+    return this.see(id, 'a master', 40_000, ({ nodes }) =>
+      nodes.find((node) => observedRole(node) === 'master' && ids.includes(node.id)),
+    );
+  }
+
+  /** @returns the replica that has become master */
+  untilReplaced(t: TopologySnapshot): Promise<NodeSnapshot> {
+    return this.masterAmong(
+      t.id,
+      replicasOf(t).map(({ id }) => id),
+    );
   }
 
   async heal(id: string, operation = work()): Promise<HealOutcome> {

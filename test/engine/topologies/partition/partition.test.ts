@@ -1,50 +1,49 @@
 // @module-tag docker
+import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Redis } from 'ioredis';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { Redis, type RedisOptions } from 'ioredis';
+import { expect, onTestFinished, test } from 'vitest';
 import { startTopology } from '../../../../src/cli/library/start-topology';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { existing } from '../../../../src/core/model/failure';
-import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
+import { render, type Text } from '../../../../src/core/model/text';
+import { containerOf, hostOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
 import { waitReady } from '../../../../src/topologies/create/bring-up';
+import { reconnect } from '../../../../src/topologies/partition/cut';
 import { proposeHeal } from '../../../../src/topologies/partition/partition';
+import { accessAs } from '../../../fixtures/checked-data';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { headOf, replicasOf } from '../../../fixtures/shards';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { run } from '../../../lab/run';
-import { imageWithPerl, removeImage } from '../create/derived-image';
 import { connect, KEY, PartitionLab, Writer } from './lab';
 
 const lab = new PartitionLab();
 
 const docker = (...args: string[]): Promise<string> => run('docker', args, { timeoutMs: 60_000 });
 
-const successorOf = (t: TopologySnapshot): Promise<NodeSnapshot> =>
-  lab.see(t.id, 'a new master', 40_000, ({ nodes }) =>
-    nodes.find((n) => observedRole(n) === 'master' && replicasOf(t).some(({ id }) => id === n.id)),
-  );
-
-const roleOf = async (node: NodeSnapshot): Promise<unknown> =>
-  ((await connect(node).call('ROLE')) as unknown[])[0];
+const roleOf = async (node: NodeSnapshot, access?: RedisOptions): Promise<unknown> =>
+  ((await connect(node, access).call('ROLE')) as unknown[])[0];
 
 async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): Promise<void> {
-  const t = await lab.up(shape, image, changes);
+  // A cluster master accepts writes only until the node timeout, and the cut may take a while on a busy machine.
+  const t = await lab.up(shape, image, { ...(shape === 'cluster' && { nodeTimeoutMs: 5000 }), ...changes });
   const old = headOf(t);
-  const writer = new Writer(old);
-  const beyond = connect(existing(replicasOf(t)[0]));
+  const access = await accessAs(lab, t.id, 'admin');
+  const writer = new Writer(old, access);
+  const beyond = connect(existing(replicasOf(t)[0]), access);
   await expect.poll(() => writer.last).toBeGreaterThan(10);
   await lab.partition(t.id, old);
   expect(lab.get(t.id).partition).toEqual({ nodes: [old.id], since: expect.any(Number) });
   const atCut = writer.last;
   expect(await beyond.ping()).toBe('PONG');
 
-  const successor = await successorOf(t);
+  const successor = await lab.untilReplaced(t);
   // Sentinels close the connections of a replica that they promote.
-  const client = connect(successor);
+  const client = connect(successor, access);
   const read = async (): Promise<number> => Number(await client.get(KEY));
   await expect.poll(read, { timeout: 10_000 }).toBeLessThanOrEqual(atCut + 1);
   expect(writer.last).toBeGreaterThan(atCut + 10);
@@ -56,7 +55,7 @@ async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): 
     .toEqual([expect.stringContaining(`${old.name} will copy ${successor.name}, and discard`)]);
 
   const { backups } = await lab.heal(t.id);
-  expect(await roleOf(old)).toBe('slave');
+  expect(await roleOf(old, access)).toBe('slave');
   expect(lab.get(t.id).partition).toBeUndefined();
   expect(backups.map(({ node }) => node)).toEqual([old.name]);
   expect(await lab.savedValue(backups[0]?.backup, t)).toBe(await writer.stop());
@@ -74,6 +73,16 @@ testRows<[Shape, string, 'containers' | 'host']>([
 ] as const)(
   'a split brain of a %s on %s, clients: %s; the backup has every write that the old master acknowledged',
   (shape, image, clients) => splitBrain(shape, image, { clients }),
+  120_000,
+);
+
+testRows<[Shape, Partial<Spec>]>([
+  ['sentinel', { auth: 'password' }],
+  forRelease(['sentinel', { auth: 'users', tls: true, clients: 'host' }]),
+  forRelease(['cluster', { auth: 'password', tls: true }]),
+] as const)(
+  'a split brain of a %s on Redis 8.8, whose image has Perl for routes, with %j',
+  (shape, changes) => splitBrain(shape, 'redis:8.8', changes),
   120_000,
 );
 
@@ -117,12 +126,12 @@ test('nodes that are cut off together reach each other, and follow the new maste
   const client = connect(old);
   await client.set(KEY, 7);
   expect(await client.wait(2, 1000)).toBe(1);
-  const successor = await successorOf(t);
+  const successor = await lab.untilReplaced(t);
   await connect(successor).set(KEY, 8);
   const { backups } = await lab.heal(t.id);
   expect(backups.map(({ node }) => node)).toEqual([old.name]);
   expect(await lab.savedValue(backups[0]?.backup, t)).toBe(7);
-  for (const reader of [old, companion].map(connect))
+  for (const reader of [connect(old), connect(companion)])
     await expect.poll(() => reader.get(KEY).catch(String), { timeout: 10_000 }).toBe('8');
 }, 120_000);
 
@@ -194,8 +203,8 @@ test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, an
   await expect.poll(linked, { timeout: 20_000 }).toBe(2);
 }, 120_000);
 
-test('the test library cuts off a replica and heals that', async () => {
-  await using topology = await startTopology({ image: 'redis:7.0', replicas: 1 });
+test('the test library cuts off a replica and heals that', { tags: ['core'] }, async () => {
+  await using topology = await startTopology({ replicas: 1 });
   const [master] = await topology.status();
   const client = new Redis(existing(master?.port), '127.0.0.1');
   onTestFinished(() => client.disconnect());
@@ -215,19 +224,35 @@ test('the test library, which keeps no backup, heals a master at stake only if t
   await topology.heal({ acceptLoss: true });
 }, 90_000);
 
-describe('on an image like the official Debian ones', () => {
-  let image = '';
-  beforeAll(async () => {
-    image = await imageWithPerl();
-  }, 300_000);
-  afterAll(() => removeImage(image), 60_000);
+test('healing goes on if a replica copies its master during its backup, which only an unfinished heal allows', async () => {
+  const t = await lab.up('replication', 'redis:7.0', { replicas: 1 });
+  const [master, node] = [headOf(t), existing(replicasOf(t)[0])];
+  await lab.partition(t.id, node);
+  const client = connect(node);
+  await client.replicaof('NO', 'ONE');
+  await client.set(KEY, 7);
+  // It cannot copy while it sends a password.
+  await client.config('SET', 'masterauth', 'none');
+  await client.replicaof(existing(hostOf(master)), master.port);
+  await expect(reconnect(lab.monitor, t.id, work(), () => Promise.reject(new Error('died')))).rejects.toThrow(
+    'died',
+  );
+  const cli = `redis-cli -p ${node.port}`;
+  const copy = `${cli} CONFIG SET masterauth ''; until ${cli} INFO | grep -q link_status:up; do sleep 0.1; done`;
+  const step = (what: Text): void => {
+    if (render(what).includes('Copying the data'))
+      execFileSync('docker', ['exec', containerOf(node).id, 'sh', '-c', copy], { timeout: 30_000 });
+  };
+  const { backups, remarks } = await lab.heal(t.id, { ...work(), step });
+  expect([backups, remarks.map((one) => render(one))]).toEqual([
+    [],
+    [expect.stringContaining('could not be backed up')],
+  ]);
+});
 
-  test('Perl sets the routes', () => splitBrain('sentinel', image, {}), 120_000);
-
-  test('without Perl, nothing is cut or recorded', async () => {
-    const t = await lab.up('replication', image, { replicas: 1 });
-    await docker('exec', '-u', '0', containerOf(headOf(t)).id, 'rm', '-f', '/usr/bin/perl');
-    await expect(lab.partition(t.id, headOf(t))).rejects.toThrow('has neither “ip” nor Perl');
-    expect((await lab.leftovers(t.id)).join()).not.toContain('partition');
-  });
+test('without “ip” and Perl, nothing is cut or recorded', async () => {
+  const t = await lab.up('replication', 'redis:8.8', { replicas: 1 });
+  await docker('exec', '-u', '0', containerOf(headOf(t)).id, 'rm', '/usr/bin/perl');
+  await expect(lab.partition(t.id, headOf(t))).rejects.toThrow('has neither “ip” nor Perl');
+  expect((await lab.leftovers(t.id)).join()).not.toContain('partition');
 });

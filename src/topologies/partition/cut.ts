@@ -10,6 +10,7 @@ import {
   markPartitionUnfinished,
   presentRun,
   readPartitionRecord,
+  readPauseRecords,
   removePartitionRecord,
   SIDE_DOOR,
   writePartitionRecord,
@@ -145,6 +146,8 @@ export async function reconnect(
     );
     await settleAll(dead.map((close) => close()));
     await settle?.();
+    // Only a heal ends the pause that an interrupted one has left, so there must remain something to heal.
+    if (!settle && (await readPauseRecords(engine, topologyId)).length > 0) return;
     step(text('Removing the record of the partition'));
     await proveLock?.();
     await removePartitionRecord(engine, topologyId);

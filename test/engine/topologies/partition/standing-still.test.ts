@@ -10,6 +10,7 @@ import type { Shape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
 import { containerOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
 import { waitReady } from '../../../../src/topologies/create/bring-up';
+import { reconnect } from '../../../../src/topologies/partition/cut';
 import { runHeal } from '../../../../src/topologies/partition/run-heal';
 import { expireWork } from '../../../fixtures/expire-work';
 import { work } from '../../../fixtures/fixture';
@@ -79,6 +80,8 @@ testRows<[Shape, 'containers' | 'host', 'after' | 'before', string, 'SIGCONT' | 
       const waiting = writer.last;
       await sleep(200);
       expect(writer.last).toBe(waiting);
+      // Drills and exercises only reconnect, which must not make the pause be forgotten.
+      await reconnect(lab.monitor, t.id, work());
       await lab.heal(t.id);
     }
     await expectKept(t, writer);

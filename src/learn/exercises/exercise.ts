@@ -8,6 +8,7 @@ import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { packNote, writeExercise, writeExerciseNote } from '../../core/monitor/listing/exercise-records';
 import { createTopology } from '../../topologies/create/create-topology';
+import { secretsFor } from '../../topologies/create/new-secrets';
 import { nodeSpecs } from '../../topologies/create/plan-topology';
 import { removeTopology } from '../../topologies/removal/remove-topology';
 import { runOperation } from '../../topologies/run-operation';
@@ -61,7 +62,7 @@ export async function startExercise(
     throw new Failure(text('This exercise partitions nodes, which this engine cannot do'), {
       next: text('Create the topology on a single Docker engine.'),
     });
-  const { id } = await createTopology(monitor, spec, {}, operation, {
+  const { id } = await createTopology(monitor, spec, secretsFor(spec), operation, {
     unconnected: plan.kind === 'wiring',
     // Before the containers exist, so that no window sees them as a broken topology.
     async beforeLaunch(id) {

@@ -1,5 +1,5 @@
 import type { Seen } from '../../../core/model/exercise-progress';
-import { Cancelled, existing, Failure } from '../../../core/model/failure';
+import { Cancelled, errorMessage, existing, Failure, throwIfCancelled } from '../../../core/model/failure';
 import type { TypedReply } from '../../../core/model/parse/typed-command';
 import { decode } from '../../../core/model/parse/typed-command';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
@@ -7,7 +7,6 @@ import { text } from '../../../core/model/text';
 import { getOrCreate } from '../../../core/model/util/cache';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { ConsoleConnection } from '../../../core/redis/console-connection';
-import { explained } from '../../../topologies/nodes/node-handle';
 import { joinWords } from '../../console/command-line';
 import { maskLine, maskReply } from '../../console/hide-passwords';
 import { printReply } from '../../console/print-reply';
@@ -57,7 +56,9 @@ export class Clients {
     const connection = getOrCreate(this.#connections, id, () => new ConsoleConnection());
     const what = text('{0} did not reply to {1}', name, masked.line);
     try {
-      await connection.open(existing(this.monitor.targetTo(id)));
+      const open = (): Promise<void> => connection.open(existing(this.monitor.targetTo(id)));
+      // Sentinels close all connections of a node that they reconfigure. Nothing has been sent yet.
+      await open().catch((error: unknown) => (error instanceof Failure ? Promise.reject(error) : open()));
       const read = await connection.send(
         command,
         AbortSignal.any([this.signal, AbortSignal.timeout(this.timeoutMs)]),
@@ -68,7 +69,11 @@ export class Clients {
         seen: { node: name, line: masked.line, reply: printReply(reply, masked.words), isCut: read.isCut },
       };
     } catch (error) {
-      throw error instanceof Cancelled && !this.signal.aborted ? new Failure(what) : explained(what, error);
+      throwIfCancelled(this.signal);
+      throw new Failure(what, {
+        ...(!(error instanceof Cancelled) && { why: errorMessage(error) }),
+        cause: error,
+      });
     }
   }
 

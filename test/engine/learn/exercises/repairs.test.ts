@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { existing } from '../../../../src/core/model/failure';
+import { COURSE } from '../../../../src/learn/exercises/course';
+import { learnerOf } from './learner';
+
+test('a replica that cannot log in: its master may change instead, but the keys must stay', async () => {
+  const me = await learnerOf(COURSE['replica-login']);
+  expect(await me.type('replica2', 'GET order:1')).toBe('(nil)');
+  await me.reads('does not have both replicas');
+  await me.type('master', 'DEL order:2');
+  await me.type('master', 'ACL SETUSER default >last-years');
+  await me.reads('keys are missing');
+  await me.type('master', 'SET order:2 paid');
+  await me.reads('1 done');
+  expect(existing(me.topology().exercise).notes?.some(({ kind }) => kind === 'help')).toBe(false);
+});
+
+test('sentinels that cannot fail over: starting the master is no cure, and neither is one sentinel', async () => {
+  const me = await learnerOf(COURSE['no-failover']);
+  await me.reads('do not name a working master');
+  await me.start('master');
+  await me.reads('not every sentinel could replace it');
+  await me.type('sentinel1', 'SENTINEL SET mymaster quorum 3');
+  await me.reads('not every sentinel could replace it');
+  await me.type('sentinels', 'SENTINEL SET mymaster quorum 3');
+  await me.reads('1 done');
+});
+
+test('replicas that may not be promoted: starting the master is no cure, but one candidate is enough', async () => {
+  const me = await learnerOf(COURSE['no-promotion']);
+  await me.reads('do not name a working master');
+  await me.start('master');
+  await me.reads('next crash would end in the same way');
+  await me.type('replica2', 'CONFIG SET replica-priority 5');
+  await me.reads('1 done');
+});
+
+test('a half-moved slot: closing it strands a key, and moving it back is a cure', async () => {
+  const me = await learnerOf(COURSE['half-moved-slot']);
+  expect(await me.type('master3', 'MGET {a}1 {a}2')).toContain('TRYAGAIN');
+  await me.reads('neither finished nor undone');
+  await me.type('data-nodes', 'CLUSTER SETSLOT 15495 STABLE');
+  await me.reads('does not own its slot');
+  await me.type('master1', 'CLUSTER SETSLOT 15495 IMPORTING <master3.id>');
+  expect(await me.type('master1', 'MIGRATE <master3.host> <master3.port> {a}1 0 5000')).toBe('OK');
+  await me.type('master1', 'CLUSTER SETSLOT 15495 STABLE');
+  await me.reads('1 done');
+});
+
+test('slots without an owner: ignoring them is no cure, but any master may take them', async () => {
+  const me = await learnerOf(COURSE['slot-not-served']);
+  expect(await me.type('master1', 'GET user:23')).toContain('CLUSTERDOWN Hash slot not served');
+  await me.type('data-nodes', 'CONFIG SET cluster-require-full-coverage no');
+  await me.reads('still refused');
+  await me.type('master2', 'CLUSTER ADDSLOTSRANGE 1037 1360');
+  await me.reads('1 done');
+});
+
+test.each(['half-moved-slot', 'slot-not-served'])(
+  'redis-cli --cluster fix cures %s',
+  { tags: ['release'] },
+  async (name) => {
+    const me = await learnerOf(COURSE[name]);
+    await me.type('master1', 'redis-cli --cluster fix <master1.host>:<master1.port> --cluster-yes');
+    await me.reads('1 done');
+  },
+);

@@ -1,5 +1,5 @@
 import type { Application } from '../../core/application';
-import { isBuiltIn } from '../../core/docker/engine';
+import { type Engine, isBuiltIn } from '../../core/docker/engine';
 import { type ExercisePlan, hasBuiltInSteps, nameNodes } from '../../core/model/exercise-plan';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
@@ -31,6 +31,20 @@ const withoutHelp = (plan: ExercisePlan): ExercisePlan => ({
   steps: plan.steps.map(({ hint: _, solution: __, ...step }) => step),
 });
 
+/** @throws Failure if the plan needs what the engine cannot do */
+export async function assertEngineCanRun(engine: Engine, plan: ExercisePlan): Promise<void> {
+  const actions = [plan.prepare, ...plan.steps.flatMap((step) => [step.actions, step.solution])].flatMap(
+    (some) => some ?? [],
+  );
+  if (
+    actions.some((one) => 'do' in one && one.do === 'partition') &&
+    (engine.machines.length > 0 || (await isBuiltIn(engine)))
+  )
+    throw new Failure(text('This exercise partitions nodes, which this engine cannot do'), {
+      next: text('Create the topology on a single Docker engine.'),
+    });
+}
+
 /**
  * Creates the topology of an exercise, and prepares it.
  * @returns the topology's id
@@ -52,16 +66,7 @@ export async function startExercise(
     names: nameNodes(spec.shape, nodeSpecs(spec)),
   } as const;
   packNote(start);
-  const actions = [plan.prepare, ...plan.steps.flatMap((step) => [step.actions, step.solution])].flatMap(
-    (some) => some ?? [],
-  );
-  if (
-    actions.some((one) => 'do' in one && one.do === 'partition') &&
-    (engine.machines.length > 0 || (await isBuiltIn(engine)))
-  )
-    throw new Failure(text('This exercise partitions nodes, which this engine cannot do'), {
-      next: text('Create the topology on a single Docker engine.'),
-    });
+  await assertEngineCanRun(engine, plan);
   const { id } = await createTopology(monitor, spec, secretsFor(spec), operation, {
     unconnected: plan.kind === 'wiring',
     // Before the containers exist, so that no window sees them as a broken topology.

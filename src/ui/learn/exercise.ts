@@ -1,8 +1,7 @@
-import { wordsText } from '../../core/model/exercise-plan';
+import { type ExercisePlan, wordsText } from '../../core/model/exercise-plan';
 import { currentStep, EXERCISE_ORDER, nextExercise, STEPS } from '../../core/model/exercise-steps';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { serverImagesAmong } from '../../core/model/images/official-images';
-import type { Shape } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { endExercise, exerciseSpec, startExercise } from '../../learn/exercises/exercise';
 import { WIRING_PLANS } from '../../learn/exercises/plan-of';
@@ -30,28 +29,32 @@ export const startExerciseCommand: Command = async (from, [on]) => {
   }));
   const shape = next ?? (await quickPick(items, { placeHolder: t('Select an exercise') })).shape;
   // The next exercise must not fail on an image that the user has already had to replace.
-  await createExercise(context, shape, next && from.monitor.store.get(String(on))?.spec?.image);
+  await beginExercise(context, WIRING_PLANS[shape], next && from.monitor.store.get(String(on))?.spec?.image);
 };
 
-async function createExercise(context: CommandContext, shape: Shape, image?: string): Promise<void> {
+export async function beginExercise(
+  context: CommandContext,
+  plan: ExercisePlan,
+  image?: string,
+): Promise<void> {
   const { monitor, log } = context;
   const { defaultImage, takenNames, withFreePorts, localImages } = await surroundingsOf(monitor);
   const taken = await takenNames();
   let name = 'learn';
   for (let n = 2; taken.includes(name); n++) name = `learn${n}`;
-  const spec = exerciseSpec(WIRING_PLANS[shape], name, image ?? defaultImage);
+  const spec = exerciseSpec(plan, name, image ?? defaultImage);
   const id = await withNotificationProgress(log, t('Creating {0}', name), true, async (operation) =>
-    startExercise(context, await withFreePorts(spec), operation),
+    startExercise(context, await withFreePorts(spec), operation, plan),
   ).catch(async (error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     const present = error.remedies.includes('chooseImage') ? serverImagesAmong(await localImages()) : [];
     const chooseImage: Command = async () => {
       const items = present.map((label) => ({ label }));
       const { label } = await quickPick(items, { placeHolder: t('Select an image that this engine has') });
-      await createExercise(context, shape, label);
+      await beginExercise(context, plan, label);
     };
     throw new FailedAfterAnswers(error, {
-      retry: () => createExercise(context, shape, image),
+      retry: () => beginExercise(context, plan, image),
       ...(present.length > 0 && { chooseImage }),
     });
   });

@@ -115,6 +115,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     reveal: (id) => view.reveal(id),
     terminalEnvironment: context.environmentVariableCollection,
     workspaceState: context.workspaceState,
+    globalState: context.globalState,
     storageFolder: context.globalStorageUri.fsPath,
     showLog: () => channel.show(),
     nextStarts,

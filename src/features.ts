@@ -12,7 +12,7 @@ import type { SessionFeatures } from './core/monitor/engine-sessions';
 import { EngineSession, EngineSessions } from './core/monitor/engine-sessions';
 import { Discovery } from './diagnosis/discovery/discovery';
 import { Diagnostics } from './diagnosis/evidence/diagnostics';
-import { ExerciseVolumes } from './learn/exercises/exercise-volumes';
+import { ExerciseVolumes, listExercises } from './learn/exercises/exercise-volumes';
 import { advance } from './learn/exercises/goals/progress';
 
 const onDemand = (): Promise<typeof import('./on-demand')> => import('./on-demand');
@@ -31,6 +31,10 @@ export const FEATURES: MonitorFeatures & SessionFeatures & Features = {
   observePrograms: async (...args) => (await onDemand()).observingPrograms(...args),
   programNames: async (...args) => (await onDemand()).programNames(...args),
   recordAction: async (...args) => (await onDemand()).recordingAction(...args),
+  async keepResult(app, id) {
+    const exercises = await listExercises(await app.monitor.connect(), app.monitor.store);
+    if (exercises.some(({ topology }) => topology.id === id)) await (await onDemand()).keepResult(app, id);
+  },
   nextStartOf: async (...args) => (await onDemand()).nextStartOf(...args),
 };
 

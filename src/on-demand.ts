@@ -5,4 +5,5 @@ export { undoInterruptedDrills } from './drills/drill/interrupted-drills';
 export { observingPrograms, programNames } from './drills/programs/programs';
 export { collectEvidence } from './learn/exercises/exercise-evidence';
 export { recordingAction } from './learn/exercises/record-action';
+export { keepResult } from './learn/exercises/results';
 export * from './topologies/on-demand';

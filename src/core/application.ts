@@ -34,6 +34,8 @@ export interface Features {
     chosen: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
     act: () => Promise<T>,
   ): Promise<T>;
+  /** Keeps the work of a topology that is or was an exercise, so that it outlives the topology. */
+  keepResult(app: Application, topologyId: string): Promise<void>;
   /** What `docker compose down` and `up` would make of a topology; undefined unless Compose has started it. */
   nextStartOf(
     app: Application,

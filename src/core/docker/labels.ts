@@ -66,6 +66,8 @@ export const LABEL = {
   exerciseNote: `${PREFIX}exercise-note`,
   /** On the volume that keeps the commands of an exercise: the compressed entries (learn/exercises/transcript.ts). */
   transcript: `${PREFIX}transcript`,
+  /** Beside a transcript, on a volume of no topology: the compressed attempt at an exercise (learn/exercises/results.ts). */
+  result: `${PREFIX}result`,
   /** On the volume that offers an unused topology to the next run (reuse-offers.ts). */
   reusable: `${PREFIX}reusable`,
   /** On the container held during a drill: the drill, as JSON. If it has exited, the drill's window is gone. */

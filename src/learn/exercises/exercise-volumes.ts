@@ -1,7 +1,6 @@
 import type { Engine } from '../../core/docker/engine';
 import { listTopologyVolumes } from '../../core/docker/volumes/volumes';
 import type { ExerciseProgress } from '../../core/model/exercise-progress';
-import { EXERCISE_ORDER } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
 import { seriousIn } from '../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -12,18 +11,17 @@ import type { Store } from '../../core/monitor/store';
 import { awaitsDiagnosis } from './goals/progress';
 import { flushTranscripts, type Monitor } from './transcript';
 
-export interface Exercise {
+interface LiveExercise {
   readonly topology: TopologySnapshot;
   readonly progress: ExerciseProgress;
 }
 
-/** How far each exercise has got, or had got when it was ended. @throws Failure */
-export async function listExercises(engine: Engine, store: Store): Promise<Exercise[]> {
-  const found = exercisesIn(await listTopologyVolumes(engine)).flatMap(([id, { progress }]) => {
+/** How far each exercise that has a topology has got, or had got when it was ended. @throws Failure */
+export async function listExercises(engine: Engine, store: Store): Promise<LiveExercise[]> {
+  return exercisesIn(await listTopologyVolumes(engine)).flatMap(([id, { progress }]) => {
     const topology = store.get(id);
     return topology && progress ? { topology, progress } : [];
   });
-  return EXERCISE_ORDER.flatMap((shape) => found.filter(({ progress }) => progress.shape === shape));
 }
 
 /** Writes the progress that this process sees to the engine, with the replies that show why a step was ticked. */

@@ -161,7 +161,7 @@ async function writeTranscript(
     name: `${name}-${id.slice(0, 8)}-transcript-${randomUUID().slice(0, 8)}`,
     labels: {
       ...writeTopologyLabels({ topology: id, name }),
-      [LABEL.transcript]: pack(uniteEntries(entries, more)),
+      [LABEL.transcript]: packTranscript(uniteEntries(entries, more)),
     },
   });
   // The topology may have been removed meanwhile.
@@ -170,7 +170,7 @@ async function writeTranscript(
 }
 
 /** If space is short, long replies are cut rather than any command left out. */
-function pack(entries: readonly ConsoleEntry[]): string {
+export function packTranscript(entries: readonly ConsoleEntry[]): string {
   for (const most of [Number.POSITIVE_INFINITY, 4000, 400]) {
     const packed = packRecords(entries.map((entry) => shortened(entry, most)));
     if (packed) return packed;

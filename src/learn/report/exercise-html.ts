@@ -1,12 +1,7 @@
-import {
-  type Box,
-  type Cell,
-  cellText,
-  type Document,
-  partText,
-  type SectionPart,
-} from '../../core/document';
+import { type Box, type Cell, cellText, partText, type SectionPart } from '../../core/document';
 import type { Text } from '../../core/model/text';
+import type { ExerciseReport } from './exercise-report';
+import { dataElement } from './report-data';
 
 type Say = (words: Text) => string;
 
@@ -45,14 +40,19 @@ figure { margin: 6pt 0; text-align: center; font-size: 8.5pt; line-height: 1.35 
 const escaped = (words: string): string => words.replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
 
 /** A report as one page for printing, which loads nothing and runs nothing. Secrets are masked as in Markdown. */
-export function htmlText({ heading, lead, sections }: Document, say: Say, language: string): string {
+export function htmlText(
+  { heading, lead, sections, data }: ExerciseReport,
+  say: Say,
+  language: string,
+): string {
   return [
     `<!DOCTYPE html>\n<html lang="${escaped(language)}">\n<meta charset="utf-8">`,
     `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`,
     element('title', heading, say),
+    dataElement(data),
     `<style>${STYLE}</style>`,
     element('h1', heading, say),
-    // The first line is for the student's name.
+    // The first line is for what the student adds before printing.
     ...lead.map(
       (words, i) => `<p${i === 0 ? ' contenteditable="true"' : ''}>${escaped(cellText(words, say))}</p>`,
     ),

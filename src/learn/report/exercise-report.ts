@@ -1,39 +1,36 @@
 import { type Document, note, type Section, type SectionPart, stamp } from '../../core/document';
-import { wordsText } from '../../core/model/exercise-plan';
-import type { ExerciseProgress } from '../../core/model/exercise-progress';
-import { STEPS } from '../../core/model/exercise-steps';
-import type { Finding } from '../../core/model/rules/rule';
-import type { TopologySnapshot } from '../../core/model/snapshot';
-import { nameList, type Text, text } from '../../core/model/text';
+import { builtInSteps } from '../../core/model/exercise-steps';
+import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { ConsoleEntry } from '../console/entry';
-import { WIRING_PLANS } from '../exercises/plan-of';
+import type { ExerciseWork } from '../exercises/exercise-work';
+import { planOf, wordsIn } from '../exercises/plan-of';
 import { containerTable, finalLayout, layoutsOf, resultParts } from './exercise-result';
-import { byStep, isSameCommand, quoted, stepParts, wasHelped } from './exercise-steps';
+import { byStep, isSameCommand, quoted, type Refer, stepParts } from './exercise-steps';
+import { helpParts, helpSentence, summarize } from './exercise-summary';
 import { THEORY } from './exercise-theory';
 import { verificationParts } from './exercise-verification';
+import { fileStepParts, isOpenRepair } from './file-steps';
+import { FORMAT, type ReportData } from './report-data';
 
-/** What a learner has done in one exercise. */
-export interface ExerciseWork {
-  readonly topology: TopologySnapshot;
-  readonly progress: ExerciseProgress;
-  readonly entries: readonly ConsoleEntry[];
-  /** The version of the container engine. */
-  readonly engine: string | undefined;
-  readonly subnet: string | undefined;
-  readonly dockerRun: readonly string[];
-  /** The errors and warnings that it has now; undefined if no node responds. */
-  readonly findings: readonly Finding[] | undefined;
+export interface ExerciseReport extends Document {
+  readonly data: ReportData;
 }
 
-/** One chapter for each exercise. @param at ms since 1970 */
-export function exerciseDocument(works: readonly ExerciseWork[], at: number): Document {
+/** One chapter for each exercise. @param at ms since 1970 @param name the student's */
+export function exerciseDocument(works: readonly ExerciseWork[], at: number, name = ''): ExerciseReport {
   const appendix = new Appendix();
-  const chapters = works.map((work, i) => chapter(work, i + 1, appendix));
+  const chapters = works.map((work, i): Section => {
+    const parts = isWiring(work) ? wiringParts : fileParts;
+    return {
+      title: text('Exercise {0}: {1}', i + 1, titleOf(work)),
+      parts: parts(work, i + 1, (entry) => appendix.refer(entry, work.entries)),
+    };
+  });
   return {
     heading: text('Redis exercise report'),
     lead: [
-      text('Name: ______________    Student number: ______________'),
+      text('Name: {0}    Student number: ______________', name || '______________'),
       ...works.map(summary),
       text(
         'Saved at {0}. The steps show the student’s commands as they were recorded. Topology Lab wrote the explanations, and collected the verification from the servers at the times given. Status replies, files and logs are excerpts.',
@@ -41,32 +38,47 @@ export function exerciseDocument(works: readonly ExerciseWork[], at: number): Do
       ),
     ],
     sections: [...chapters, ...appendix.sections()],
+    data: { format: FORMAT, name, exercises: works.map(summarize) },
   };
 }
 
+const isWiring = ({ progress }: ExerciseWork): boolean => builtInSteps(progress).length > 0;
+
+const titleOf = ({ progress }: ExerciseWork): Text => wordsIn(progress, planOf(progress).title);
+
 /** How far an exercise has got, with whose help, and whether its result works. */
-function summary({ topology, progress: { shape, done }, entries, findings }: ExerciseWork): Text {
-  const steps = byStep(entries, STEPS[shape], layoutsOf(topology, entries));
-  const helped = steps.flatMap((step, i) => (wasHelped(step) ? [i + 1] : []));
-  const progress =
+function summary(work: ExerciseWork): Text {
+  const { done, steps, answers, help, attempts } = summarize(work);
+  const helped = help.flatMap((one) => (one.help === 'doItForMe' ? [one.step] : []));
+  const judged = answers.filter(({ isRight }) => isRight !== undefined);
+  const sentences = [
     helped.length > 0
       ? text(
           'Steps done: {0} of {1}. The “Do It for Me” button was used in step {2}.',
           done,
-          steps.length,
+          steps,
           nameList(helped),
         )
-      : text('Steps done: {0} of {1}.', done, steps.length);
-  return text(
-    '{0} exercise. {1} {2}',
-    wordsText(WIRING_PLANS[shape].title),
-    progress,
-    findingsSentence(findings),
-  );
+      : text('Steps done: {0} of {1}.', done, steps),
+    judged.length > 0 &&
+      text('Right answers: {0} of {1}.', judged.filter(({ isRight }) => isRight).length, judged.length),
+    help.length > helped.length && helpSentence(help),
+    planOf(work.progress).kind === 'repair' &&
+      !help.some((one) => one.help === 'findings') &&
+      text('The findings were not asked for.'),
+    attempts > 1 && text('Attempts: {0}. Answers and help are those of the one shown.', attempts),
+    isWiring(work) && findingsSentence(work),
+  ].flatMap((sentence) => sentence || []);
+  const title = titleOf(work);
+  const all = joinTexts(sentences, ' ') ?? '';
+  return isWiring(work) ? text('{0} exercise. {1}', title, all) : text('{0}: {1}', title, all);
 }
 
-function findingsSentence(findings: ExerciseWork['findings']): Text {
-  if (!findings) return text('The nodes are not running, so they were not checked again.');
+function findingsSentence({ findings, layout }: ExerciseWork): Text {
+  if (!findings)
+    return layout.some(({ role }) => role)
+      ? text('It was not checked for findings.')
+      : text('The nodes are not running, so they were not checked again.');
   const [worst] = findings;
   return worst
     ? text('Open findings: {0}. The worst: {1}', findings.length, worst.what)
@@ -75,47 +87,63 @@ function findingsSentence(findings: ExerciseWork['findings']): Text {
 
 const heading = (title: Text): SectionPart => ({ kind: 'heading', title });
 
-function chapter(work: ExerciseWork, number: number, appendix: Appendix): Section {
-  const { topology, entries, findings = [] } = work;
-  const { shape, done } = work.progress;
-  const { aim, why, how, limits, outcome, question } = THEORY[shape];
-  // A cluster's outcome says nothing about keys, which are its last step.
-  const isBuilt = STEPS[shape].slice(done).every((step) => step === 'spread');
-  const open = findings.map(({ what, why }) => note(text('{0}. {1}', what, why)));
-  const refer = (entry: ConsoleEntry): Text => appendix.refer(entry, entries);
-  return {
-    title: text('Exercise {0}: {1}', number, wordsText(WIRING_PLANS[shape].title)),
-    parts: [
-      heading(text('{0}.1 Aim', number)),
-      note(aim),
-      { kind: 'subheading', title: text('Why it is used') },
-      { kind: 'list', items: why },
-      { kind: 'subheading', title: text('How it works') },
-      { kind: 'list', items: how },
-      note(limits),
-      heading(text('{0}.2 Environment', number)),
-      ...environmentParts(work),
-      heading(text('{0}.3 Steps', number)),
-      ...byStep(entries, STEPS[shape], layoutsOf(topology, entries)).flatMap((step, i) =>
-        stepParts(step, i + 1, i < done, refer),
-      ),
-      heading(text('{0}.4 Verification', number)),
-      ...verificationParts(shape, entries),
-      heading(text('{0}.5 Result', number)),
-      note(isBuilt ? outcome : text('Steps done: {0} of {1}.', done, STEPS[shape].length)),
-      ...resultParts(finalLayout(topology, entries)),
-      ...(open.length > 0 ? [{ kind: 'subheading', title: text('Open findings') } as const, ...open] : []),
-      heading(text('{0}.6 Conclusions', number)),
-      note(question),
-      { kind: 'blank' },
-    ],
-  };
+function fileParts(work: ExerciseWork, number: number, refer: Refer): SectionPart[] {
+  const { title, summary: aim = title } = planOf(work.progress);
+  return [
+    heading(text('{0}.1 Aim', number)),
+    note(wordsIn(work.progress, aim)),
+    heading(text('{0}.2 Environment', number)),
+    ...environmentParts(work),
+    heading(text('{0}.3 Steps', number)),
+    ...fileStepParts(work, refer),
+  ];
 }
 
-function environmentParts({ topology, entries, engine, subnet, dockerRun }: ExerciseWork): SectionPart[] {
-  const container = topology.nodes[0]?.container;
-  const layout = finalLayout(topology, entries);
+function wiringParts(work: ExerciseWork, number: number, refer: Refer): SectionPart[] {
+  const { progress, layout, entries, findings = [] } = work;
+  const { shape, done } = progress;
+  const ids = builtInSteps(progress);
+  const data = summarize(work);
+  const { aim, why, how, limits, outcome, question } = THEORY[shape];
+  // A cluster's outcome says nothing about keys, which are its last step.
+  const isBuilt = ids.slice(done).every((step) => step === 'spread');
+  const open = findings.map(({ what, why }) => note(text('{0}. {1}', what, why)));
+  const stepTitle = (i: number): Text =>
+    text('Step {0}. {1}', i + 1, wordsIn(progress, planOf(progress).steps[i]?.title ?? ''));
+  return [
+    heading(text('{0}.1 Aim', number)),
+    note(aim),
+    { kind: 'subheading', title: text('Why it is used') },
+    { kind: 'list', items: why },
+    { kind: 'subheading', title: text('How it works') },
+    { kind: 'list', items: how },
+    note(limits),
+    heading(text('{0}.2 Environment', number)),
+    ...environmentParts(work),
+    heading(text('{0}.3 Steps', number)),
+    ...byStep(entries, ids, layoutsOf(layout, entries)).flatMap((step, i) => [
+      ...stepParts(step, stepTitle(i), i < done, refer),
+      ...helpParts(data, i + 1),
+    ]),
+    heading(text('{0}.4 Verification', number)),
+    ...verificationParts(shape, entries),
+    heading(text('{0}.5 Result', number)),
+    note(isBuilt ? outcome : text('Steps done: {0} of {1}.', done, ids.length)),
+    ...resultParts(finalLayout(layout, entries)),
+    ...(open.length > 0 ? [{ kind: 'subheading', title: text('Open findings') } as const, ...open] : []),
+    heading(text('{0}.6 Conclusions', number)),
+    note(question),
+    { kind: 'blank' },
+  ];
+}
+
+function environmentParts(work: ExerciseWork): SectionPart[] {
+  const { engine, image, network, subnet, dockerRun } = work;
+  const layout = finalLayout(work.layout, work.entries);
   const version = layout.nodes.find((node) => node.version)?.version;
+  const created = text(
+    'Topology Lab created the network and the containers, as these commands would. --network and --ip give a container its address, and -p publishes its port on the host.',
+  );
   return [
     {
       kind: 'grid',
@@ -126,15 +154,11 @@ function environmentParts({ topology, entries, engine, subnet, dockerRun }: Exer
         text('Network'),
         text('Subnet'),
       ],
-      rows: [[engine, container?.image, version, container?.networkName, subnet].map((fact) => fact ?? '–')],
+      rows: [[engine, image, version, network, subnet].map((fact) => fact ?? '–')],
     },
-    containerTable(layout),
-    note(
-      text(
-        'Topology Lab created the network and the containers, as these commands would. --network and --ip give a container its address, and -p publishes its port on the host.',
-      ),
-    ),
-    { kind: 'commands', lines: dockerRun },
+    // Roles and slots can be the cause.
+    ...(isOpenRepair(work.progress) ? [] : [containerTable(layout)]),
+    ...(dockerRun.length > 0 ? [note(created), { kind: 'commands', lines: dockerRun } as const] : []),
   ];
 }
 

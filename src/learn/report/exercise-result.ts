@@ -1,9 +1,7 @@
 import { type Box, note, type SectionPart, stamp } from '../../core/document';
-import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { observedRole } from '../../core/model/topology';
 import type { ConsoleEntry } from '../console/entry';
-import { isLayout, layoutOf, type NodeLayout } from '../exercises/goals/layout';
+import { isLayout, type NodeLayout } from '../exercises/goals/layout';
 
 interface FinalLayout {
   readonly nodes: readonly NodeLayout[];
@@ -11,16 +9,14 @@ interface FinalLayout {
 }
 
 /** If no node responds, as of the last check, whose time is then given. */
-export function finalLayout(topology: TopologySnapshot, entries: readonly ConsoleEntry[]): FinalLayout {
-  const check = topology.nodes.some(observedRole)
-    ? undefined
-    : entries.findLast(({ layout }) => isLayout(layout));
-  return isLayout(check?.layout) ? { nodes: check.layout, at: check.at } : { nodes: layoutOf(topology) };
+export function finalLayout(now: readonly NodeLayout[], entries: readonly ConsoleEntry[]): FinalLayout {
+  const check = now.some(({ role }) => role) ? undefined : entries.findLast(({ layout }) => isLayout(layout));
+  return isLayout(check?.layout) ? { nodes: check.layout, at: check.at } : { nodes: now };
 }
 
 /** The nodes now and at each check: one that is stopped has no address. */
-export const layoutsOf = (topology: TopologySnapshot, entries: readonly ConsoleEntry[]): NodeLayout[] => [
-  ...layoutOf(topology),
+export const layoutsOf = (now: readonly NodeLayout[], entries: readonly ConsoleEntry[]): NodeLayout[] => [
+  ...now,
   ...entries.flatMap(({ layout }) => (isLayout(layout) ? layout : [])),
 ];
 

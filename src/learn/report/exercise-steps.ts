@@ -1,5 +1,4 @@
 import { type Cell, note, type SectionPart, stamp } from '../../core/document';
-import { wordsText } from '../../core/model/exercise-plan';
 import type { StepId } from '../../core/model/exercise-steps';
 import { type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
@@ -7,7 +6,6 @@ import { type ConsoleEntry, hasWorked, promptOf } from '../console/entry';
 import { REPLICATION_FIELDS } from '../exercises/goals/evidence';
 import type { NodeLayout } from '../exercises/goals/layout';
 import { STEP_CHECKS } from '../exercises/goals/step-checks';
-import { builtInStep } from '../exercises/plan-of';
 import { type Credit, creditsOf, isRefusal } from './exercise-credit';
 
 export interface StepWork {
@@ -100,7 +98,7 @@ export const solutionOf = ({ sent, credits }: StepWork, isDone: boolean): Consol
     return outcome ? outcome === 'stands' && isDone : hasWorked(entry) || isRefusal(entry);
   });
 
-export const wasHelped = ({ sent }: StepWork): boolean => sent.some(({ by }) => by === 'lab');
+const wasHelped = ({ sent }: StepWork): boolean => sent.some(({ by }) => by === 'lab');
 
 const OUTCOMES: Readonly<Record<NonNullable<Credit['outcome']>, (entry: ConsoleEntry) => Text>> = {
   stands: () => text('This command stayed in force, and later ones completed it.'),
@@ -111,17 +109,17 @@ const OUTCOMES: Readonly<Record<NonNullable<Credit['outcome']>, (entry: ConsoleE
 };
 
 /** Says where a reply is that is too long for its step. */
-type Refer = (entry: ConsoleEntry) => Text;
+export type Refer = (entry: ConsoleEntry) => Text;
 
-export function stepParts(step: StepWork, number: number, isDone: boolean, refer: Refer): SectionPart[] {
+export function stepParts(step: StepWork, title: Text, isDone: boolean, refer: Refer): SectionPart[] {
   const { id, sent, credits, checks } = step;
   const { purpose, shows } = STEP_CHECKS[id];
-  const title = text('Step {0}. {1}', number, wordsText(builtInStep(id).title));
   const worked = solutionOf(step, isDone);
   const linesOf = (entry: ConsoleEntry): Cell[] => {
     const outcome = credits.get(entry)?.outcome;
     const isTold = outcome && (isDone || outcome !== 'stands');
-    const lines = outcome === 'refused' ? quoted(entry) : entryLines(entry, refer);
+    const verified = outcome === 'refused' ? [] : [remark(text('Verified: a replica refuses writes.'))];
+    const lines = isRefusal(entry) ? [...quoted(entry), ...verified] : entryLines(entry, refer);
     return [...lines, ...(isTold ? [remark(OUTCOMES[outcome](entry))] : [])];
   };
   const mistakes = sent.filter((entry) => !worked.includes(entry));
@@ -150,9 +148,8 @@ export function stepParts(step: StepWork, number: number, isDone: boolean, refer
   ];
 }
 
-function entryLines(entry: ConsoleEntry, refer: Refer): Cell[] {
+export function entryLines(entry: ConsoleEntry, refer: Refer): Cell[] {
   const { note, state } = entry;
-  if (isRefusal(entry)) return [...quoted(entry), remark(text('Verified: a replica refuses writes.'))];
   const isRoles = /^info +replication$/i.test(entry.line) && entry.reply[0] === '# Replication';
   const reply = isRoles ? [...entry.reply.filter((line) => REPLICATION_FIELDS.test(line)), '…'] : entry.reply;
   const hasEscapes = reply.some((line) => line.includes('\\x'));

@@ -81,7 +81,7 @@ export function creationWarnings({ spec, nodes }: TopologySnapshot, wanted: Spec
 export function proposeRemoval(app: Application, topology: TopologySnapshot): Proposal<void> {
   assertRemovable(topology);
   const remarks = topology.exercise
-    ? [text('The commands recorded for the exercise report are removed too, so save the report first.')]
+    ? [text('Your furthest attempt at this exercise is kept for the report.')]
     : [];
   return {
     title: text('Remove {0}?', topology.name),
@@ -91,6 +91,9 @@ export function proposeRemoval(app: Application, topology: TopologySnapshot): Pr
       ...remarks,
     ],
     lines: removalSummary(topology),
-    run: (operation) => tearDownTopology(app, topology, operation),
+    async run(operation) {
+      await app.features.keepResult(app, topology.id);
+      await tearDownTopology(app, topology, operation);
+    },
   };
 }

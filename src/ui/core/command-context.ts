@@ -23,6 +23,8 @@ export interface CommandContext extends Application {
   readonly terminalEnvironment: EnvironmentVariableCollection;
   /** Storage that VS Code keeps for this workspace. */
   readonly workspaceState: Memento;
+  /** Storage that VS Code keeps for all workspaces. */
+  readonly globalState: Memento;
   /** The extension's own storage folder; it may not exist yet. */
   readonly storageFolder: string;
   showLog(): void;

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import { type Document, markdownText } from '../../../../src/core/document';
+import { markdownText } from '../../../../src/core/document';
 import { currentStep, type StepId } from '../../../../src/core/model/exercise-steps';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
@@ -11,6 +11,7 @@ import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exe
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
 import { htmlText } from '../../../../src/learn/report/exercise-html';
+import type { ExerciseReport } from '../../../../src/learn/report/exercise-report';
 import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
@@ -65,7 +66,7 @@ const reach = (step: StepId | undefined): Promise<boolean> =>
 
 const inEnglish = (words: Text): string => render(words);
 
-async function reportInNewWindow(): Promise<Document> {
+async function reportInNewWindow(): Promise<ExerciseReport> {
   await app.close();
   openWindow();
   for (const { id } of learners) await pollTopology(fixture.monitor, id);
@@ -142,7 +143,7 @@ test('evidence outlasts its state, a refusal is no mistake, and what was typed s
   const document = await reportInNewWindow();
   const html = htmlText(document, inEnglish, 'en');
   expectEvidence(html, ['replication']);
-  expect(html).not.toMatch(/<script|<i>|&amp;|Attempts that/);
+  expect(html).not.toMatch(/<script>|<i>|&amp;|Attempts that/);
   const report = markdownText(document, inEnglish);
   expect(report).toMatch(/docker pause.*docker unpause.*docker kill.*set a 1\n.*READONLY.*Verified/s);
   // The second kill came after the last step.

@@ -9,6 +9,7 @@ import { applicationOn } from '../../../../src/features';
 import { addressWords } from '../../../../src/learn/console/addresses';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
+import { layoutOf } from '../../../../src/learn/exercises/goals/layout';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
 import { layoutsOf } from '../../../../src/learn/report/exercise-result';
@@ -134,7 +135,7 @@ export class Student {
   /** What the report shows under each step as having worked. */
   async solution(): Promise<string[][]> {
     const entries = await transcriptOf(this.window.app.monitor, this.id).ofExercise();
-    return byStep(entries, STEPS[this.now.shape], layoutsOf(this.now, entries)).map((step, i) =>
+    return byStep(entries, STEPS[this.now.shape], layoutsOf(layoutOf(this.now), entries)).map((step, i) =>
       solutionOf(step, i < this.done).map(({ node, line }) => this.moveOf(node, line)),
     );
   }

@@ -32,7 +32,11 @@ const STOPPED = topology('replication', [observed(0, { kind: 'notRunning', since
 function report(...entries: ConsoleEntry[]): string {
   const progress = { shape: 'replication', done: 3 } as const;
   const work = {
-    topology: STOPPED,
+    origin: 't',
+    name: 'learn',
+    at: 1,
+    attempts: ['t'],
+    layout: layoutOf(STOPPED),
     progress,
     entries,
     engine: '29',

@@ -130,6 +130,7 @@ describe('commands', () => {
       'applyFile',
       'changeSettings',
       'changeVersion',
+      'saveExerciseReport',
       'saveTopologyReport',
       'chooseTraffic',
       'nodeCommands',

@@ -1,0 +1,107 @@
+import type { Application } from '../../core/application';
+import { networkAddresses } from '../../core/docker/networks/networks';
+import type { ExerciseProgress } from '../../core/model/exercise-progress';
+import { builtInSteps } from '../../core/model/exercise-steps';
+import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { seriousIn } from '../../core/model/health/topology-health';
+import { NEVER } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { observedRole } from '../../core/model/topology';
+import type { Attempt } from '../../core/stored/exercise-results';
+import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
+import { dockerRunLines } from '../../topologies/export/docker-run';
+import { queryTopology } from '../../topologies/find-topologies';
+import { serverVersionOf } from '../../topologies/servers/inspect-image';
+import type { ConsoleEntry } from '../console/entry';
+import { collectEvidence } from './exercise-evidence';
+import { layoutOf, type NodeLayout } from './goals/layout';
+import { transcriptOf } from './transcript';
+
+/** What a learner has done in one exercise, as plain data. */
+export interface ExerciseWork extends Attempt {
+  readonly layout: readonly NodeLayout[];
+  readonly entries: readonly ConsoleEntry[];
+}
+
+export interface Exercise {
+  /** It may have been removed, if the work was kept. */
+  readonly topology: Pick<TopologySnapshot, 'id' | 'name'>;
+  readonly progress: ExerciseProgress;
+  /** As in {@link Attempt}. */
+  readonly attempts: readonly string[];
+  /** Undefined while it is read from its topology. */
+  readonly kept?: ExerciseWork;
+}
+
+/**
+ * Changes no server, and works with stopped nodes too.
+ * @param diagnosing if it is aborted, the findings stay unchecked
+ * @throws Failure
+ */
+export async function workOf(
+  app: Application,
+  { topology: { id, name }, progress, attempts, kept }: Exercise,
+  diagnosing: AbortSignal,
+): Promise<ExerciseWork> {
+  if (kept) return { ...kept, attempts };
+  const { monitor } = app;
+  const topology = await queryTopology(app, id);
+  // Experiments break things on purpose, and the findings of a repair are its solution.
+  const isWiring = builtInSteps(progress).length > 0;
+  const findings = isWiring ? await readFindings(app, topology, diagnosing) : undefined;
+  await collectEvidence(monitor, id);
+  const { engine } = monitor.store;
+  const container = topology.nodes[0]?.container;
+  return {
+    origin: id,
+    name,
+    at: monitor.now(),
+    attempts,
+    entries: await transcriptOf(monitor, id).ofExercise(),
+    progress: monitor.store.get(id)?.exercise ?? progress,
+    layout: layoutOf(topology),
+    engine: engine.kind === 'ready' ? engine.version : undefined,
+    image: container?.image,
+    network: container?.networkName,
+    ...(await readDockerRun(app, topology, isWiring)),
+    findings,
+  };
+}
+
+async function readFindings(
+  app: Application,
+  { id, nodes }: TopologySnapshot,
+  signal: AbortSignal,
+): Promise<Attempt['findings']> {
+  if (!nodes.some(observedRole)) return undefined;
+  try {
+    const { findings } = await diagnoseTopology(app, id, signal);
+    return seriousIn(findings).map(({ what, why }) => ({ what, why }));
+  } catch (error) {
+    if (error instanceof Cancelled) return undefined;
+    throw error;
+  }
+}
+
+/** @param isWiring only then do the nodes begin as these commands would create them */
+async function readDockerRun(
+  { monitor, log }: Application,
+  topology: TopologySnapshot,
+  isWiring: boolean,
+): Promise<Pick<Attempt, 'subnet' | 'dockerRun'>> {
+  const container = topology.nodes[0]?.container;
+  if (!container) return { dockerRun: [] };
+  const engine = await monitor.connect();
+  const name = topology.missing?.network ? undefined : container.networkName;
+  const subnet = name === undefined ? undefined : (await networkAddresses(engine, name, NEVER))?.subnet;
+  if (!isWiring) return { subnet, dockerRun: [] };
+  try {
+    const server = await serverVersionOf(engine, container.image, NEVER);
+    return { subnet, dockerRun: dockerRunLines(topology, server, subnet) };
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    // An image that has lost its tag must not keep the topology from being removed.
+    log.warn(`image of ${topology.name}: ${errorMessage(error)}`);
+    return { subnet, dockerRun: [] };
+  }
+}

@@ -6,6 +6,7 @@ export * as completionCommands from './core/completion/completion';
 export * as repairCommands from './diagnosis/repair';
 export * as reportCommands from './diagnosis/report';
 export * as drillCommands from './drills/drill';
+export * as exerciseCommands from './learn/exercise';
 export * as redisCliCommands from './learn/redis-cli';
 export * as applyCommands from './topologies/apply';
 export { readLogin } from './topologies/arguments/password';

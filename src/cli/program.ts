@@ -3,7 +3,7 @@ import { version } from '../../package.json';
 import { BUILT_IN, SWARM } from '../core/docker/connection/endpoint';
 import { explainParserError } from './core/arguments/parser-errors';
 import { formatOverview, HELP } from './core/help';
-import { duration, registryPrefix } from './core/options';
+import { duration, registryPrefix, withSubcommands } from './core/options';
 
 type Feature = readonly [commands: string, load: () => Promise<{ addCommands(program: Command): void }>];
 
@@ -34,6 +34,7 @@ const FEATURES: readonly Feature[] = [
   ['backup backups restore import export-backup remove-backup', other('backupCommands')],
   ['export', other('exportCommands')],
   ['explain report', other('reportCommands')],
+  ['exercise', other('exerciseCommands')],
   ['completion', other('completionCommands')],
   ['mcp', () => import('./core/mcp')],
 ];
@@ -48,7 +49,7 @@ export async function createProgram(args: readonly string[] = []): Promise<Comma
   const needsAll = mentioned.length === 0 || args.includes('--candidates');
   const features = await Promise.all((needsAll ? FEATURES : mentioned).map(([, load]) => load()));
   for (const { addCommands } of features) addCommands(program);
-  for (const command of [program, ...program.commands])
+  for (const command of withSubcommands(program))
     command.configureOutput({ outputError: (message, write) => write(explainParserError(message, command)) });
   // Only now, since commands inherit the configuration when they are added.
   return program.configureHelp({ ...HELP, formatHelp: formatOverview });

@@ -21,6 +21,7 @@ import {
   nextExerciseCommand,
   startExerciseCommand,
 } from './learn/exercise';
+import { startExerciseFileCommand } from './learn/exercise-file';
 import {
   chooseClientPlace,
   copyConnectionCode,
@@ -167,6 +168,7 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.startExercise': startExerciseCommand,
   'redisTopologyLab.nextExercise': nextExerciseCommand,
   'redisTopologyLab.doExerciseStep': doExerciseStepCommand,
+  'redisTopologyLab.startExerciseFile': startExerciseFileCommand,
   'redisTopologyLab.endExercise': endExerciseCommand,
   'redisTopologyLab.applyFile': applyFile,
   'redisTopologyLab.changeSettings': changeSettings,

@@ -3,8 +3,9 @@
 export { apiCalls } from '../api/acts';
 export { TOOLS } from '../api/tools';
 export { nextStartOf } from '../compose/projects/next-start';
+export { EXERCISE_FORMAT } from '../learn/exercises/file/exercise-file';
 export { problemsInFile } from '../topologies/topology-file/file-problems';
-export { readTopologyFile } from '../topologies/topology-file/topology-file';
+export { parseFile, TOPOLOGY_FORMAT } from '../topologies/topology-file/topology-file';
 export { COMMANDS } from './commands';
 export { runPageCall } from './core/panel/page-calls';
 export { decideConflict } from './diagnosis/repair';

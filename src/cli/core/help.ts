@@ -54,6 +54,9 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'remove-backup': 'delete backups',
     export: 'write files that create the same topology',
   },
+  'Teach:': {
+    exercise: 'work with exercises that you have written',
+  },
   'Set up:': {
     completion: 'print the script for Tab completion',
     mcp: 'serve the tools for AI assistants',

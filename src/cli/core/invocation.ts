@@ -14,7 +14,7 @@ import type { IgnoreOptions } from '../compose/rule-option';
 import { type PasswordOptions, readLogin } from '../topologies/arguments/password';
 import { createApplication, version } from './application';
 import { exitCodeAfter, FAILED, MISUSED, OK } from './exit-codes';
-import { MAX_TIMER_MS } from './options';
+import { MAX_TIMER_MS, wordsOfCommand } from './options';
 import { Output, say } from './output';
 
 /** The options of every command, and those that mean the same in all that have them. */
@@ -148,9 +148,12 @@ export async function perform(
     if (!(error instanceof Cancelled)) out.failure(error, advised);
     else if (deadline?.aborted)
       out.failure(
-        new Failure(text('“{0}” did not finish in time and was canceled', command.name()), {
-          why: lastStep && say(lastStep),
-        }),
+        new Failure(
+          text('“{0}” did not finish in time and was canceled', wordsOfCommand(command).join(' ')),
+          {
+            why: lastStep && say(lastStep),
+          },
+        ),
         advised,
       );
   } finally {

@@ -42,16 +42,28 @@ export const example = (line: string): string => `\nExample:\n  $ redis-topology
 /** Ends a usage error. */
 export const forExample = (line: string): string => `For example: redis-topology-lab ${line}`;
 
+/** The words that name a command, such as `exercise test`. */
+export const wordsOfCommand = (command: Command): string[] =>
+  command.parent ? [...wordsOfCommand(command.parent), command.name()] : [];
+
+/** A command, and all commands below it. */
+export const withSubcommands = (command: Command): Command[] => [
+  command,
+  ...command.commands.flatMap(withSubcommands),
+];
+
 const samples = new WeakMap<Command, string>();
 
 export const sampleOf = (command: Command): string | undefined => samples.get(command);
 
 /**
  * Adds a command with an example, which ends its help. Its usage errors take from it what the user has not typed.
- * @param sample its first word is the command's name
+ * @param sample it begins with the words that name the command
  */
-export function sampleCommand(program: Command, sample: string, description: string): Command {
-  const command = program.command(sample.replace(/ .*/, '')).description(description);
+export function sampleCommand(parent: Command, sample: string, description: string): Command {
+  const command = parent
+    .command(sample.split(' ')[wordsOfCommand(parent).length] ?? '')
+    .description(description);
   samples.set(command, sample);
   return command.addHelpText('after', example(sample));
 }

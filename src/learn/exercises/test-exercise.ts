@@ -67,6 +67,8 @@ async function testStep(
 ): Promise<Text | undefined> {
   const { question, actions, check = [], solution } = existing(plan.steps[index]);
   const checks = check.flatMap((one) => ('builtIn' in one ? [] : one));
+  if (checks.length > 0 && !actions && !solution)
+    return text('It has a check, but neither actions nor a solution that could make it pass.');
   const passes = async (): Promise<boolean> => {
     const topology = await app.monitor.query(id);
     const builtIn = currentStep(topology);

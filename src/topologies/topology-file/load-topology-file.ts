@@ -7,7 +7,14 @@ import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { checkEncoding, decodeText } from '../../core/model/util/decode-text';
 import { fileMark } from './file-mark';
-import { checkFileSize, LARGEST_FILE_BYTES, type ParsedFile, parseTopologyFile } from './topology-file';
+import {
+  checkFileSize,
+  type FileFormat,
+  LARGEST_FILE_BYTES,
+  type ParsedFile,
+  parseFile,
+  TOPOLOGY_FORMAT,
+} from './topology-file';
 
 export interface TopologyFile extends ParsedFile {
   /** Identifies the file in the labels of its topology. */
@@ -15,14 +22,19 @@ export interface TopologyFile extends ParsedFile {
 }
 
 /** Reads a topology file from this machine's disk. @throws Failure */
-export async function loadTopologyFile(path: string): Promise<TopologyFile> {
-  const absolute = resolve(path);
+export const loadTopologyFile = async (path: string): Promise<TopologyFile> => ({
+  ...(await loadFile(TOPOLOGY_FORMAT, path)),
+  mark: fileMark(URI.file(resolve(path))),
+});
+
+/** Reads a file from this machine's disk. @throws Failure */
+export async function loadFile<Read extends object>(format: FileFormat<Read>, path: string): Promise<Read> {
   const bytes = await readSmallFile(path);
-  checkFileSize(bytes.length, path);
+  checkFileSize(format, bytes.length, path);
   const content = decodeText(bytes);
   // Comments are often in the system's encoding, such as GBK, and do no harm.
   checkEncoding(stripComments(content), path);
-  return { ...parseTopologyFile(content, absolute), mark: fileMark(URI.file(absolute)) };
+  return parseFile(format, content, resolve(path));
 }
 
 /** Reads at most one byte more than {@link LARGEST_FILE_BYTES}, however large the file is. @throws Failure */

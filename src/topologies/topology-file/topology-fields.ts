@@ -14,7 +14,7 @@ import { SHAPE_SCHEMAS, SHAPES, topologySchema } from './topology-schema';
 export type TopologyFields = Readonly<Record<string, unknown>>;
 
 export interface FieldProblem {
-  /** The field and, in a list, the index. */
+  /** The names of fields and the indexes in lists that lead to it. */
   readonly path: readonly (string | number)[];
   /** Whether the name of the field is wrong, rather than its value. */
   readonly inName?: true;
@@ -121,7 +121,7 @@ function fromString(name: string, value: string): unknown {
   }
 }
 
-const suggest = (what: Text, word: string | undefined): Text =>
+export const suggest = (what: Text, word: string | undefined): Text =>
   word === undefined ? what : text('{0} Did you mean “{1}”?', what, word);
 
 /** Never quotes a value: it may be a password in the wrong field. */

@@ -6,6 +6,7 @@ import {
   parseTree,
   printParseErrorCode,
 } from 'jsonc-parser';
+import type { Failure } from '../../core/model/failure';
 import { defaultSpec, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import {
@@ -20,12 +21,24 @@ import { SHAPE_SCHEMAS } from './topology-schema';
 
 export const LARGEST_FILE_BYTES = 2 ** 20;
 
-/** To be called before a file is read. @throws Failure if it is too large to be a topology file */
-export function checkFileSize(bytes: number, path: string): void {
+/** A kind of JSON file that users write. */
+export interface FileFormat<Read extends object> {
+  /** The shortest file, for one that holds something else. */
+  readonly example: string;
+  check(value: object, path: string): Read | { readonly problems: readonly FieldProblem[] };
+  invalid(file: string, problems: readonly Text[]): Failure;
+}
+
+export const TOPOLOGY_FORMAT: FileFormat<ParsedFile> = {
+  example: '{ "shape": "cluster" }',
+  check: (value, path) => checkFields(value, nameFromFile(path)),
+  invalid: invalidTopology,
+};
+
+/** To be called before a file is read. @throws Failure if it is too large to be of this format */
+export function checkFileSize({ invalid }: FileFormat<object>, bytes: number, path: string): void {
   if (bytes > LARGEST_FILE_BYTES)
-    throw invalidTopology(baseName(path), [
-      text('The file is larger than 1 MB. Check that it is the right one.'),
-    ]);
+    throw invalid(baseName(path), [text('The file is larger than 1 MB. Check that it is the right one.')]);
 }
 
 /** What a topology file says. */
@@ -37,29 +50,33 @@ export interface ParsedFile {
 }
 
 /**
- * Reads a topology file, which may have comments and trailing commas.
- * @param path absolute; provides the topology's name if the file does not
+ * Reads a file, which may have comments and trailing commas.
  * @throws Failure that says what is wrong, with line and column
  */
-export function parseTopologyFile(content: string, path: string): ParsedFile {
-  checkFileSize(content.length, path);
+export function parseFile<Read extends object>(
+  format: FileFormat<Read>,
+  content: string,
+  path: string,
+): Read {
+  checkFileSize(format, content.length, path);
   const file = baseName(path);
   const { root, value, problem, at } = parseJson(content, file);
-  if (problem) throw invalidTopology(file, [problem]);
+  if (problem) throw format.invalid(file, [problem]);
   if (root?.type !== 'object' || !value)
-    throw invalidTopology(file, [
-      at(
-        root?.offset ?? 0,
-        text('The file must contain one JSON object, such as {0}.', '{ "shape": "cluster" }'),
-      ),
+    throw format.invalid(file, [
+      at(root?.offset ?? 0, text('The file must contain one JSON object, such as {0}.', format.example)),
     ]);
-  const checked = checkFields(value, nameFromFile(path));
-  if ('spec' in checked) return checked;
-  throw invalidTopology(
+  const checked = format.check(value, path);
+  if (!('problems' in checked)) return checked;
+  throw format.invalid(
     file,
-    checked.problems.slice(0, MAX_PROBLEMS).map((problem) => at(offsetOf(problem, root), problem.what)),
+    checked.problems.slice(0, MAX_PROBLEMS).map((one) => at(placeOf(one, root).offset, one.what)),
   );
 }
+
+/** @param path absolute; provides the topology's name if the file does not @throws Failure */
+export const parseTopologyFile = (content: string, path: string): ParsedFile =>
+  parseFile(TOPOLOGY_FORMAT, content, path);
 
 /** The spec of {@link parseTopologyFile}. */
 export const readTopologyFile = (content: string, path: string): Spec =>
@@ -115,12 +132,22 @@ export function withPlainSpaces(source: string): string {
   return tokens.join('');
 }
 
-function offsetOf({ path: [name, index], inName }: FieldProblem, root: Node): number {
-  // Of two fields with one name, the last counts.
-  const [key, value] =
-    root.children?.findLast(({ children }) => children?.[0]?.value === name)?.children ?? [];
-  const item = typeof index === 'number' ? value?.children?.[index] : undefined;
-  return ((inName ? key : (item ?? value)) ?? root).offset;
+/** The text that a problem is about. For a missing field, and for a whole object or list, that is the opening bracket. */
+export function placeOf({ path, inName }: FieldProblem, root: Node): Pick<Node, 'offset' | 'length'> {
+  let node = root;
+  for (const [depth, step] of path.entries()) {
+    if (typeof step === 'number') {
+      // A single item may stand for a list.
+      if (node.type === 'array') node = node.children?.[step] ?? node;
+      continue;
+    }
+    // Of two fields with one name, the last counts.
+    const [name, value] =
+      node.children?.findLast(({ children }) => children?.[0]?.value === step)?.children ?? [];
+    if (!name || !value) break;
+    node = inName && depth === path.length - 1 ? name : value;
+  }
+  return { offset: node.offset, length: node.type === 'object' || node.children?.length ? 1 : node.length };
 }
 
 function syntaxAdvice({ error, offset }: ParseError, source: string): Text {

@@ -1,10 +1,10 @@
 import { win32 } from 'node:path';
-import { commands, Uri, window, workspace } from 'vscode';
+import { commands, type TextDocument, Uri, window, workspace } from 'vscode';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { withAllowedSizes } from '../../core/model/validate-spec';
 import { findForFile } from '../../core/monitor/known-topologies';
@@ -59,12 +59,16 @@ async function fileAt(args: readonly unknown[]): Promise<TopologyFile> {
 
 /** @throws Failure if the file cannot be read, or its spec is invalid */
 async function readFile(uri: Uri): Promise<TopologyFile> {
+  const document = await openFile(uri);
+  const parsed = parseTopologyFile(document.getText(), uri.path);
+  return { ...parsed, uri, mark: fileMark(document.uri), seed: seedOf(parsed.fields, uri.fsPath) };
+}
+
+/** @throws Failure */
+export async function openFile(uri: Uri): Promise<TextDocument> {
   try {
-    const document = await workspace.openTextDocument(uri);
-    const parsed = parseTopologyFile(document.getText(), uri.path);
-    return { ...parsed, uri, mark: fileMark(document.uri), seed: seedOf(parsed.fields, uri.fsPath) };
+    return await workspace.openTextDocument(uri);
   } catch (error) {
-    if (error instanceof Failure) throw error;
     throw new Failure(text('{0} could not be read', placeOf(uri)), {
       why: errorMessage(error),
       cause: error,
@@ -95,9 +99,11 @@ async function pick(): Promise<Uri> {
 }
 
 /** Someone who opens a stranger's folder has not asked for what its files request. @throws Failure */
-function assertWorkspaceTrusted(): void {
+export function assertWorkspaceTrusted(
+  refusal = text('Topology files are not used in Restricted Mode'),
+): void {
   if (workspace.isTrusted) return;
-  throw new Failure(text('Topology files are not used in Restricted Mode'), {
+  throw new Failure(refusal, {
     next: text('Trust this workspace if you know who wrote its files.'),
     remedies: ['manageTrust'],
   });
@@ -109,22 +115,28 @@ const whatRuns = ({ image, extraConfig }: Spec, seed?: Seed): string =>
 
 const agreementKey = (mark: string): string => `topologyFile.${mark}`;
 
+/** @throws Failure, Cancelled */
+async function confirmCreation(context: CommandContext, file: TopologyFile): Promise<void> {
+  const { spec, seed, uri } = file;
+  if (seed && uri.scheme !== 'file')
+    throw new Failure(text('{0} is not on the machine that runs this extension', uri.path), {
+      next: text('Remove “seed” from the topology file, or copy the file and its seed data to that machine.'),
+    });
+  await confirmWhatRuns(context, file, text('Create {0} from its topology file?', spec.name));
+}
+
 /**
  * Shows what a file requests before anything is created from it: the first time, and again if its image, seed or
  * configuration lines differ from those the user agreed to.
  * @throws Cancelled
  */
-async function confirmCreation(
+export async function confirmWhatRuns(
   context: CommandContext,
-  { spec, mark, seed, uri }: TopologyFile,
+  { spec, mark, seed }: Pick<TopologyFile, 'spec' | 'mark' | 'seed'>,
+  title: Text,
 ): Promise<void> {
   const { workspaceState } = context;
-  if (seed && uri.scheme !== 'file')
-    throw new Failure(text('{0} is not on the machine that runs this extension', uri.path), {
-      next: text('Remove “seed” from the topology file, or copy the file and its seed data to that machine.'),
-    });
   if (workspaceState.get(agreementKey(mark)) === whatRuns(spec, seed)) return;
-  const title = text('Create {0} from its topology file?', spec.name);
   const proposal = await proposeCreation(context, spec, undefined, seed);
   // These decide what runs, and a stranger may have written them.
   const risky = [(await withImageForSeed(spec, seed)).image, ...spec.extraConfig].map((line) =>

@@ -14,14 +14,39 @@ import { topologyCapabilities } from '../../core/model/capabilities';
 import { Failure } from '../../core/model/failure';
 import type { EngineSessions } from '../../core/monitor/engine-sessions';
 import { topologyOfFile } from '../../core/monitor/known-topologies';
+import { EXERCISE_GLOB, isExerciseFile } from '../../learn/exercises/file/exercise-file-name';
 import { fileMark } from '../../topologies/topology-file/file-mark';
+import type { FileFormat } from '../../topologies/topology-file/topology-file';
 import { FILE_GLOB, isTopologyFile, SPEC_SCHEME } from '../../topologies/topology-file/topology-file-name';
 import { type CommandId, MANAGE_TRUST } from '../command-ids';
 import { failureSentence, localize, t } from '../core/localize';
 
 const SHOW_PROBLEMS = 'workbench.action.problems.focus';
 
-/** Shows actions for a file's topology above the first line of the file, and its problems within. */
+const lens = (
+  title: string,
+  command: CommandId | typeof MANAGE_TRUST | typeof SHOW_PROBLEMS | '',
+  ...args: unknown[]
+): CodeLens => new CodeLens(new Range(0, 0, 0, 0), { title, command, arguments: args });
+
+/** The lenses for what a file says, or one that tells why it cannot be read. */
+async function lensesOf<Read extends object>(
+  document: TextDocument,
+  format: FileFormat<Read>,
+  lensesFor: (read: Read) => CodeLens[],
+): Promise<CodeLens[]> {
+  const { parseFile, problemsInFile } = await import('../deferred');
+  try {
+    return lensesFor(parseFile(format, document.getText(), document.fileName));
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return problemsInFile(document.getText(), document.fileName, format).length > 0
+      ? [lens(t('This file has errors: Show Problems'), SHOW_PROBLEMS)]
+      : [lens(failureSentence(error), '')];
+  }
+}
+
+/** Shows the actions of a topology file or an exercise file above its first line, and its problems within. */
 export class TopologyCodeLenses implements CodeLensProvider, Disposable {
   readonly #sessions: EngineSessions;
   readonly #changed = new EventEmitter<void>();
@@ -34,7 +59,7 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
       if (change?.kind !== 'topology') this.#changed.fire();
     });
     this.#parts = Disposable.from(
-      languages.registerCodeLensProvider({ pattern: FILE_GLOB }, this),
+      languages.registerCodeLensProvider([{ pattern: FILE_GLOB }, { pattern: EXERCISE_GLOB }], this),
       workspace.onDidGrantWorkspaceTrust(() => this.#changed.fire()),
       reportFileProblems(),
       { dispose: unsubscribe },
@@ -42,29 +67,28 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
   }
 
   async provideCodeLenses(document: TextDocument): Promise<CodeLens[]> {
-    const at = new Range(0, 0, 0, 0);
-    const lens = (
-      title: string,
-      command: CommandId | typeof MANAGE_TRUST | typeof SHOW_PROBLEMS | '',
-      ...args: unknown[]
-    ) => new CodeLens(at, { title, command, arguments: args });
+    const { uri } = document;
+    const isExercise = isExerciseFile(uri.path);
     // The file may come from a stranger and name a topology of the user's.
-    if (!workspace.isTrusted) return [lens(t('Trust this workspace to use topology files'), MANAGE_TRUST)];
+    if (!workspace.isTrusted) {
+      const title = isExercise
+        ? t('Trust this workspace to use exercise files')
+        : t('Trust this workspace to use topology files');
+      return [lens(title, MANAGE_TRUST)];
+    }
+    // The parser and the schema would slow down the activation.
+    const { EXERCISE_FORMAT, TOPOLOGY_FORMAT } = await import('../deferred');
+    if (isExercise)
+      return lensesOf(document, EXERCISE_FORMAT, () => [
+        lens(t('Start'), 'redisTopologyLab.startExerciseFile', uri),
+      ]);
     // The lenses depend on whether the topology exists, so it is worth connecting to the engines. Failures are ignored
     // here; they are reported when a lens is clicked.
     await Promise.allSettled(this.#sessions.all.map(({ monitor }) => monitor.connect()));
-    // The parser and the schema would slow down the activation.
-    const { problemsInFile, readTopologyFile } = await import('../deferred');
-    let name: string;
-    try {
-      name = readTopologyFile(document.getText(), document.fileName).name;
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      return problemsInFile(document.getText(), document.fileName).length > 0
-        ? [lens(t('This file has errors: Show Problems'), SHOW_PROBLEMS)]
-        : [lens(failureSentence(error), '')];
-    }
-    const uri = document.uri;
+    return lensesOf(document, TOPOLOGY_FORMAT, ({ spec }) => this.#topologyLenses(spec.name, uri));
+  }
+
+  #topologyLenses(name: string, uri: Uri): CodeLens[] {
     const topology = topologyOfFile(this.#sessions, name, fileMark(uri))?.topology;
     if (!topology) return [lens(t('Create'), 'redisTopologyLab.upFromFile', uri)];
     const can = new Set(topologyCapabilities(topology));
@@ -95,18 +119,19 @@ export function registerSpecDocuments(): Disposable {
   });
 }
 
-/** Underlines what is wrong in open topology files, with the advice that a JSON schema cannot give. */
+/** Underlines what is wrong in open topology files and exercise files, with the advice that a JSON schema cannot give. */
 function reportFileProblems(): Disposable {
   const collection = languages.createDiagnosticCollection('redisTopologyLab');
   const check = async (document: TextDocument): Promise<void> => {
     const { uri } = document;
-    if (!isTopologyFile(uri.path) || uri.scheme === 'git') return;
+    const isExercise = isExerciseFile(uri.path);
+    if (!(isExercise || isTopologyFile(uri.path)) || uri.scheme === 'git') return;
     // The parser and the schema would slow down the activation.
-    const { problemsInFile } = await import('../deferred');
+    const { EXERCISE_FORMAT, problemsInFile, TOPOLOGY_FORMAT } = await import('../deferred');
     if (document.isClosed) return;
     collection.set(
       uri,
-      problemsInFile(document.getText(), uri.path).map(
+      problemsInFile(document.getText(), uri.path, isExercise ? EXERCISE_FORMAT : TOPOLOGY_FORMAT).map(
         ({ offset, length, what }) =>
           new Diagnostic(
             new Range(document.positionAt(offset), document.positionAt(offset + length)),

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { COMMAND_NAMES } from '../../../src/cli/core/help';
+import { withSubcommands, wordsOfCommand } from '../../../src/cli/core/options';
 import { createProgram } from '../../../src/cli/program';
 
 /** An argument or option in a help text: its term, and its description on one or more lines. */
@@ -11,8 +12,11 @@ const oneLine = (text: string): string => text.replace(/\s+/g, ' ');
 export async function commandLinePage(): Promise<string> {
   const program = await createProgram();
   const commands = COMMAND_NAMES.flatMap((name) => program.commands.filter((one) => one.name() === name));
+  const leavesOf = (command: Command) => withSubcommands(command).filter((one) => one.commands.length === 0);
   const helpOfOwn = (command: Command) => helpOf(command).replace(/^ {2}-h, --help .*\n/m, '');
-  const shared = sharedEntries(commands.map((command) => [command.name(), helpOfOwn(command)]));
+  const shared = sharedEntries(
+    commands.flatMap(leavesOf).map((command) => [wordsOfCommand(command).join(' '), helpOfOwn(command)]),
+  );
   return `${[
     '# Command line',
     '<!-- Generated from the commands’ own help: `npx vitest run --project unit cli/reference -u` -->',
@@ -26,7 +30,7 @@ export async function commandLinePage(): Promise<string> {
     'Each section below has a command’s usage, its arguments and options, and an example.',
     ...commands.flatMap((command) => [
       `## ${command.name()}`,
-      fenced(withoutLabels(withoutShared(helpOfOwn(command), shared))),
+      ...leavesOf(command).map((leaf) => fenced(withoutLabels(withoutShared(helpOfOwn(leaf), shared)))),
     ]),
   ].join('\n\n')}\n`;
 }
@@ -106,6 +110,6 @@ function withoutShared(help: string, shared: readonly SharedEntry[]): string {
 /** The page would repeat these labels for each command, and the lines are clear without them. */
 const withoutLabels = (help: string): string =>
   help
-    .replace(/^Usage: redis-topology-lab (\S+) \[options\]/, '$1')
+    .replace(/^Usage: redis-topology-lab (.+?) \[options\]/, '$1')
     .replace(/^(?:Arguments|Options|Example):\n/gm, '')
     .replace(/^ {2}\$ /gm, '');

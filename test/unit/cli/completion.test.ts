@@ -41,6 +41,10 @@ test.each<[string, string[]]>([
   ['add shop s', ['shard', 'sentinels']],
   ['run -- npm --', []],
   ['lint ', []],
+  ['exer', ['exercise']],
+  ['exercise t', ['test']],
+  ['exercise test a --i', ['--image']],
+  ['exercise test ', []],
 ])('after “%s” can come %j', async (line, words) => {
   const listNames = async (engine?: string) => (engine === 'far' ? [topology('remote')] : TOPOLOGIES);
   expect(await candidatesFor(await createProgram(), `redis-topology-lab ${line}`, listNames)).toEqual(words);

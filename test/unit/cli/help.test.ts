@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { COMMAND_NAMES } from '../../../src/cli/core/help';
+import { withSubcommands } from '../../../src/cli/core/options';
 import { createProgram } from '../../../src/cli/program';
 
 /** What the parser prints in a terminal of 80 columns. */
@@ -7,7 +8,7 @@ async function answerTo(line: string): Promise<string> {
   const program = await createProgram();
   let printed = '';
   const write = (words: string) => (printed += words);
-  for (const command of [program, ...program.commands])
+  for (const command of withSubcommands(program))
     command.configureOutput({
       writeOut: write,
       writeErr: write,
@@ -63,6 +64,9 @@ test.each([
   ['down mine --keep-date', 'down mine --keep-data'],
   ['rm mine', 'down mine'],
   ['failover', 'failover shop'],
+  ['exercise test', 'exercise test quorum.redis-exercise.json'],
+  ['exercise test mine.json --imag redis:8', 'exercise test mine.json --image redis:8'],
+  ['exercise test mine.json --jso', 'exercise test mine.json --json'],
 ])('the error for “%s” ends with “%s”', async (line, corrected) => {
   expect(/redis-topology-lab (.*)\n$/.exec(await answerTo(line))?.[1]).toBe(corrected);
 });

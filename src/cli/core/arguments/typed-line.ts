@@ -1,5 +1,6 @@
 /** The command as the user typed it, from which errors build a line that works. */
 import type { Command, Option } from 'commander';
+import { wordsOfCommand } from '../options';
 
 /** An option with its value, or an operand, which has only a value. */
 export interface Part {
@@ -16,7 +17,7 @@ export const typedWords = (command: Command): string[] => command.parent?.args.s
 
 export const optionsOf = (command: Command): Option[] => [
   ...command.options,
-  ...(command.parent?.options ?? []),
+  ...(command.parent ? optionsOf(command.parent) : []),
 ];
 
 export function partsOf(command: Command, words: readonly string[] = typedWords(command)): Part[] {
@@ -36,7 +37,7 @@ const CONSENT: readonly (string | undefined)[] = ['--yes', '--accept-loss'];
 
 /** The arguments of an example. */
 export const lineOf = (command: Command, parts: readonly Part[]): string[] => [
-  command.name(),
+  ...wordsOfCommand(command),
   ...parts
     .filter(({ option }) => !CONSENT.includes(option?.long))
     .flatMap(({ flag, value }) => [flag ?? [], value ?? []].flat()),

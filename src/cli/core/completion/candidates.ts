@@ -50,9 +50,9 @@ function parse(program: Command, words: readonly string[]): Typed {
       open = undefined;
     } else if (word.startsWith('-'))
       open = options.find(({ short, long, required }) => required && [short, long].includes(word));
-    else if (command) operands.push(word);
+    else if (command?.commands.length === 0) operands.push(word);
     else {
-      command = program.commands.find((one) => one.name() === word);
+      command = (command ?? program).commands.find((one) => one.name() === word);
       options = [...(command?.options ?? []), ...program.options];
     }
   }
@@ -79,6 +79,7 @@ async function allCandidates(typed: Typed, begun: string, listNames: ListNames):
   if (!open && begun.startsWith('-'))
     return options.flatMap(({ long, hidden }) => (hidden ? [] : (long ?? [])));
   if (!open && !command) return COMMAND_NAMES;
+  if (!open && command?.commands.length) return command.commands.map((one) => one.name());
   const expected = command?.registeredArguments ?? [];
   const last = expected.at(-1);
   const next: Option | Argument | undefined =

@@ -66,24 +66,38 @@ export function whyNotAllowed(words: readonly string[], isCheck: boolean): Text 
     .slice(0, hasSubcommands ? 2 : 1)
     .join(' ')
     .slice(0, 60);
-  if (isCommand(words, ...READING)) return undefined;
-  if (!isCommand(words, ...CHANGING))
+  const isReading = isCommand(words, ...READING);
+  if (isReading && !isCommand(words, 'ACL LOG RESET')) return undefined;
+  if (!isReading && !isCommand(words, ...CHANGING))
     return text('An exercise may not send “{0}”. The manual lists the commands that it may send.', name);
   if (isCheck) return text('A check may only read, but “{0}” changes something. Make it an action.', name);
   const firstRefused = (from: number, allowed?: readonly string[]): Text | undefined =>
     words.flatMap((word, i) => (i >= from && (i - from) % 2 === 0 && whyNotSettable(word, allowed)) || [])[0];
   if (isCommand(words, 'CONFIG SET')) return firstRefused(2);
+  // A sentinel may write a name or password into its file unquoted, where a line break would begin any other directive.
+  if (isCommand(words, 'SENTINEL') && words.some((word) => /[\s\p{Cc}"']/u.test(word)))
+    return text('The arguments of “{0}” may not contain spaces, quotes or control characters.', name);
   if (isCommand(words, 'SENTINEL SET')) return firstRefused(3, SENTINEL_SETTINGS);
-  const at = addressAt(words);
   // A third argument would be the port of the cluster bus.
   const hasBusPort = isCommand(words, 'CLUSTER MEET') && words.length > 4;
-  const address =
-    at === undefined || isCommand(words.slice(1), 'NO ONE') ? undefined : words.slice(at, at + 2).join(' ');
-  return address === undefined || (!hasBusPort && /^<[\w-]+\.host> <[\w-]+\.port>$/.test(address))
+  const isOwn = (at: number): boolean => HOST.test(words[at] ?? '') && PORT.test(words[at + 1] ?? '');
+  return !hasBusPort && addressesIn(words).every(isOwn)
     ? undefined
     : text(
         '“{0}” may only be given the address of a node of the exercise, such as {1}.',
         name,
         '<replica1.host> <replica1.port>',
       );
+}
+
+/** Anything else in angle brackets would be sent as it is, and `<password.host>` as the password. */
+const NODE = String.raw`(?:current-master|(?:master|replica|sentinel)\d*)`;
+const HOST = new RegExp(String.raw`^<${NODE}\.host>$`);
+const PORT = new RegExp(String.raw`^<${NODE}\.port>$`);
+
+/** Where a command takes a host, which its port follows. */
+function addressesIn(words: readonly string[]): number[] {
+  // Its options come in any order.
+  if (isCommand(words, 'FAILOVER')) return words.flatMap((word, i) => (/^to$/i.test(word) ? i + 1 : []));
+  return isCommand(words, 'REPLICAOF NO ONE', 'SLAVEOF NO ONE') ? [] : [addressAt(words) ?? []].flat();
 }

@@ -88,9 +88,8 @@ export interface WizardContext {
 /** The context for an engine. @throws Failure if the engine is not responding */
 export async function surroundingsOf(monitor: EngineMonitor): Promise<WizardContext> {
   const engine = await monitor.connect();
-  const settings = vscode.workspace.getConfiguration('redisTopologyLab');
   return {
-    defaultImage: settings.get<string>('defaultImage', '').trim() || DEFAULT_IMAGE,
+    defaultImage: defaultImage(),
     machines: engine.machines,
     absentMachines: engine.absentMachines,
     machineFacts: engine.machineFacts,
@@ -101,6 +100,10 @@ export async function surroundingsOf(monitor: EngineMonitor): Promise<WizardCont
     holderOfPorts: (first, count) => holderOfPorts({ monitor }, first, count),
   };
 }
+
+export const defaultImage = (): string =>
+  vscode.workspace.getConfiguration('redisTopologyLab').get<string>('defaultImage', '').trim() ||
+  DEFAULT_IMAGE;
 
 async function takenNames(monitor: EngineMonitor, engine: Engine): Promise<readonly string[]> {
   const [containers, networks, volumes] = await Promise.all([

@@ -219,6 +219,21 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       effect: ({ stdout }) => expect(stdout).toContain('complete -o'),
     }),
   },
+  // It has a topology of its own, so no state matters.
+  'exercise test': {
+    use(_, stage) {
+      const file = stage.newPath();
+      const steps = [{ title: 'Ping', text: 'Ping.', actions: { on: 'master', run: 'PING', is: 'PONG' } }];
+      writeFileSync(
+        file,
+        JSON.stringify({ title: 'Ping', topology: { shape: 'replication', replicas: 0 }, steps }),
+      );
+      return {
+        run: ['exercise', 'test', file, '--image', IMAGE],
+        effect: ({ stdout }) => expect(stdout).toContain('✔ 1. Ping'),
+      };
+    },
+  },
   // It reads only files, so no state matters.
   lint: {
     use(_, stage) {

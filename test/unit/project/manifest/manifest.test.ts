@@ -413,6 +413,7 @@ describe('the rest', () => {
     expect(manifest.activationEvents).toEqual([
       'onWebviewPanel:redisTopologyLab.dashboard',
       'workspaceContains:**/*[rR]edis-[tT]opology.[jJ][sS][oO][nN]',
+      'workspaceContains:**/*[rR]edis-[eE]xercise.[jJ][sS][oO][nN]',
       'onTaskType:redisTopology',
       'onLanguage:dockercompose',
       'onLanguage:yaml',

@@ -14,6 +14,7 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.createTopology': null,
       'redisTopologyLab.createTopologyHere': 'Uses the engine that you clicked in the tree.',
       'redisTopologyLab.startExercise': null,
+      'redisTopologyLab.startExerciseFile': null,
       'redisTopologyLab.nextExercise': null,
       'redisTopologyLab.doExerciseStep': null,
       'redisTopologyLab.endExercise': 'Turns an exercise into an ordinary topology.',

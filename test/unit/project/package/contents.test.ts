@@ -36,6 +36,7 @@ test('the VSIX holds what is needed and nothing else', () => {
     'l10n/bundle.l10n.zh-cn.json',
     'media/activity.svg',
     'media/icon.png',
+    'media/redis-exercise.schema.json',
     'media/redis-topology.schema.json',
     'media/walkthrough/break.svg',
     'media/walkthrough/compose.svg',

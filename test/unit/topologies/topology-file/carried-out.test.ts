@@ -7,6 +7,7 @@ import { FEATURES } from '../../../../src/features';
 import * as consequences from '../../../../src/topologies/start-stop/node-consequences';
 import { fileMark } from '../../../../src/topologies/topology-file/file-mark';
 import { type CommandContext, contextOn } from '../../../../src/ui/core/command-context';
+import { startExerciseFileCommand } from '../../../../src/ui/learn/exercise-file';
 import { registerTasks } from '../../../../src/ui/topologies/tasks';
 import type { TaskDefinition } from '../../../../src/ui/topologies/topology-file-commands';
 import {
@@ -127,6 +128,45 @@ test('the image and the configuration of a file are shown before anything is mad
   write({ extraConfig: ['hz 20', 'enable-module-command yes'] });
   await expect(up()).rejects.toBeInstanceOf(Cancelled);
   expect(asked).toHaveLength(4);
+});
+
+const exerciseFile = Uri.joinPath(folder, 'mine.redis-exercise.json');
+
+/** @returns the commands of its lenses */
+async function writeExercise(context: CommandContext, image: string, run = 'PING') {
+  const steps = { title: 'One', text: 'Ping.', actions: { on: 'master', run } };
+  const topology = { shape: 'replication', image, extraConfig: ['timeout 20'] };
+  const content = JSON.stringify({ title: 'Mine', topology, steps });
+  filesElsewhere.set(`${exerciseFile}`, content);
+  const document = { uri: exerciseFile, fileName: exerciseFile.path, getText: () => content };
+  const found = await new TopologyCodeLenses(context.sessions).provideCodeLenses(document as TextDocument);
+  return found.map(({ command }) => command?.command);
+}
+
+test('an exercise file does nothing in Restricted Mode, or if it has a mistake', async () => {
+  const context = contextOf(engine('local', []));
+  expect(await writeExercise(context, 'redis:8', 'EVAL')).toEqual(['workbench.action.problems.focus']);
+  await expect(startExerciseFileCommand(context, [exerciseFile])).rejects.toThrow('valid exercise');
+  workspace.isTrusted = false;
+  expect(await writeExercise(context, 'redis:8')).toEqual(['workbench.trust.manage']);
+  await expect(startExerciseFileCommand(context, [exerciseFile])).rejects.toThrow('Restricted Mode');
+  expect([done, asked]).toEqual([[], []]);
+});
+
+test('the image and the configuration of an exercise file are confirmed, and again when they change', async () => {
+  const context = contextOf(engine('local', []));
+  const start = () => startExerciseFileCommand(context, [exerciseFile]);
+  expect(await writeExercise(context, 'evil/redis:8')).toEqual(['redisTopologyLab.startExerciseFile']);
+  await expect(start()).rejects.toBeInstanceOf(Cancelled);
+  expect(done).toEqual([]);
+  expect(asked[0]?.detail?.split('\n')).toEqual(expect.arrayContaining(['evil/redis:8', 'timeout 20']));
+
+  answers.push('Create');
+  await expect(start()).rejects.toThrow('local went away');
+  await expect(start()).rejects.toThrow('local went away');
+  await writeExercise(context, 'worse/redis:8');
+  await expect(start()).rejects.toBeInstanceOf(Cancelled);
+  expect(asked).toHaveLength(3);
 });
 
 test('a seed beside a file on another machine is not looked for on this one', async () => {

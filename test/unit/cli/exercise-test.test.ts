@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import { resultLines, resultOf } from '../../../src/cli/learn/exercise-test';
+import type { ExercisePlan } from '../../../src/core/model/exercise-plan';
+import { Failure } from '../../../src/core/model/failure';
+import { text } from '../../../src/core/model/text';
+import { exerciseSpec } from '../../../src/learn/exercises/exercise';
+
+const plan: ExercisePlan = {
+  title: 'Mine',
+  topology: { shape: 'replication', image: 'redis:8.8' },
+  steps: ['Stop <master>', 'Two', 'Three'].map((title) => ({ title, text: '' })),
+};
+const read = { file: 'a.json', plan, spec: exerciseSpec(plan, 'e', 'redis:8.0') };
+const step = { title: text(''), ms: 20 };
+
+test('each step gets a line, also after the one that failed', () => {
+  const result = resultOf(read, { readyMs: 1, steps: [step, { ...step, problem: text('No.') }] });
+  expect(resultLines(result)).toEqual([
+    '✖ Mine (a.json, redis:8.8)',
+    expect.stringMatching(/^ {2}✔ 1\. Stop e-\d+: 20 ms$/),
+    '  ✖ 2. Two: No.',
+    '  ○ 3. Three: not reached',
+  ]);
+});
+
+test('an exercise passes only if all its steps do', () => {
+  expect(resultOf(read, { readyMs: 1, steps: [step, step, step] }).passed).toBe(true);
+  expect(resultOf(read, new Failure(text('Not prepared')))).toMatchObject({
+    passed: false,
+    problem: 'Not prepared',
+  });
+});

@@ -68,7 +68,7 @@ live(async (atEnd) => {
   const file = fileOf(process.argv[2] ?? '');
   const setup = new Setup(say);
   atEnd(() => setup.dispose());
-  const needsEngine = process.argv[2] !== 'lint';
+  const needsEngine = !['lint', 'grade'].includes(process.argv[2] ?? '');
   if (needsEngine) await setup.provide(['engine']);
   // Only now: an engine that we started is not among the leftovers. Benchmarks choose names when they are loaded.
   Object.assign(process.env, setup.run.env);

@@ -164,21 +164,28 @@ export class Learner {
   async saveReport(...others: Learner[]): Promise<string> {
     const { workbench, editor } = this.me;
     const rows = workbench.quickInput.widget.locator('.monaco-list-row');
-    await rows.first().waitFor();
-    if ((await rows.filter({ hasText: `${this.name} · ` }).count()) > 0) {
-      const ours = new RegExp([this, ...others].map(({ name }) => `${name} · `).join('|'));
+    const askedForName = workbench.quickInput.widget.getByText(/Your name|你的姓名/);
+    await rows.or(askedForName).filter({ visible: true }).first().waitFor();
+    if (
+      !(await askedForName.isVisible()) &&
+      (await rows.filter({ hasText: `${this.name} · ` }).count()) > 0
+    ) {
+      const ours = new RegExp(`(kept|已保留|${[this, ...others].map(({ name }) => name).join('|')}) · `);
       for (const row of await rows.filter({ hasNotText: ours }).all())
         await row.getByRole('checkbox').uncheck();
       await workbench.quickInput.input.press('Enter');
     }
-    await expect
-      .poll(() => workbench.quickInput.input.inputValue(), { timeout: 30_000 })
-      .toMatch(/redis-.*\.md$/);
+    const proposed = async (): Promise<string> =>
+      (await askedForName.isVisible()) ? 'name' : workbench.quickInput.input.inputValue();
+    await expect.poll(proposed, { timeout: 30_000 }).toMatch(/^name$|redis-.*\.md$/);
+    if (await askedForName.isVisible()) await workbench.quickInput.answer('张三');
+    await expect.poll(proposed, { timeout: 30_000 }).toMatch(/redis-.*\.md$/);
     const file = basename(await workbench.quickInput.input.inputValue());
     await workbench.quickInput.accept();
     await workbench.page.getByRole('tab', { name: file }).waitFor();
     const path = join(editor.server.profile.workspaceDir, file);
     this.htmlReport = readFileSync(path.replace(/md$/, 'html'), 'utf8');
+    expect(this.htmlReport).toContain('张三');
     return readFileSync(path, 'utf8');
   }
 }

@@ -6,6 +6,7 @@ import { containerOf } from '../../src/core/model/topology';
 import { deleteBackup } from '../../src/topologies/backup/create-backup';
 import { removeByLabel } from '../../src/topologies/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
+import { removeResults } from '../fixtures/kept-results';
 import { nextPorts } from '../lab/port-blocks';
 import { uniqueName } from '../lab/run-record';
 import { eventually } from './eventually';
@@ -98,6 +99,7 @@ export class Testbed {
     for (const [name, before] of this.#claims) {
       // Includes unfinished topologies: they are found by label, whatever exists of them.
       for (const id of await this.#idsOf(name)) if (!before.has(id)) await removeByLabel(engine, id);
+      await removeResults(engine, `${name}-`);
     }
     const { saved: backups } = await listBackups(engine);
     for (const { id, topology } of backups)

@@ -20,7 +20,7 @@ const HAVE_IT_MS = 100;
 
 const MAX_REDIRECTIONS = 5;
 
-const READ_TRIES = 5;
+const READ_TRIES = 10;
 
 /** An acknowledged write. */
 export interface Write {
@@ -84,15 +84,18 @@ export class Writers {
     for (const write of this.written.values()) if (write.at > since) write.held = false;
   }
 
-  /** A server closes connections when its role changes, and a busy machine is late to notice. */
+  /** A server closes connections when its role changes, and a cluster master serves no key for 2 s after its start. */
   async #read(masterId: string, keys: readonly string[]): Promise<unknown[]> {
     for (let left = READ_TRIES; ; left--) {
       try {
         const connection = await this.#monitor.connectionTo(masterId);
-        return await connection.batch(
+        const replies = await connection.batch(
           keys.map((key) => ['GET', key]),
           20_000,
         );
+        const refusal = replies.find((one) => one instanceof ServerError && one.code === 'CLUSTERDOWN');
+        if (refusal) throw refusal;
+        return replies;
       } catch (error) {
         if (left === 0) throw error;
         await sleep(500);

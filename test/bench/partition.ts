@@ -19,7 +19,7 @@ const SETUPS: Readonly<Record<string, readonly string[]>> = {
   replication: ['--shape', 'replication'],
   sentinel: [...SENTINEL, '--clients', 'containers'],
   'sentinel, clients: host': [...SENTINEL, '--clients', 'host'],
-  cluster: ['--shape', 'cluster', '--set', 'nodeTimeoutMs=2000'],
+  cluster: ['--shape', 'cluster', '--set', 'nodeTimeoutMs=5000'],
 };
 
 const lab = async (...args: string[]): Promise<string> =>
@@ -49,8 +49,10 @@ async function round(options: readonly string[], failsOver: boolean): Promise<Ti
   await lab('up', name, '--image', IMAGE, ...options);
   try {
     const cutAt = Date.now();
-    await lab('partition', name, 'master');
+    const { nodes } = JSON.parse(await lab('partition', name, 'master', '--json'));
     const partition = Date.now() - cutAt;
+    // Without a write that only the old master has, healing needs no backup. This key is in a cluster's first shard.
+    await lab('cli', name, '--node', nodes[0], 'SET', 'b', '1');
     while (failsOver && !(await lab('heal', name, '--dry-run')).includes('will copy')) {
       if (Date.now() - cutAt > 60_000) throw new Error(`the master of ${name} was not replaced`);
       await sleep(1000);

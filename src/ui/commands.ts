@@ -10,7 +10,7 @@ import { addServers, removeServers } from './diagnosis/addresses';
 import { belongsTo } from './diagnosis/belongs-to';
 import { addFromKubernetes } from './diagnosis/kubernetes';
 import { copyDiagnosis, fixCommand, verifyCommand } from './diagnosis/repair';
-import { howBuilt, saveExerciseReport, saveReport } from './diagnosis/report';
+import { howBuilt, saveReport } from './diagnosis/report';
 import { checkClusterCommand, stopClusterCheckCommand } from './drills/cluster-check';
 import { drillCommand, drillProgramCommand } from './drills/drill';
 import { openEndpointCommand } from './drills/endpoint';
@@ -174,7 +174,6 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.changeSettings': changeSettings,
   'redisTopologyLab.changeVersion': changeVersion,
   'redisTopologyLab.howBuilt': howBuilt,
-  'redisTopologyLab.saveExerciseReport': saveExerciseReport,
   'redisTopologyLab.saveTopologyReport': saveReport,
   'redisTopologyLab.startTraffic': startTrafficCommand,
   'redisTopologyLab.chooseTraffic': chooseTrafficCommand,

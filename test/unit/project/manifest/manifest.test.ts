@@ -130,7 +130,6 @@ describe('commands', () => {
       'applyFile',
       'changeSettings',
       'changeVersion',
-      'saveExerciseReport',
       'saveTopologyReport',
       'chooseTraffic',
       'nodeCommands',

@@ -18,7 +18,6 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.nextExercise': null,
       'redisTopologyLab.doExerciseStep': null,
       'redisTopologyLab.endExercise': 'Turns an exercise into an ordinary topology.',
-      'redisTopologyLab.saveExerciseReport': 'Saves one report of your exercises, also of removed ones.',
       'redisTopologyLab.finishTopology': 'Completes an interrupted creation.',
       'redisTopologyLab.removeTopology': null,
     },

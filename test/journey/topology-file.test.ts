@@ -5,6 +5,7 @@ import { expect } from 'vitest';
 import type { Workbench } from '../lab/editor/workbench';
 import { eventually } from './eventually';
 import { journey } from './journey';
+import { Learner } from './learner';
 import { clipboard, readableTerminal, seeTerminal } from './text';
 import { rowOf, seeRow } from './tree';
 
@@ -102,4 +103,36 @@ journey(
     }
   },
   { settings: readableTerminal },
+);
+
+journey(
+  'an exercise as a file: a mistake is underlined, and Start begins it',
+  'exercise-file',
+  async (me) => {
+    const { workbench, editor, picture } = me;
+    const { page, quickInput } = workbench;
+    const steps = { title: 'Write a key', text: 'Set a.', check: { on: 'mastr', reply: 'GET a', is: 1 } };
+    const topology = { shape: 'replication', replicas: 0, image: 'redis:8.0' };
+    writeFileSync(
+      join(editor.server.profile.workspaceDir, 'mine.redis-exercise.json'),
+      JSON.stringify({ title: 'Mine', topology, steps }, null, 2),
+    );
+    await workbench.runCommand('Go to File...');
+    await quickInput.fill('mine');
+    await quickInput.choose('mine.redis-exercise.json');
+    await lens(workbench, 'This file has errors: Show Problems').click();
+    await page.locator('.markers-panel').getByText('Did you mean “master”?').waitFor();
+    await page.locator('.view-line').getByText('"mastr"').hover();
+    await page.locator('.monaco-hover', { hasText: 'A node or a list of nodes' }).waitFor();
+    await picture('1-mistake');
+
+    await page.locator('.view-line').getByText('"mastr"').dblclick();
+    await page.keyboard.insertText('master');
+    const { name } = await Learner.after(me, async () => {
+      await lens(workbench, 'Start').click();
+      await workbench.answerDialog('redis:8.0', 'Create');
+    });
+    await seeRow(workbench, name, 'Exercise, step 1');
+    await picture('2-started');
+  },
 );

@@ -52,7 +52,8 @@ const TOPOLOGY_ACTIONS = [
   'addSentinels',
   'doExerciseStep',
   'endExercise',
-  'startExercise',
+  'nextExercise',
+  'copyPassword',
   'saveTopologyReport',
   'changeSettings',
   'startTraffic',
@@ -149,6 +150,19 @@ const consoleCall = z.discriminatedUnion('action', [
 /** Calls of the console. What comes of them arrives in `console` messages. Only the extension closes it. */
 export type ConsoleCall = z.infer<typeof consoleCall> | { name: 'console'; action: 'close' };
 
+const ofStep = { name: z.literal('step'), step: z.number() };
+const stepCall = z.discriminatedUnion('action', [
+  /** `choice` counts from 1. */
+  z.object({ ...ofStep, action: z.literal('answer'), choice: z.number() }),
+  /** Records the request. The page shows the help once that has succeeded. */
+  z.object({ ...ofStep, action: z.literal('help'), help: z.enum(['hint', 'findings', 'solution']) }),
+  z.object({ ...ofStep, action: z.enum(['run', 'cancel', 'beginAgain']) }),
+]);
+
+/** Calls about the step of an exercise that the learner sees. Only the extension starts and ends the watching. */
+export type StepCall =
+  z.infer<typeof stepCall> | { name: 'step'; action: 'watch' } | { name: 'step'; action: 'unwatch' };
+
 /** Cancels the drill that this window runs on the topology. */
 const cancelDrillCall = z.object({ name: z.literal('cancelDrill') });
 
@@ -163,7 +177,8 @@ export type DismissCall = z.infer<typeof dismissCall>;
 const remedyCall = z.object({ name: z.literal('remedy'), id: z.number() });
 
 /** A call that the extension handles for a topology. */
-export type HostCall = CommandCall | QueryCall | MigrationCall | ConsoleCall | CancelDrillCall | DismissCall;
+export type HostCall =
+  CommandCall | QueryCall | MigrationCall | ConsoleCall | StepCall | CancelDrillCall | DismissCall;
 
 export type PageCall = HostCall | z.infer<typeof remedyCall>;
 
@@ -172,6 +187,7 @@ const pageCall = z.union([
   queryCall,
   migrationCall,
   consoleCall,
+  stepCall,
   cancelDrillCall,
   dismissCall,
   remedyCall,

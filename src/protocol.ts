@@ -141,6 +141,7 @@ export type ToPage =
   | { readonly kind: 'access'; readonly access: ClientAccess | undefined }
   /** For a Compose project. */
   | { readonly kind: 'nextStart'; readonly next: ShownStart | undefined }
+  | { readonly kind: 'step'; readonly status: StepStatus | undefined }
   /** The user's programs. Until the first of these messages arrives, the page shows none. */
   | { readonly kind: 'programs'; readonly programs: readonly ConnectedProgram[] }
   /** The drill that is under way; undefined once it has ended. */
@@ -157,6 +158,17 @@ export type ToPage =
 
 /** Interval of `working` messages, ms. If they stop arriving, the page says that it is still waiting. */
 export const WORKING_MS = 10_000;
+
+/** What one window knows about a step of an exercise, beyond the notes on the engine. */
+export interface StepStatus {
+  readonly step: number;
+  /** Why its checks do not pass. */
+  readonly missing?: Text | undefined;
+  /** Set while its actions run. */
+  readonly doing?: Text | undefined;
+  /** Why the learner's last request failed, in the user's language. */
+  readonly failure?: string | undefined;
+}
 
 export interface MigrationStatus {
   readonly progress?: MigrationProgress | undefined;
@@ -253,6 +265,7 @@ export function parseToPage(raw: unknown): ToPage | undefined {
     (v.kind === 'access' && (v.access === undefined || isRecord(v.access))) ||
     (v.kind === 'nextStart' &&
       (v.next === undefined || (isRecord(v.next) && Array.isArray(v.next.problems)))) ||
+    (v.kind === 'step' && (v.status === undefined || isRecord(v.status))) ||
     v.kind === 'notChecked' ||
     v.kind === 'gone' ||
     v.kind === 'engine' ||

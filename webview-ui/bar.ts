@@ -5,7 +5,7 @@ import {
   isStopped,
   topologyCapabilities,
 } from '../src/core/model/capabilities';
-import { currentStep, isBeingWired } from '../src/core/model/exercise-steps';
+import { isBeingWired, openStep } from '../src/core/model/exercise-steps';
 import { needsRepair } from '../src/core/model/health/topology-health';
 import { repairableFindings } from '../src/core/model/rules/rule';
 import { isReadOnly } from '../src/core/model/sources';
@@ -111,7 +111,9 @@ function urgentAction({ snapshot, findings, migration }: Scene): TopologyAction 
   if (snapshot.nodes.some((node) => discoveredCapabilities(node, snapshot).includes('locked')))
     return 'enterPassword';
   // A learner is meant to find the fault, and a migration opens slots on purpose.
-  return needsRepair(snapshot, findings) && !currentStep(snapshot) && !migration.progress ? 'fix' : undefined;
+  return needsRepair(snapshot, findings) && openStep(snapshot) === undefined && !migration.progress
+    ? 'fix'
+    : undefined;
 }
 
 /** Whether all is well and nothing else asks for attention, so that the next step is to use the topology. */

@@ -1,4 +1,4 @@
-import { currentStep } from '../src/core/model/exercise-steps';
+import { openStep } from '../src/core/model/exercise-steps';
 import { isReadOnly } from '../src/core/model/sources';
 import { type Child, el } from './rendering/elements';
 import type { Scene } from './state/scene';
@@ -7,7 +7,7 @@ import { trafficControls } from './traffic';
 /** The buttons below the diagram. */
 export function stageActions(scene: Scene): Child {
   const { snapshot } = scene;
-  if (isReadOnly(snapshot) || currentStep(snapshot)) return undefined;
+  if (isReadOnly(snapshot) || openStep(snapshot) !== undefined) return undefined;
   // The row stays during an outage, when it is empty, so that nothing below it moves.
   return el('div', { key: 'actions', class: 'strip stage-actions' }, ...trafficControls(scene));
 }

@@ -1,4 +1,5 @@
 import type { Application } from '../core/application';
+import { assertFindingsShown } from '../core/model/conditions';
 import { Failure } from '../core/model/failure';
 import { NEVER, type OperationContext } from '../core/model/operation-context';
 import type { TopologySnapshot } from '../core/model/snapshot';
@@ -44,6 +45,7 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
     async findings(wanted) {
       const { id } = await read(wanted);
       const { topology, findings } = await diagnoseTopology(app.at(id), id);
+      assertFindingsShown(topology);
       return findings.map((finding) => plainFinding(finding, topology.nodes));
     },
     async create(fields, options = {}) {

@@ -34,12 +34,12 @@ journey(
     await flushing;
     expect(await me.testbed.run(learner.node(0), 'GET', 'course')).toBe('redis');
 
-    const next = await Learner.after(me, () => learner.part('button', 'Next Exercise').click());
+    const next = await learner.next();
     await next.part('button', 'Do It for Me').click();
     await next.reach('Monitor the master');
-    await workbench.page.getByRole('tab', { name: learner.name, exact: true }).click();
-    await learner.findDashboard();
-    await learner.part('button', 'Save Report…').click();
+    await workbench.runCommand('Redis Topologies: Start Exercise…');
+    await workbench.quickInput.input.fill('Save Report');
+    await workbench.quickInput.choose('Save Report…');
     await workbench.quickInput.row(`${next.name} · 1/6`).waitFor();
     const report = await learner.saveReport(next);
     for (const saved of [report, learner.htmlReport]) expectEvidence(saved, ['replication']);

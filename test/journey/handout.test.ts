@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { wordsText } from '../../src/core/model/exercise-plan';
 import type { StepId } from '../../src/core/model/exercise-steps';
-import { builtInStep } from '../../src/learn/exercises/plan-of';
+import { WIRING_PLANS } from '../../src/learn/exercises/plan-of';
 import { chineseStyleProblems } from '../lab/chinese-style';
 import { HANDOUT } from '../lab/handout';
 import { resultsDir } from '../lab/paths';
@@ -13,8 +13,11 @@ import { chinese } from './chinese';
 import { journey } from './journey';
 import { Learner, settings } from './learner';
 
-const reach = (learner: Learner, step: StepId): Promise<void> =>
-  learner.reach(wordsText(builtInStep(step).title).chinese ?? '');
+function reach(learner: Learner, builtIn: StepId): Promise<void> {
+  const steps = Object.values(WIRING_PLANS).flatMap((plan) => plan.steps);
+  const step = steps.find(({ check }) => check?.some((one) => 'builtIn' in one && one.builtIn === builtIn));
+  return learner.reach(wordsText(step?.title ?? '').chinese ?? '');
+}
 
 /** `LAB_HANDOUT` names a real handout, with a `###` heading for each shape. */
 const [REPLICATION = '', SENTINEL = '', CLUSTER = ''] = process.env.LAB_HANDOUT
@@ -32,8 +35,7 @@ journey(
   'handout',
   async (me) => {
     const { workbench, picture } = me;
-    const after = (learner: Learner): Promise<Learner> =>
-      Learner.after(me, () => learner.part('button', chinese('Next Exercise')).click());
+    const after = (learner: Learner): Promise<Learner> => learner.next(chinese);
 
     const replication = await Learner.after(me, async () => {
       await workbench.runCommand('Redis 拓扑: 开始练习…');

@@ -54,6 +54,21 @@ export class Learner {
     return new Learner(me, name, (await look(name)).nodes, dashboard);
   }
 
+  /** Goes on to the next exercise, whose topology takes the name and the dashboard of this one. */
+  next(say = (english: string): string => english): Promise<Learner> {
+    return this.replaceBy(() => this.part('button', say('Next Exercise')).click(), say);
+  }
+
+  async replaceBy(start: () => Promise<void>, say = (english: string): string => english): Promise<Learner> {
+    const { workbench, testbed } = this.me;
+    await start();
+    await workbench.answerDialog(this.name, say('Remove and Begin'));
+    const { id } = this.node(0);
+    await workbench.webview(`.sheet:not(:has([data-node="${id}"])) .exercise [aria-current]`);
+    const dashboard = await Dashboard.shown(workbench, this.name);
+    return new Learner(this.me, this.name, (await testbed.look(this.name)).nodes, dashboard);
+  }
+
   async findDashboard(): Promise<void> {
     await rowOf(this.me.workbench, this.name).waitFor();
     this.dashboard = await Dashboard.shown(this.me.workbench, this.name);

@@ -6,7 +6,8 @@ import type { PageSnapshot } from '../../src/protocol';
 import { master, observed, replica, topology } from '../fixtures/offline/observed';
 import { loadAxe, violations } from './axe';
 import { outOfView } from './cut-off';
-import { pages } from './open-page';
+import { type Opened, pages } from './open-page';
+import { calls } from './parts';
 import { cluster } from './snapshots/cluster';
 import { masterAnswer, NOW } from './snapshots/nodes';
 import { sentinel, sentinelNode, view } from './snapshots/sentinel';
@@ -18,16 +19,28 @@ const assigningSlots = (): PageSnapshot => ({
   exercise: { shape: 'cluster', done: 2 },
 });
 
+/** Asks for the hint or the commands, and confirms that this was recorded. */
+async function askFor(o: Opened, help: 'hint' | 'solution'): Promise<void> {
+  await o.page
+    .locator('.exercise [aria-expanded]')
+    .nth(help === 'hint' ? 0 : 1)
+    .click();
+  const call = (await calls(o)).at(-1);
+  expect(call).toMatchObject({ name: 'step', action: 'help', help });
+  await o.send({ kind: 'reply', id: call?.id, result: { ok: true } });
+}
+
 test('hint and commands appear on request, and only the missing commands', async () => {
-  const { page, show, sent, close } = await open();
+  const opened = await open();
+  const { page, show, sent, close } = opened;
   await show(assigningSlots());
   await expect
     .poll(() => page.locator('.says').textContent())
     .toBe('Exercise, step 3 of 4: Assign all slots');
   expect(await page.locator('.exercise').textContent()).not.toContain('ADDSLOTS');
-  await page.getByRole('button', { name: 'Hint' }).click();
+  await askFor(opened, 'hint');
   expect(await page.locator('.clue').textContent()).toContain('ADDSLOTSRANGE');
-  await page.getByRole('button', { name: 'Show Commands' }).click();
+  await askFor(opened, 'solution');
   await expect
     .poll(() => page.locator('.typed code').allTextContents())
     .toEqual(['CLUSTER ADDSLOTSRANGE 5461 10922', 'CLUSTER ADDSLOTSRANGE 10923 16383']);
@@ -37,14 +50,15 @@ test('hint and commands appear on request, and only the missing commands', async
 });
 
 test('a master name from a server stays text, and one word of its command', async () => {
-  const { page, show, close } = await open();
+  const opened = await open();
+  const { page, show, close } = opened;
   const whole = sentinel();
   const nodes = [
     ...whole.nodes.slice(0, 3),
     sentinelNode(0, [view({ self: 0, masterName: '<b>my master' })]),
   ];
   await show({ ...whole, nodes, exercise: { shape: 'sentinel', done: 1 } });
-  await page.getByRole('button', { name: 'Show Commands' }).click();
+  await askFor(opened, 'solution');
   expect(await page.locator('.typed code').first().textContent()).toBe('SENTINEL REMOVE "<b>my master"');
   await close();
 });
@@ -97,7 +111,7 @@ test.each([
     assigningSlots(),
     look === 'chinese' ? JSON.parse(readFileSync('l10n/bundle.l10n.zh-cn.json', 'utf8')) : {},
   );
-  for (const i of [0, 1]) await page.locator('.exercise [aria-expanded]').nth(i).click();
+  for (const help of ['hint', 'solution'] as const) await askFor(opened, help);
   await page.locator('.commands').waitFor();
   await page.screenshot({ path: `test-results/page/exercise-${look}.png`, fullPage: true });
   expect(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth)).toBeLessThanOrEqual(0);
@@ -170,6 +184,8 @@ test.each(
   expect(await outOfView(page.locator('.header .task, .exercise :is(.mistake, .strip), .console'))).toEqual(
     [],
   );
-  expect(await page.locator('.header .task, .exercise .mistake, .exercise .strip').count()).toBe(3);
+  expect(await page.locator('.header .task, .exercise .mistake, .exercise .strip:not(.always)').count()).toBe(
+    3,
+  );
   await close();
 });

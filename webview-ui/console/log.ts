@@ -115,6 +115,7 @@ function entryItem(
       el('span', { class: 'dim' }, `${promptOf(entry)} `),
       el('b', { 'data-verbatim': '' }, line),
       by === 'lab' && el('small', { class: 'dim' }, ` ${t('Do It for Me')}`),
+      by === 'step' && el('small', { class: 'dim' }, ` ${t('Exercise')}`),
     ),
     stream &&
       stream.dropped > 0 &&
@@ -139,7 +140,7 @@ function entryItem(
 }
 
 function noteItem(
-  { what, tone, instead, needsTerminal }: Note,
+  { what, tone, instead, needsTerminal, needsPassword }: Note,
   { node, line }: ConsoleEntry,
   isRecent: boolean,
   act: PageActions,
@@ -157,6 +158,7 @@ function noteItem(
     `${localize(what)} `,
     instead &&
       link(t('Type on {0}: {1}', instead.node, instead.line), () => act.prepare(instead.node, instead.line)),
+    needsPassword && link(t('Copy Password'), () => act.call({ name: 'topology', action: 'copyPassword' })),
     needsTerminal &&
       link(t('Send to Terminal'), () => act.toTerminal(node, line.includes(MASK) ? undefined : line)),
   );

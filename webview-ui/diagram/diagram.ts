@@ -1,5 +1,5 @@
 import { isStopped } from '../../src/core/model/capabilities';
-import { currentStep } from '../../src/core/model/exercise-steps';
+import { currentStep, hidesFindings } from '../../src/core/model/exercise-steps';
 import { reportsMasterDown } from '../../src/core/model/health/outage';
 import { splitOf } from '../../src/core/model/health/sides';
 import { SLOT_COUNT, type SlotRange, uniteSlots } from '../../src/core/model/slot-ranges';
@@ -95,10 +95,10 @@ function title({ snapshot, asTable }: Scene): string {
 
 const dim = (words: string): VNode => el('span', { key: 'aside', class: 'dim plain' }, words);
 
-function agreement({ structure, outage, healthOf }: Scene): string {
+function agreement({ snapshot, structure, outage, healthOf }: Scene): string {
   const { sentinels } = structure;
   const lost = outage?.lost;
-  if (!lost) return t('as each sentinel sees it');
+  if (!lost || hidesFindings(snapshot)) return t('as each sentinel sees it');
   const down = sentinels.filter(reportsMasterDown);
   const quorum = sentinels.flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []))[0]
     ?.quorum;

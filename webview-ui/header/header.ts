@@ -1,4 +1,5 @@
 import { isStopped } from '../../src/core/model/capabilities';
+import { hidesFindings } from '../../src/core/model/exercise-steps';
 import { formatBytes } from '../../src/core/model/format';
 import { isBeingRemoved } from '../../src/core/model/health/explained';
 import { failoverCourses } from '../../src/core/model/health/failover-progress';
@@ -71,7 +72,7 @@ function content(scene: Scene): Header {
   if (scene.runningDrill) return drillHeader(scene.runningDrill, scene);
   const split = splitOf(snapshot);
   if (split) return partitionHeader(split, actionButton('heal', scene, 'primary'), scene);
-  const moving = migrationHeader(openSlots(snapshot), scene);
+  const moving = migrationHeader(hidesFindings(snapshot) ? [] : openSlots(snapshot), scene);
   if (moving) return scene.migration.progress ? withProblem(moving, scene) : moving;
   if (outage) {
     const { since, sentence, clientsSee, lost, isFailingOver } = outage;
@@ -79,17 +80,23 @@ function content(scene: Scene): Header {
     const exit = scene.findings.find(({ brief, nodes }) => brief && lost && nodes.includes(lost.id));
     const cause = exit?.what ?? outage.cause;
     const whatToDo = exit?.remedy.kind === 'advice' && !isFailingOver ? exit.remedy.text : outage.whatToDo;
+    const seen = [t('What clients see'), localize(clientsSee)] as const;
     const elapsed = since !== undefined && duration(Math.max(0, asOf - since));
     return {
       tone: 'outage',
       says: localize(sentence),
       title: whole,
       aside: [elapsed && el('span', { key: 'count', class: 'count' }, elapsed), findingsButton(scene)],
-      cells: told(
-        [since === undefined ? t('What happened') : t('What happened at {0}', clock(since)), localize(cause)],
-        [t('What clients see'), localize(clientsSee)],
-        [t('What to do'), localize(whatToDo)],
-      ),
+      cells: hidesFindings(snapshot)
+        ? told(seen)
+        : told(
+            [
+              since === undefined ? t('What happened') : t('What happened at {0}', clock(since)),
+              localize(cause),
+            ],
+            seen,
+            [t('What to do'), localize(whatToDo)],
+          ),
     };
   }
   if (scene.doing && !snapshot.joining?.length)

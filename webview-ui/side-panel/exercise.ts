@@ -1,235 +1,144 @@
-import { wordsText } from '../../src/core/model/exercise-plan';
-import {
-  currentStep,
-  isBeingWired,
-  nextExercise,
-  STEPS,
-  type StepId,
-} from '../../src/core/model/exercise-steps';
-import { seriousIn } from '../../src/core/model/health/topology-health';
-import type { Text } from '../../src/core/model/text';
-import { groupBy } from '../../src/core/model/util/group-by';
-import { futileMeetings } from '../../src/learn/console/addresses';
-import { joinWords } from '../../src/learn/console/command-line';
-import { planStep, type StepAction } from '../../src/learn/console/exercise-step';
-import { shortcomings } from '../../src/learn/exercises/goals/progress';
-import { mistake, type Shortcoming } from '../../src/learn/exercises/goals/shortcoming';
-import { builtInStep, WIRING_PLANS } from '../../src/learn/exercises/plan-of';
-import type { TopologyAction } from '../../src/protocol';
-import { taskInHeader } from '../header/exercise';
-import { localize, t } from '../l10n';
+import type { ExerciseStep } from '../../src/core/model/exercise-plan';
+import type { ExerciseProgress } from '../../src/core/model/exercise-progress';
+import { builtInSteps, currentStep, isBeingWired, openStep } from '../../src/core/model/exercise-steps';
+import { planOf } from '../../src/learn/exercises/plan-of';
+import { awaitedOf } from '../../src/learn/exercises/runner/step-state';
+import { t } from '../l10n';
 import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { heading, iconButton, textButton } from '../widgets/controls';
-import { copyButton } from '../widgets/copy';
 import { icon } from '../widgets/icons';
-import { withWholeNames } from '../widgets/whole-names';
+import { planStep, stepResult } from './plan-step';
+import { actionButton, isBusy, stepHelp } from './step-help';
+import { said, wordsOf } from './step-words';
+import { openFindings, wiringStep } from './wiring-step';
 
-/** The hints and commands that the learner has asked for. Each step begins without them. */
-const revealed = new Set<string>();
+/** How many steps were done when the panel was last drawn, and the steps whose results are open. */
+let shown = { done: -1, unfolded: new Set<number>() };
 
 /** The steps of an exercise; nothing for other topologies. */
 export function exercisePanel(scene: Scene): readonly VNode[] {
   const { snapshot, act } = scene;
-  if (!snapshot.exercise || snapshot.state !== 'complete') return [];
-  const { shape, done } = snapshot.exercise;
+  const { exercise: progress } = snapshot;
+  if (!progress || snapshot.state !== 'complete') return [];
+  const { title, topology, steps } = planOf(progress);
+  const { done } = progress;
+  const isBuiltIn = builtInSteps(progress).length > 0;
+  if (done !== shown.done && !isBuiltIn) presentResult(done);
   const end = () => act.call({ name: 'topology', action: 'endExercise' });
+  const again = () => void act.ask({ name: 'step', action: 'beginAgain', step: done });
   return [
     el(
       'section',
       {
         key: 'exercise',
-        class: isBeingWired(snapshot) ? 'exercise wiring' : 'exercise',
+        class: `exercise${isBuiltIn ? ' built-in' : ''}${isBeingWired(snapshot) ? ' wiring' : ''}`,
         'aria-labelledby': 'exercise-title',
       },
       heading(
         'exercise-title',
-        t('Exercise: {0}', localize(wordsText(WIRING_PLANS[shape].title))),
+        t('Exercise: {0}', wordsOf(scene, title)),
         undefined,
         iconButton('close', actionLabel('endExercise'), end, { kind: 'small' }),
       ),
-      el('ol', { key: 'steps' }, ...STEPS[shape].map((step, i) => stepItem(scene, step, i - done))),
-      ...(currentStep(snapshot) ? [] : conclusion(scene)),
-      !currentStep(snapshot) &&
-        el(
-          'div',
-          { key: 'then', class: 'then' },
-          actionButton(scene, 'saveTopologyReport', 'second'),
-          nextExercise(shape) && actionButton(scene, 'startExercise', 'second'),
-        ),
+      awaitedOf(progress) === 'preparation'
+        ? el(
+            'p',
+            { key: 'preparing', role: 'status' },
+            t('The exercise is being prepared. If that was interrupted, begin it again.'),
+          )
+        : el('ol', { key: 'steps' }, ...steps.map((step, i) => stepItem(scene, progress, step, i))),
+      ...(openStep(snapshot) === undefined ? conclusion(scene, isBuiltIn) : []),
+      el(
+        'div',
+        { key: 'always', class: 'strip always' },
+        (topology.auth ?? 'none') !== 'none' && actionButton(scene, 'copyPassword', 'small'),
+        textButton(t('Begin Again'), again, { kind: 'small', disabled: isBusy(scene) }),
+      ),
     ),
   ];
 }
 
-/** Steps stay ticked, so what has gone wrong since is said beside them. */
-function conclusion(scene: Scene): Child[] {
-  const problems = openFindings(scene);
+/** Opens the step that has just been done, and brings it into sight once it is drawn. */
+function presentResult(done: number): void {
+  const hadFocus = document.querySelector('.exercise:focus-within') !== null;
+  const isNews = shown.done >= 0;
+  shown = { done, unfolded: new Set([done - 1]) };
+  if (!isNews) return;
+  queueMicrotask(() => {
+    const item = document.querySelectorAll('.exercise > ol > li')[done - 1];
+    item?.scrollIntoView({ block: 'nearest' });
+    if (hadFocus) item?.querySelector('button')?.focus({ preventScroll: true });
+  });
+}
+
+/** Steps stay ticked, so what has gone wrong with the wiring since is said beside them. An experiment breaks things on purpose. */
+function conclusion(scene: Scene, isBuiltIn: boolean): Child[] {
+  const problems = isBuiltIn ? openFindings(scene) : [];
   const words =
     problems.length > 0
       ? t('You have completed all steps, but the topology now has a problem:')
-      : t(
-          'All steps are done. You can combine several exercises in one report, as long as you keep their topologies.',
-        );
-  return [el('p', { key: 'finished' }, words), ...problems];
-}
-
-/** @param explained the ids of nodes whose mistake the step has explained already */
-const openFindings = ({ findings, act }: Scene, explained: readonly string[] = []): VNode[] =>
-  seriousIn(findings)
-    .filter(({ nodes }) => nodes.length === 0 || !nodes.every((id) => explained.includes(id)))
-    .slice(0, 2)
-    .map(({ id, severity, what, why }) =>
-      el(
-        'div',
-        { key: id, class: `mistake ${severity}` },
-        el('b', {}, localize(what)),
-        el('p', {}, localize(why)),
-        el(
-          'button',
-          { class: 'link', type: 'button', on: { click: () => act.show({ kind: 'findings' }) } },
-          t('Details'),
-        ),
-      ),
-    );
-
-/** What keeps the step from being ticked, and what to try. */
-function feedback(scene: Scene, step: StepId): VNode[] {
-  const missing = [...futileMeeting(scene, step), ...shortcomings(step, scene.snapshot)];
-  if (missing.length === 0)
-    return [
-      el(
-        'p',
-        { key: 'checking', class: 'dim' },
-        t('The last step is marked as done once all findings are resolved.'),
-      ),
-    ];
-  return missing
-    .slice(0, 2)
-    .map(({ what, isMistake }, i) =>
-      el(
-        'p',
-        { key: `missing ${i}`, class: isMistake ? 'mistake warning' : 'dim' },
-        ...withWholeNames(isMistake ? localize(what) : t('Not done yet: {0}', localize(what))),
-      ),
-    );
-}
-
-/** @param ahead 0 for the current step, negative for those that are done */
-function stepItem(scene: Scene, step: StepId, ahead: number): VNode {
-  const { title, explanation: verify = '' } = builtInStep(step);
-  return el(
-    'li',
-    { key: step, class: ahead < 0 ? 'done' : undefined, 'aria-current': ahead === 0 ? 'step' : undefined },
-    icon(ahead < 0 ? 'pass-filled' : 'circle-large'),
-    el(
-      'p',
-      { key: 'title', class: 'goal' },
-      ahead < 0 && screenReaderOnly(t('{0}: ', t('Done'))),
-      localize(wordsText(title)),
-    ),
-    ahead === -1 && el('p', { key: 'verify', class: 'dim' }, localize(wordsText(verify))),
-    ...(ahead === 0 ? instructions(scene, step) : []),
-  );
-}
-
-function instructions(scene: Scene, step: StepId): Child[] {
-  const { snapshot } = scene;
-  const { text: task, hint = '', explanation: verify = '' } = builtInStep(step);
+      : t('All steps are done. Your work is kept for the report when you go on.');
   return [
-    !taskInHeader(scene) && el('p', { key: 'task' }, localize(wordsText(task))),
-    // The last step is about verifying, and a write already ticks it.
-    step === STEPS[snapshot.shape].at(-1) && el('p', { key: 'verify' }, localize(wordsText(verify))),
-    ...feedback(scene, step),
-    ...openFindings(
-      scene,
-      shortcomings(step, snapshot).flatMap(({ nodes = [] }) => nodes),
-    ),
+    el('p', { key: 'finished' }, words),
+    ...problems,
     el(
       'div',
-      { key: 'help', class: 'strip' },
-      revealButton(scene, `${step} hint`, t('Hint')),
-      revealButton(scene, `${step} commands`, t('Show Commands')),
-      actionButton(scene, 'doExerciseStep', 'small'),
+      { key: 'then', class: 'then' },
+      actionButton(scene, 'saveTopologyReport', 'second'),
+      actionButton(scene, 'nextExercise', 'second'),
     ),
-    revealed.has(`${step} hint`) && el('p', { key: 'hint', class: 'clue' }, localize(wordsText(hint))),
-    revealed.has(`${step} commands`) && commands(scene, planStep(step, snapshot)),
   ];
 }
 
-/** The last CLUSTER MEET that led nowhere. Its node forgets it too soon for anybody to read about it. */
-let futile: { readonly address: string; readonly what: Text; readonly seenAt: number } | undefined;
-
-const FUTILE_MS = 30_000;
-
-function futileMeeting({ snapshot, asOf, console: model, consoleNode }: Scene, step: StepId): Shortcoming[] {
-  const [meeting] = futileMeetings(snapshot);
-  if (meeting) futile = { ...meeting, seenAt: asOf };
-  if (step !== 'meet' || !futile || asOf - futile.seenAt > FUTILE_MS) return [];
-  const { address, what } = futile;
-  const isInConsole = consoleNode && model.entries.some(({ line }) => line.includes(address));
-  return isInConsole ? [] : mistake(what);
-}
-
-function revealButton({ act }: Scene, key: string, label: string): VNode {
+function stepItem(scene: Scene, progress: ExerciseProgress, step: ExerciseStep, index: number): VNode {
+  const ahead = index - progress.done;
+  const isBuiltIn = builtInSteps(progress).length > 0;
+  const title = [ahead < 0 && screenReaderOnly(t('{0}: ', t('Done'))), wordsOf(scene, step.title)];
+  const result = ahead < 0 && !isBuiltIn ? stepResult(scene, progress, step, index).filter(Boolean) : [];
+  const isUnfolded = shown.unfolded.has(index);
   const click = (): void => {
-    if (!revealed.delete(key)) revealed.add(key);
-    act.redraw();
-    document
-      .querySelector(key.endsWith('hint') ? '.clue' : '.commands')
-      ?.scrollIntoView({ block: 'nearest' });
+    if (!shown.unfolded.delete(index)) shown.unfolded.add(index);
+    scene.act.redraw();
   };
-  return textButton(label, click, { key, kind: 'small', expanded: revealed.has(key) });
-}
-
-const actionButton = (
-  { act, runningAction, trouble }: Scene,
-  action: TopologyAction,
-  kind: 'second' | 'small',
-): VNode =>
-  textButton(actionLabel(action), () => act.call({ name: 'topology', action }), {
-    kind,
-    disabled: trouble !== undefined || runningAction()?.kind === 'running',
-  });
-
-function commands(scene: Scene, actions: readonly StepAction[]): VNode {
-  if (actions.length === 0)
-    return el('p', { key: 'no commands', class: 'dim' }, t('This step needs no command right now.'));
   return el(
-    'ul',
-    { key: 'commands', class: 'commands' },
-    ...groupBy(actions, ({ node }) => node.id).map((own) =>
-      el(
-        'li',
-        { key: own[0].node.id },
-        own[0].kind === 'command' && el('p', { class: 'dim' }, t('On {0}:', own[0].node.name)),
-        ...own.map((action) => actionLine(scene, action)),
-      ),
-    ),
+    'li',
+    {
+      key: `${index}`,
+      class: ahead < 0 ? 'done' : undefined,
+      'aria-current': ahead === 0 ? 'step' : undefined,
+    },
+    icon(ahead < 0 ? 'pass-filled' : 'circle-large'),
+    result.length > 0
+      ? el(
+          'button',
+          {
+            key: 'title',
+            class: 'goal unfold',
+            type: 'button',
+            'aria-expanded': String(isUnfolded),
+            on: { click },
+          },
+          ...title,
+          icon(isUnfolded ? 'chevron-down' : 'chevron-right', 'sign'),
+        )
+      : el('p', { key: 'title', class: 'goal' }, ...title),
+    ...(isUnfolded ? result : []),
+    isBuiltIn && ahead === -1 && said(scene, 'verify', step.explanation ?? '', 'dim'),
+    ...(ahead === 0 ? instructions(scene, progress, step) : []),
   );
 }
 
-function actionLine({ act }: Scene, action: StepAction): VNode {
-  const { id, name } = action.node;
-  if (action.kind === 'start')
-    return textButton(t('Start {0}', name), () => act.call({ name: 'node', node: id, action: 'start' }), {
-      icon: 'debug-start',
-      kind: 'small',
-    });
-  const line = joinWords(action.command);
-  return el(
-    'div',
-    { key: line, class: 'typed' },
-    el(
-      'button',
-      {
-        class: 'unfold',
-        type: 'button',
-        title: t('Type on {0}: {1}', name, line),
-        on: { click: () => act.prepare(name, line) },
-      },
-      el('code', {}, line),
-    ),
-    copyButton(`${id} ${line}`, t('Copy Command'), () => line, act.redraw, true),
-  );
+function instructions(scene: Scene, progress: ExerciseProgress, step: ExerciseStep): Child[] {
+  const { snapshot, stepStatus } = scene;
+  const builtIn = currentStep(snapshot);
+  const { kind, help } = planOf(progress);
+  const failure = stepStatus?.step === progress.done && stepStatus.failure;
+  return [
+    ...(builtIn ? wiringStep(scene, step, builtIn) : planStep(scene, progress, step)),
+    ...(kind === 'repair' ? openFindings(scene) : []),
+    failure ? el('p', { key: 'failure', class: 'mistake error', role: 'alert' }, failure) : undefined,
+    ...(help === false ? [] : stepHelp(scene, step, progress.done, awaitedOf(progress) !== 'answer')),
+  ];
 }

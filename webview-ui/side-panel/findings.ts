@@ -1,3 +1,4 @@
+import { hidesFindings } from '../../src/core/model/exercise-steps';
 import { seriousIn } from '../../src/core/model/health/topology-health';
 import { repairText } from '../../src/core/model/rules/repair-text';
 import { causesIn, type Finding, type FindingSeverity, symptomsOf } from '../../src/core/model/rules/rule';
@@ -77,9 +78,11 @@ export function findingsPanel(scene: Scene): readonly VNode[] {
       ? el(
           'p',
           { key: 'none', class: 'dim' },
-          scene.notChecked || isReadOnly(scene.snapshot)
-            ? t('The checks that could be run found no problems.')
-            : t('Nothing is wrong. Verify also checks that writes reach every replica.'),
+          hidesFindings(scene.snapshot)
+            ? t('Findings are hidden in this exercise')
+            : scene.notChecked || isReadOnly(scene.snapshot)
+              ? t('The checks that could be run found no problems.')
+              : t('Nothing is wrong. Verify also checks that writes reach every replica.'),
         )
       : el(
           'ul',

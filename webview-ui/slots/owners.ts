@@ -1,4 +1,4 @@
-import { isBeingWired } from '../../src/core/model/exercise-steps';
+import { hidesFindings, isBeingWired } from '../../src/core/model/exercise-steps';
 import type { SlotRange } from '../../src/core/model/slot-ranges';
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { slotOwners } from '../../src/core/model/slots/slot-owners';
@@ -37,7 +37,7 @@ export function stretches({ snapshot, structure, health, isInTransition }: Scene
   const said = snapshot.nodes.flatMap(({ id, name, answer }) =>
     answer.kind === 'data' ? [id, name, answer.replication.role, answer.cluster] : [id],
   );
-  said.push(ownerless, `${isInTransition}`);
+  said.push(ownerless, `${isInTransition} ${hidesFindings(snapshot)}`);
   const before = last?.said;
   if (last && before?.length === said.length && said.every((part, i) => part === before[i])) {
     return last.stretches;
@@ -67,7 +67,7 @@ function find(
   }
   const contested = new Uint8Array(SLOT_COUNT);
   if (!isInTransition) for (const [from, to] of disputed) contested.fill(1, from, to + 1);
-  const moves = openSlots(snapshot);
+  const moves = hidesFindings(snapshot) ? new Map<number, Move>() : openSlots(snapshot);
   const found: SlotRun[] = [];
   let first = 0;
   for (let slot = 1; slot <= SLOT_COUNT; slot++) {

@@ -1,4 +1,7 @@
 import { filedAt, type TimelineChange, type TimelineEntry } from '../../src/core/activity/entry';
+import type { Text } from '../../src/core/model/text';
+import { oncePer } from '../../src/core/model/util/cache';
+import { eventWords, tellsEvent } from '../../src/core/stored/event-texts';
 
 /** The most entries kept, in case the extension ever sends more than it keeps itself. */
 const MAX_ENTRIES = 2000;
@@ -32,3 +35,16 @@ export const reportsSuccess = (events: Events, { changed }: TimelineChange): boo
   // Steps are also added to entries long after they have ended.
   return events.find(({ id }) => id === latest.id)?.what.key !== latest.what.key;
 };
+
+const withoutReason = (what: Text): Text =>
+  tellsEvent(what, ['aborts']) ? eventWords('failoverAborted', what.args[0] ?? '') : what;
+
+/** What happened, without the reasons that a learner is meant to find. */
+export const withoutCauses = oncePer(
+  (events: Events): Events =>
+    events.map(({ details: _, ...entry }) => ({
+      ...entry,
+      what: withoutReason(entry.what),
+      steps: entry.steps?.map(({ details: _, ...step }) => ({ ...step, what: withoutReason(step.what) })),
+    })),
+);

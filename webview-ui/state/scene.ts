@@ -1,4 +1,4 @@
-import { isBeingWired } from '../../src/core/model/exercise-steps';
+import { hidesFindings, isBeingWired } from '../../src/core/model/exercise-steps';
 import { explainNode } from '../../src/core/model/health/explained';
 import { nodeHealth } from '../../src/core/model/health/node-health';
 import type { Outage } from '../../src/core/model/health/outage';
@@ -34,10 +34,12 @@ import type {
   MigrationCall,
   MigrationStatus,
   QueryCall,
+  StepCall,
+  StepStatus,
 } from '../../src/protocol';
 import { consoleNodeOf } from '../console/follow';
 import type { ConsoleModel } from '../console/model';
-import type { Events } from './events';
+import { type Events, withoutCauses } from './events';
 import type { LagHistory } from './history';
 import type { PageState } from './state';
 import { ACTIVITY, type SidePanelView, type ViewState } from './view-state';
@@ -79,6 +81,7 @@ export interface Scene {
   readonly conditions?: readonly FailoverCondition[];
   readonly access?: ClientAccess | undefined;
   readonly nextStart?: ShownStart | undefined;
+  readonly stepStatus?: StepStatus | undefined;
   /** The user's programs, including those that a failure has driven away. */
   readonly connected: readonly ConnectedProgram[];
   /** The drill that is under way. */
@@ -116,7 +119,9 @@ export interface PageActions {
   readonly toTerminal: (nodeName: string, line?: string) => void;
   readonly call: (call: CommandCall) => void;
   /** Sends a question or a migration action and returns the reply. Never rejects: errors are part of the reply. */
-  readonly ask: (question: QueryCall | MigrationCall | CancelDrillCall | DismissCall) => Promise<CallResult>;
+  readonly ask: (
+    question: QueryCall | MigrationCall | CancelDrillCall | DismissCall | StepCall,
+  ) => Promise<CallResult>;
   /** Renders again after a change of state that only the page has, such as a filter or the zoom. */
   readonly redraw: () => void;
 }
@@ -203,6 +208,7 @@ export function makeScene(
     structure,
     snapshot,
     ...verdict,
+    events: hidesFindings(snapshot) ? withoutCauses(events) : events,
     conditions: isOutlookPassing ? [] : conditions,
     // Where a fault leaves the question open, the header says what clients see.
     access:

@@ -7,7 +7,7 @@ import type { Text } from '../../src/core/model/text';
 import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';
 import type { RunningDrill } from '../../src/drills/drill/running-drill';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
-import type { MigrationStatus, PageUpdate, ToPage, UpdatedNode } from '../../src/protocol';
+import type { MigrationStatus, PageUpdate, StepStatus, ToPage, UpdatedNode } from '../../src/protocol';
 import { type Events, eventsFrom, withChange } from './events';
 import { LagHistory } from './history';
 
@@ -35,6 +35,7 @@ export type PageState =
       readonly conditions?: readonly FailoverCondition[];
       readonly access?: ClientAccess | undefined;
       readonly nextStart?: ShownStart | undefined;
+      readonly stepStatus?: StepStatus | undefined;
       readonly connected: readonly ConnectedProgram[];
       readonly runningDrill?: RunningDrill | undefined;
     }
@@ -89,6 +90,8 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
       return state.kind === 'shown' ? { ...state, access: message.access } : state;
     case 'nextStart':
       return state.kind === 'shown' ? { ...state, nextStart: message.next } : state;
+    case 'step':
+      return state.kind === 'shown' ? { ...state, stepStatus: message.status } : state;
     case 'notChecked':
       return state.kind === 'shown' ? { ...state, notChecked: message.what } : state;
     case 'programs':

@@ -17,6 +17,7 @@ const UNLOCKED: ReadonlySet<CommandCall['action']> = new Set([
   'copyDiagnosis',
   'copyConnectionCode',
   'copyAddress',
+  'copyPassword',
   'openCli',
   'showLogs',
   'startTraffic',

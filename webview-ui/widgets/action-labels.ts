@@ -69,7 +69,9 @@ export function actionLabel(action: CommandCall['action']): string {
       return t('End Exercise');
     case 'saveTopologyReport':
       return t('Save Report…');
-    case 'startExercise':
+    case 'copyPassword':
+      return t('Copy Password');
+    case 'nextExercise':
       return t('Next Exercise');
     case 'changeSettings':
       return t('Change Settings…');

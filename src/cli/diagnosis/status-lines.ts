@@ -1,5 +1,6 @@
 import { startCaveat } from '../../compose/describe-start';
 import { discoveredCapabilities } from '../../core/model/capabilities';
+import { hidesFindings } from '../../core/model/exercise-steps';
 import { describeInRow, describeNode } from '../../core/model/health/describe';
 import { splitOf } from '../../core/model/health/sides';
 import { isToldIn } from '../../core/model/health/topology-health';
@@ -125,7 +126,7 @@ function nextStep(status: Status): string[] {
   if (splitOf(topology)) return nextCommand('To heal the partition', 'heal', name);
   if (canRepair(status))
     return nextCommand(next?.patch ? 'To see the repair and its patch' : 'To see the repair', 'repair', name);
-  if (isReadOnly(topology) || health.level === 'ok') return [];
+  if (isReadOnly(topology) || health.level === 'ok' || hidesFindings(topology)) return [];
   if (findings.some(({ severity }) => severity !== 'info'))
     return nextCommand('Afterwards, check again', 'status', name);
   const isStopped = topology.nodes.some(({ container }) => container?.state === 'exited');

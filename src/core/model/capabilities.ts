@@ -1,4 +1,4 @@
-import { nextExercise, openStep } from './exercise-steps';
+import { hidesFindings, offersSolution, openStep } from './exercise-steps';
 import { openSlots } from './slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';
@@ -148,8 +148,8 @@ export type TopologyCapability =
   | 'healable'
   | 'startableAll'
   | 'exercise'
+  /** Its open step can be done for the learner. */
   | 'exerciseStep'
-  /** Its exercise is done, and another one follows. */
   | 'exerciseDone'
   | 'stoppableAll'
   | GrowthCapability
@@ -172,18 +172,18 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (topology.spec && topology.spec.auth !== 'none') found.push('secret');
   if (usesTls(topology) && topology.nodes.length > 0) found.push('certified');
   if (topology.state === 'complete' && topology.shape === 'cluster' && able.has('reachable')) {
-    found.push('movable');
+    if (!hidesFindings(topology)) found.push('movable');
     // No single address leads to the ports of several machines.
     const machines = new Set(topology.nodes.map(({ container }) => container?.machine));
     if (machines.size === 1) found.push('announceable');
   }
-  if (openSlots(topology).length > 0) found.push('unfinished');
+  if (openSlots(topology).length > 0 && !hidesFindings(topology)) found.push('unfinished');
   if (able.has('reachable')) found.push(...growthCapabilities(topology));
   if (startableNodes(topology).length > 0) found.push('startableAll');
   if (topology.partition) found.push('healable');
   if (topology.exercise) found.push('exercise');
-  if (openStep(topology) !== undefined) found.push('exerciseStep');
-  else if (topology.exercise && nextExercise(topology.exercise.shape)) found.push('exerciseDone');
+  if (offersSolution(topology)) found.push('exerciseStep');
+  if (topology.exercise && openStep(topology) === undefined) found.push('exerciseDone');
   if (able.has('stoppable')) found.push('stoppableAll');
   return found;
 }

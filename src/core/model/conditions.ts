@@ -6,7 +6,7 @@
 
 import { isLoadingData } from './answers/node-answers';
 import { isStopped } from './capabilities';
-import { currentStep, isBeingWired } from './exercise-steps';
+import { currentStep, hidesFindings, isBeingWired } from './exercise-steps';
 import { Failure, type FailureAction } from './failure';
 import { describeMissing } from './health/describe-missing';
 import { wasStopped } from './health/node-health';
@@ -88,6 +88,11 @@ const NEED_A_FINISHED_TOPOLOGY: readonly Activity[] = [
 
 const USE_THE_DATA: readonly Activity[] = ['failOver', 'drill', 'sendTraffic', 'backUp', 'restore', 'export'];
 
+const WITH_OPEN_SLOTS: Pick<Condition, 'refuses' | 'warns'> = {
+  refuses: ['moveSlots', 'restore', 'partition'],
+  warns: ['apply', 'failOver', 'drill', 'addNodes', 'removeNode'],
+};
+
 const hasNoContainers = ({ origin, state, nodes }: TopologySnapshot): boolean =>
   origin === 'created' && state !== 'creating' && nodes.length === 0;
 
@@ -134,8 +139,17 @@ export const loadingMasters = (topology: TopologySnapshot): NodeSnapshot[] =>
 const isLoading = (node: NodeSnapshot | undefined): Text | undefined =>
   node && text('{0} is loading its data', node.name);
 
+const hiding = {
+  describe: (topology: TopologySnapshot) =>
+    hidesFindings(topology) && text('Findings are hidden in this exercise'),
+  next: text('Look for the cause in the console, or click Show Findings in the dashboard.'),
+  remedy: 'openDashboard',
+} as const;
+
 /** A topology can be in several of these states. The first that applies is the one to deal with first. */
 const CONDITIONS: readonly Condition[] = [
+  // The checks of a verification are named after the faults that they find.
+  { ...hiding, refuses: ['repair', 'verify'], warns: ['explain'] },
   {
     describe: ({ origin, name }) =>
       origin === 'discovered' && text('{0} was created elsewhere, so it cannot be changed here', name),
@@ -281,12 +295,16 @@ const CONDITIONS: readonly Condition[] = [
     warns: [...USE_THE_DATA, ...NEED_A_FINISHED_TOPOLOGY],
   },
   {
+    ...hiding,
+    describe: (topology) => openSlots(topology).length > 0 && hiding.describe(topology),
+    ...WITH_OPEN_SLOTS,
+  },
+  {
     describe: (topology) =>
       openSlots(topology).length > 0 && text('Slots of {0} are being migrated', topology.name),
     next: text('If the migration was interrupted, finish it with {0}.', userAction('repair')),
     remedy: 'finishMigration',
-    refuses: ['moveSlots', 'restore', 'partition'],
-    warns: ['apply', 'failOver', 'drill', 'addNodes', 'removeNode'],
+    ...WITH_OPEN_SLOTS,
   },
   {
     describe: ({ unfinishedRestore }) =>
@@ -335,6 +353,11 @@ export const refusalOf = (topology: TopologySnapshot, activity: Activity): Failu
 export function assertPossible(topology: TopologySnapshot, activity: Activity): void {
   const refusal = refusalOf(topology, activity);
   if (refusal) throw refusal;
+}
+
+/** @throws Failure if an exercise hides the findings, whose absence would read as “all is well” */
+export function assertFindingsShown(topology: TopologySnapshot): void {
+  if (hidesFindings(topology)) assertPossible(topology, 'repair');
 }
 
 /** What the user should know about a topology's state before an activity, and what helps. */

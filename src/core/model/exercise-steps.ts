@@ -18,12 +18,6 @@ export type StepId = (typeof STEP_IDS)[Shape][number];
 
 export const STEPS: Readonly<Record<Shape, readonly StepId[]>> = STEP_IDS;
 
-/** Each exercise builds on the one before. */
-export const EXERCISE_ORDER: readonly Shape[] = ['replication', 'sentinel', 'cluster'];
-
-export const nextExercise = (shape: Shape): Shape | undefined =>
-  EXERCISE_ORDER[EXERCISE_ORDER.indexOf(shape) + 1];
-
 /** Until these steps are done, the nodes cannot work as a topology. */
 const WIRING: readonly StepId[] = [
   'firstReplica',
@@ -68,6 +62,14 @@ export function isBeingWired(snapshot: TopologySnapshot): boolean {
 export const hidesFindings = (snapshot: TopologySnapshot): boolean =>
   kindOfOpen(snapshot) === 'repair' &&
   !notesOf(snapshot.exercise ?? {}, 'help').some(({ help }) => help === 'findings');
+
+/** Whether the learner may see the commands of the open step, or have them sent. */
+export function offersSolution(snapshot: TopologySnapshot): boolean {
+  const step = openStep(snapshot);
+  const plan = notesOf(snapshot.exercise ?? {}, 'start')[0]?.plan;
+  if (step === undefined || plan?.help === false) return false;
+  return currentStep(snapshot) !== undefined || plan?.steps[step]?.solution !== undefined;
+}
 
 /** Where the learner is, in words; undefined if no step is left. */
 export function describeProgress(snapshot: TopologySnapshot): Text | undefined {

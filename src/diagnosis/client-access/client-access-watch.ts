@@ -10,6 +10,7 @@ const AGAIN_MS = 30_000;
 const routesIn = ({ nodes, exercise }: TopologySnapshot): string =>
   JSON.stringify([
     exercise?.done,
+    exercise?.notes?.length,
     nodes.map(({ answer, container, evidence }) => [
       container?.publishedPort,
       evidence?.settings,

@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import type { Place } from '../../core/model/addresses/server-url';
 import { isStopped } from '../../core/model/capabilities';
 import { hostPort } from '../../core/model/connection-info';
-import { isBeingWired } from '../../core/model/exercise-steps';
+import { hidesFindings, isBeingWired } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
 import type { Arrival, ClientAccess } from '../../core/model/observed/client-access';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -40,6 +40,7 @@ export async function walkAsClient(
   const { origin, state, nodes } = topology;
   if (origin === 'kubernetes' || state !== 'complete' || isStopped(topology) || isBeingWired(topology))
     return undefined;
+  if (hidesFindings(topology)) return undefined;
   const all = placesOf(source, topology);
   const answering = all.filter(({ node }) => 'server' in node.answer);
   const given = all.filter(({ isGiven }) => isGiven);

@@ -152,7 +152,17 @@ export class Diagnostics implements Diagnoser {
       if (signal) throwIfCancelled(signal);
       const topology = this.examined(topologyId);
       if (!first || !topology) return undefined;
-      const findings = rules.evaluateNow(topology, now(), this.#rules(topologyId, rules, evenIfHidden));
+      if (!evenIfHidden && hidesFindings(topology)) {
+        const reason = text('findings, which are hidden in this exercise');
+        const gap = {
+          input: 'findings',
+          reason,
+          nodes: [],
+          rules: rules.ALL_RULES.map(({ id }) => id),
+        } as const;
+        return { topology, findings: NONE, gaps: [gap] };
+      }
+      const findings = rules.evaluateNow(topology, now(), this.#rules(topologyId, rules));
       if (now() - began >= rules.settleTimeMs(first, topology, findings))
         return {
           topology,
@@ -226,9 +236,10 @@ export class Diagnostics implements Diagnoser {
   /** A problem must not be shown beside answers that refute it, not even until the next tick. */
   #keepCurrent(id: string): void {
     const { judged, findings = NONE } = this.#cases.get(id) ?? {};
-    if (!judged || findings.every(({ severity }) => severity === 'info')) return;
     const topology = this.#source.store.get(id);
-    if (!topology || !this.#source.isLookedAt(id)) return;
+    if (!judged || !topology || !this.#source.isLookedAt(id)) return;
+    if (hidesFindings(judged) !== hidesFindings(topology)) return void this.#judge(id);
+    if (findings.every(({ severity }) => severity === 'info')) return;
     const isSame = (node: NodeSnapshot, i: number): boolean =>
       node === judged.nodes[i] || standingOf(node) === standingOf(judged.nodes[i]);
     if (topology.nodes.length !== judged.nodes.length || !topology.nodes.every(isSame)) this.#judge(id);
@@ -277,9 +288,7 @@ export class Diagnostics implements Diagnoser {
     return this.#loaded;
   }
 
-  #rules(id: string, { ALL_RULES, openSlotsRule }: Rules, evenIfHidden = false): readonly Rule[] {
-    const topology = this.#source.store.get(id);
-    if (!evenIfHidden && topology && hidesFindings(topology)) return [];
+  #rules(id: string, { ALL_RULES, openSlotsRule }: Rules): readonly Rule[] {
     return this.#isMoving(id) ? ALL_RULES.filter((r) => r !== openSlotsRule) : ALL_RULES;
   }
 
@@ -314,6 +323,8 @@ export class Diagnostics implements Diagnoser {
     at.since = evaluation.since;
     at.judged = topology;
     at.judgedAt = now;
+    // The rules have run all the same, so that a finding has lasted long enough when the learner asks for it.
+    const isHidden = hidesFindings(topology);
     const findings = this.#offered(evaluation.findings, examined, rules);
     const pending = [...evaluation.since.keys()].filter(
       (seen) => !findings.some((found) => found.id === seen),
@@ -330,14 +341,16 @@ export class Diagnostics implements Diagnoser {
           : condition,
       );
     const before = { findings: at.findings, notChecked: at.notChecked, conditions: at.conditions ?? [] };
-    const shown = hasSlowNodes(topology)
-      ? { ...before, findings: despiteSlowNodes(findings, before.findings, topology) }
-      : { findings, notChecked, conditions };
+    const shown = isHidden
+      ? { findings: NONE, notChecked: undefined, conditions: [] }
+      : hasSlowNodes(topology)
+        ? { ...before, findings: despiteSlowNodes(findings, before.findings, topology) }
+        : { findings, notChecked, conditions };
     if (!deepEqual(shown, before)) {
       Object.assign(at, shown);
       this.#changed.emit(id);
     }
-    return findings;
+    return isHidden ? NONE : findings;
   }
 
   /** Drops old findings of topologies no longer viewed, so that they are not shown as current. */

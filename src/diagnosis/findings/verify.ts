@@ -1,5 +1,6 @@
 import type { Application } from '../../core/application';
 import { type Check, failedCheck } from '../../core/model/checks';
+import { assertFindingsShown } from '../../core/model/conditions';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -24,6 +25,7 @@ export async function verifyAndDiagnose(
   writes: boolean,
   operation: OperationContext,
 ): Promise<Verification> {
+  assertFindingsShown(topology);
   const isLockedOut = await isRestoring(app.monitor, topology.id);
   const working = await verifyTopology(app.monitor, topology.id, operation, writes && !isLockedOut);
   if (isLockedOut) working.push({ what: lockedOut(topology.name), outcome: 'failed', evidence: [] });

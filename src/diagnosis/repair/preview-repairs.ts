@@ -1,4 +1,5 @@
 import type { Application } from '../../core/application';
+import { assertFindingsShown } from '../../core/model/conditions';
 import { existing, Failure, withCause } from '../../core/model/failure';
 import type { NextStart } from '../../core/model/observed/next-start';
 import type { Examination } from '../../core/model/rules/examination';
@@ -148,8 +149,11 @@ export function withMoreAdvice(failure: Failure, more: readonly Text[], separato
   return new Failure(what, { why, remedies, about, next, cause: failure });
 }
 
-export const examine = async ({ diagnostics }: Application, topologyId: string): Promise<Examination> =>
-  existing(await diagnostics.diagnose(topologyId));
+export async function examine({ diagnostics }: Application, topologyId: string): Promise<Examination> {
+  const examination = existing(await diagnostics.diagnose(topologyId));
+  assertFindingsShown(examination.topology);
+  return examination;
+}
 
 function getRepairableFinding(findings: readonly Finding[], nameOrId: string): RepairableFinding {
   const id = findingIdOf(findings, nameOrId);

@@ -1,5 +1,6 @@
 import type { Application } from '../../core/application';
 import { type Document, markdownText, note, rows, type Section, type SectionPart } from '../../core/document';
+import { hidesFindings } from '../../core/model/exercise-steps';
 import { describeNode, describeShape } from '../../core/model/health/describe';
 import { diagnosedHealth } from '../../core/model/health/topology-health';
 import { CLIENT_PLACES, type ClientAccess, type ClientPlace } from '../../core/model/observed/client-access';
@@ -48,6 +49,9 @@ export function diagnosticsReport(
   const notChecked = describeGaps(at.gaps ?? []);
   const { sentence } = diagnosedHealth(snapshot, findings);
   const failing = failingPlace(at.access, at.client);
+  const none = hidesFindings(snapshot)
+    ? text('Findings are hidden in this exercise')
+    : text('Nothing found.');
   const document: Document = {
     heading: snapshot.name,
     lead: [
@@ -56,7 +60,7 @@ export function diagnosticsReport(
       ...(notChecked ? [notChecked] : []),
     ],
     sections: [
-      { title: text('Findings'), parts: found.length > 0 ? found : [note(text('Nothing found.'))] },
+      { title: text('Findings'), parts: found.length > 0 ? found : [note(none)] },
       ...(at.access ? accessSections(at.access, at.client) : []),
       ...conditionSections(at.conditions),
       { title: text('Nodes'), parts: [nodeTable(snapshot)] },

@@ -43,6 +43,8 @@ export interface Note {
   readonly instead?: { readonly node: string; readonly line: string } | undefined;
   /** The command works in a terminal. */
   readonly needsTerminal?: boolean;
+  /** The command lacks the topology's password, which can be copied. */
+  readonly needsPassword?: boolean;
   /** It only repeats the reply's strings as text, which the console shows beside them. */
   readonly isReading?: boolean;
 }

@@ -1,4 +1,4 @@
-import { currentStep, MASTER_NAME } from '../../core/model/exercise-steps';
+import { currentStep, hidesFindings, MASTER_NAME } from '../../core/model/exercise-steps';
 import { isCommand } from '../../core/model/parse/typed-command';
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
@@ -43,19 +43,23 @@ type Explanation = (rejected: Rejected) => Note | undefined;
 
 /** Why a command was rejected, and what to type instead; undefined if we know no more than the server says. */
 export function explainError(rejected: Rejected): Note | undefined {
-  for (const explain of [
-    byCode,
-    migrateLogin,
-    debug,
-    punctuation,
-    notACommand,
-    slots,
-    replicate,
-    address,
-    wrongKindOfNode,
-    sentinel,
-    spelling,
-  ]) {
+  // The others read the state of the servers, in which a learner is meant to find the fault.
+  const aboutTheLine = [migrateLogin, debug, punctuation, notACommand, wrongKindOfNode, spelling];
+  for (const explain of hidesFindings(rejected.topology)
+    ? aboutTheLine
+    : [
+        byCode,
+        migrateLogin,
+        debug,
+        punctuation,
+        notACommand,
+        slots,
+        replicate,
+        address,
+        wrongKindOfNode,
+        sentinel,
+        spelling,
+      ]) {
     const note = explain(rejected);
     if (note) return withSoundAdvice(note, rejected.topology, rejected.list);
   }

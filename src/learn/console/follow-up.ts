@@ -1,5 +1,5 @@
 import { isLocalhost } from '../../core/model/addresses/addresses';
-import { currentStep, MASTER_NAME } from '../../core/model/exercise-steps';
+import { currentStep, hidesFindings, MASTER_NAME } from '../../core/model/exercise-steps';
 import { isInLoop } from '../../core/model/health/replica-chains';
 import { hasOption, isCommand } from '../../core/model/parse/typed-command';
 import { majorityOf } from '../../core/model/sizes';
@@ -45,7 +45,7 @@ const settled = (note: Note): Effect => ({ note, patienceMs: 0 });
 /** How to tell the effect of a command whose OK only means that the server will try; undefined for other commands. */
 export function followUpOf(typed: Typed): FollowUp | undefined {
   const followUp = followUpByCommand(typed);
-  if (!followUp) return undefined;
+  if (!followUp || hidesFindings(typed.topology)) return undefined;
   return (now, before) => {
     const effect = followUp(now, before);
     return { ...effect, note: withSoundAdvice(effect.note, now.topology) };

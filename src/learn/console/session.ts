@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { Application } from '../../core/application';
+import { hidesFindings } from '../../core/model/exercise-steps';
 import { Cancelled, errorMessage, Failure, throwIfCancelled, withCause } from '../../core/model/failure';
 import { MASK } from '../../core/model/mask';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -450,7 +451,10 @@ export class ConsoleSession {
 function refusalOf({ words, topology }: Attempt): Note | undefined {
   if (words.length === 0) return warning(text('Not sent: a quote must be closed, and followed by a space.'));
   if (words.some((word) => word.includes(MASK)))
-    return warning(text('Not sent: type the password in place of {0}.', MASK));
+    return {
+      ...warning(text('Not sent: type the password in place of {0}.', MASK)),
+      needsPassword: topology.spec !== undefined && topology.spec.auth !== 'none',
+    };
   if (/^[ps]?unsubscribe$/i.test(words[0] ?? ''))
     return info(
       text('Not sent: each subscription has its own connection. To end a subscription, click Stop below it.'),
@@ -471,9 +475,9 @@ const redirectionLine = ({ slot, address }: Redirection): string =>
   `-> Redirected to slot [${slot}] located at ${address}`;
 
 /** The reply itself tells of a MOVED, but not that a redirection was only for this once. */
-function redirectionNote({ redirections }: Attempt): Note | undefined {
+function redirectionNote({ redirections, topology }: Attempt): Note | undefined {
   const last = redirections.at(-1);
-  return last?.to && last.kind === 'ASK'
+  return last?.to && last.kind === 'ASK' && !hidesFindings(topology)
     ? info(text('ASK: slot {0} is moving to {1}, so the command was sent there.', last.slot, last.to.name))
     : undefined;
 }

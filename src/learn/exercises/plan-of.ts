@@ -1,7 +1,7 @@
 import cluster from '../../../media/exercises/cluster.redis-exercise.json';
 import replication from '../../../media/exercises/replication.redis-exercise.json';
 import sentinel from '../../../media/exercises/sentinel.redis-exercise.json';
-import { type ExercisePlan, type ExerciseStep, type Words, wordsText } from '../../core/model/exercise-plan';
+import { type ExercisePlan, type Words, wordsText } from '../../core/model/exercise-plan';
 import { type ExerciseProgress, notesOf } from '../../core/model/exercise-progress';
 import type { Shape } from '../../core/model/spec';
 import type { Text } from '../../core/model/text';
@@ -15,8 +15,3 @@ export const planOf = (progress: ExerciseProgress): ExercisePlan =>
 /** A text of an exercise's plan, with the names of its nodes. */
 export const wordsIn = (progress: ExerciseProgress, words: Words): Text =>
   wordsText(words, notesOf(progress, 'start')[0]?.names);
-
-export const builtInStep = (id: string): ExerciseStep =>
-  Object.values(WIRING_PLANS)
-    .flatMap(({ steps }) => steps)
-    .find(({ check = [] }) => check.some((one) => 'builtIn' in one && one.builtIn === id)) as ExerciseStep;

@@ -5,6 +5,7 @@ import type { Application } from '../../core/application';
 import { BuiltInNotStarted, builtInFolder } from '../../core/docker/connection/built-in-engine';
 import { type EngineTrouble, engineTrouble, WindowsContainers } from '../../core/docker/engine-errors';
 import { nodeCapabilities, shownRole, topologyCapabilities } from '../../core/model/capabilities';
+import { hidesFindings } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -88,6 +89,7 @@ export function possibleNow(
     ...topologies.flatMap(({ joining = [] }) =>
       joining.some(({ state }) => state === 'abandoned') ? ['abandoned', 'leavable'] : [],
     ),
+    ...(topologies.every(hidesFindings) ? [] : ['diagnosable']),
     ...(topologies.some(hasLeftoverSample) ? ['leftoverSample'] : []),
     ...(stores.some(({ saved }) => saved.length > 0) ? ['saved'] : []),
     ...(stores.some(({ saved, hasUnfinishedBackups }) => saved.length > 0 || hasUnfinishedBackups)

@@ -1,5 +1,6 @@
 import { env, type MessageItem, type QuickPickItem, window } from 'vscode';
 import { nextStartOf } from '../../compose/projects/next-start';
+import { assertFindingsShown } from '../../core/model/conditions';
 import { Cancelled, Failure } from '../../core/model/failure';
 import { isOwnersChoice } from '../../core/model/rules/owners-choice';
 import { repairText } from '../../core/model/rules/repair-text';
@@ -111,6 +112,7 @@ export const fixCommand: Command = async (from, args) => {
   const chosen = await pickShownTopology(from, args, which);
   const context = from.at(chosen.id);
   const wanted = args[1];
+  assertFindingsShown(chosen);
   // The dashboard shows their repairs as commands to copy.
   if (isReadOnly(chosen)) return context.openDashboard(chosen.id);
   const { topology, findings: found } = await diagnoseNow(context, chosen.id);

@@ -1,11 +1,17 @@
+import { type QuickPickItem, QuickPickItemKind } from 'vscode';
 import { type ExercisePlan, wordsText } from '../../core/model/exercise-plan';
-import { currentStep, EXERCISE_ORDER, nextExercise, STEPS } from '../../core/model/exercise-steps';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { currentStep, openStep } from '../../core/model/exercise-steps';
+import { errorMessage, existing, Failure } from '../../core/model/failure';
 import { serverImagesAmong } from '../../core/model/images/official-images';
-import { text } from '../../core/model/text';
-import { endExercise, exerciseSpec, startExercise } from '../../learn/exercises/exercise';
-import { WIRING_PLANS } from '../../learn/exercises/plan-of';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { nameList, text } from '../../core/model/text';
+import { deepEqual } from '../../core/model/util/deep-equal';
+import { COURSE } from '../../learn/exercises/course';
+import { assertEngineCanRun, endExercise, exerciseSpec, startExercise } from '../../learn/exercises/exercise';
+import { planOf } from '../../learn/exercises/plan-of';
+import { type ExerciseResult, isSameExercise, keepResult, listResults } from '../../learn/exercises/results';
 import { doExerciseStep } from '../../learn/exercises/runner/runner';
+import { tearDownTopology } from '../../topologies/create/create';
 import type { Command, CommandContext } from '../core/command-context';
 import { askInDialog, runWithProgress } from '../core/dialogs/confirm';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
@@ -13,25 +19,65 @@ import { withNotificationProgress } from '../core/dialogs/progress';
 import { quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
 import { FailedAfterAnswers } from '../core/run-command';
+import { saveExerciseReport } from '../diagnosis/report';
+import { assertWorkspaceTrusted } from '../topologies/topology-file-commands';
 import { surroundingsOf } from '../topologies/wizard/draft';
 
-/** Asks only which exercise, unless it is run on the one before. Creates its nodes, and opens the dashboard with its steps. */
-export const startExerciseCommand: Command = async (from, [on]) => {
-  const previous = typeof on === 'string' ? from.monitor.store.get(on)?.exercise : undefined;
-  const next = previous && nextExercise(previous.shape);
-  const context = next ? from : await chooseEngine(from, []);
-  await context.monitor.connect();
-  const items = EXERCISE_ORDER.map((shape) => ({
-    label: localize(wordsText(WIRING_PLANS[shape].title ?? '')),
-    description: t('{0} steps', STEPS[shape].length),
-    detail: localize(wordsText(WIRING_PLANS[shape].summary ?? '')),
-    shape,
-  }));
-  const shape = next ?? (await quickPick(items, { placeHolder: t('Select an exercise') })).shape;
-  // The next exercise must not fail on an image that the user has already had to replace.
-  await beginExercise(context, WIRING_PLANS[shape], next && from.monitor.store.get(String(on))?.spec?.image);
-};
+const NAME = 'learn';
 
+/** Shows the course with what is done, and begins or continues one of its exercises. */
+export const startExerciseCommand: Command = async (from) => chooseExercise(await chooseEngine(from, []));
+
+async function chooseExercise(context: CommandContext): Promise<void> {
+  const results = await listResults(context);
+  const present = context.monitor.store.topologies.filter((one) => openStep(one) !== undefined);
+  const openOf = (plan: ExercisePlan): TopologySnapshot | undefined =>
+    present.find(({ exercise }) => exercise && isSameExercise(planOf(exercise), plan));
+  const separator = (label: string): QuickPickItem => ({ label, kind: QuickPickItemKind.Separator });
+  const kinds = { wiring: t('Wiring'), experiment: t('Experiments'), repair: t('Repairs') };
+  const items: (QuickPickItem & { readonly plan?: ExercisePlan })[] = [
+    ...[...Map.groupBy(Object.values(COURSE), ({ kind = 'experiment' }) => kind)].flatMap(([kind, plans]) => [
+      separator(kinds[kind]),
+      ...plans.map((plan) => ({
+        label: localize(wordsText(plan.title)),
+        description: describeState(
+          plan,
+          results.find((one) => isSameExercise(one.plan, plan)),
+          openOf(plan),
+        ),
+        detail: localize(wordsText(plan.summary ?? '')),
+        plan,
+      })),
+    ]),
+    ...(results.length > 0 ? [separator(''), { label: t('Save Report…') }] : []),
+  ];
+  const { plan } = await quickPick(items, { placeHolder: t('Select an exercise') });
+  if (!plan) return saveExerciseReport(context, []);
+  const open = openOf(plan);
+  const ways = [{ label: t('Continue') }, { label: t('Begin Again') }];
+  if (open && (await quickPick(ways, { placeHolder: t('This exercise is in progress') })) === ways[0])
+    return context.openDashboard(open.id);
+  await beginExercise(context, plan);
+}
+
+function describeState(plan: ExercisePlan, result?: ExerciseResult, open?: TopologySnapshot): string {
+  const isDone = result !== undefined && result.done >= result.count;
+  const states = [
+    isDone && `$(pass-filled) ${t('Done')}`,
+    open &&
+      `$(debug-start) ${t('In progress: step {0} of {1}', (openStep(open) ?? 0) + 1, plan.steps.length)}`,
+  ].filter(Boolean);
+  if (states.length > 0) return states.join(' · ');
+  return result?.done
+    ? t('Steps done: {0} of {1}', result.done, result.count)
+    : t('{0} steps', plan.steps.length);
+}
+
+/**
+ * Replaces the learner's present exercise, and opens the dashboard.
+ * @param image counts only if the plan names none
+ * @throws Failure, Cancelled
+ */
 export async function beginExercise(
   context: CommandContext,
   plan: ExercisePlan,
@@ -39,15 +85,20 @@ export async function beginExercise(
 ): Promise<void> {
   const { monitor, log } = context;
   const { defaultImage, takenNames, withFreePorts, localImages } = await surroundingsOf(monitor);
+  // Whatever is sure to be refused is refused while the present exercise still exists.
+  exerciseSpec(plan, NAME, image ?? defaultImage);
+  await assertEngineCanRun(await monitor.connect(), plan);
+  await removeExercises(context, plan);
   const taken = await takenNames();
-  let name = 'learn';
-  for (let n = 2; taken.includes(name); n++) name = `learn${n}`;
+  let name = NAME;
+  for (let n = 2; taken.includes(name); n++) name = `${NAME}${n}`;
   const spec = exerciseSpec(plan, name, image ?? defaultImage);
   const id = await withNotificationProgress(log, t('Creating {0}', name), true, async (operation) =>
     startExercise(context, await withFreePorts(spec), operation, plan),
   ).catch(async (error: unknown) => {
     if (!(error instanceof Failure)) throw error;
-    const present = error.remedies.includes('chooseImage') ? serverImagesAmong(await localImages()) : [];
+    const mayChoose = error.remedies.includes('chooseImage') && plan.topology.image === undefined;
+    const present = mayChoose ? serverImagesAmong(await localImages()) : [];
     const chooseImage: Command = async () => {
       const items = present.map((label) => ({ label }));
       const { label } = await quickPick(items, { placeHolder: t('Select an image that this engine has') });
@@ -62,9 +113,41 @@ export async function beginExercise(
   context.openDashboard(id);
 }
 
+/** An exercise that was ended is an ordinary topology, and stays. The dashboard of `learn` passes to its successor. */
+async function removeExercises(context: CommandContext, next: ExercisePlan): Promise<void> {
+  const { monitor, log } = context;
+  // Another window may have ended one.
+  await monitor.relist();
+  const present = monitor.store.topologies.filter(({ exercise }) => exercise);
+  if (present.length === 0) return;
+  const names = localize(nameList(present.map(({ name }) => name)));
+  await askInDialog(
+    t('Begin “{0}”?', localize(wordsText(next.title))),
+    t('This removes {0}, and deletes the keys there. Your work is kept for the report.', names),
+    t('Remove and Begin'),
+  );
+  await withNotificationProgress(log, t('Removing {0}', names), false, async (operation) => {
+    for (const { id } of present) await keepResult(context, id);
+    for (const topology of present) await tearDownTopology(context, topology, operation);
+  });
+}
+
+/** Like Next Exercise, it keeps the image, which the user may already have had to replace. */
+export const beginAgain: Command = async (from, args) => {
+  const { context, topology } = await pickTopology(from, args, text('Select an exercise'), 'exercise');
+  const plan = planOf(existing(topology.exercise));
+  if (!Object.values(COURSE).some((ours) => deepEqual(ours, plan)))
+    assertWorkspaceTrusted(text('Exercise files are not used in Restricted Mode'));
+  await beginExercise(context, plan, topology.spec?.image);
+};
+
+/** After the last exercise of the course, or somebody else's, it shows the course. */
 export const nextExerciseCommand: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, text('Select an exercise'), 'exerciseDone');
-  await startExerciseCommand(context, [topology.id]);
+  const plans = Object.values(COURSE);
+  const at = plans.findIndex((plan) => isSameExercise(plan, planOf(existing(topology.exercise))));
+  const next = at < 0 ? undefined : plans[at + 1];
+  await (next ? beginExercise(context, next, topology.spec?.image) : chooseExercise(context));
 };
 
 export const doExerciseStepCommand: Command = async (from, args) => {
@@ -76,10 +159,12 @@ export const doExerciseStepCommand: Command = async (from, args) => {
 
 export const endExerciseCommand: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, text('Select an exercise'), 'exercise');
-  if (currentStep(topology)) {
-    const detail = t(
-      'You cannot resume the exercise. Its nodes stay as they are, and any that you have not connected yet are reported as a problem.',
-    );
+  if (openStep(topology) !== undefined) {
+    const detail = currentStep(topology)
+      ? t(
+          'You cannot resume the exercise. Its nodes stay as they are, and any that you have not connected yet are reported as a problem.',
+        )
+      : t('You cannot resume the exercise. Its nodes stay as they are.');
     await askInDialog(t('End this exercise?'), detail, t('End Exercise'));
   }
   await endExercise(context, topology);

@@ -1,6 +1,6 @@
 import { peerReportOn } from '../answers/peer-reports';
 import { clientRefusal, writeRefusal } from '../answers/refusals';
-import { isBeingWired } from '../exercise-steps';
+import { hidesFindings, isBeingWired } from '../exercise-steps';
 import { formatBytes, formatDuration } from '../format';
 import { shortNameList } from '../node-names';
 import { shortStatus } from '../observed/pod-facts';
@@ -303,11 +303,12 @@ function sentinelOpinionHealth(answer: SentinelAnswer, snapshot: TopologySnapsho
     return health('warning', text('reports a different master: {0}', name));
   }
   if (view.failoverState) return health('warning', failoverStateWords(view.failoverState));
-  if (!answer.refused && !view.quorumVerdict.startsWith('OK'))
+  const tellsQuorum = !answer.refused && !hidesFindings(snapshot);
+  if (tellsQuorum && !view.quorumVerdict.startsWith('OK'))
     return health('error', text('{0}', view.quorumVerdict));
   if (view.flags.includes('o_down')) return health('warning', text('master is down, others agree'));
   if (view.flags.includes('s_down')) return health('warning', text('considers the master down'));
-  return health('ok', answer.refused ? text('responding') : text('quorum reachable'));
+  return health('ok', tellsQuorum ? text('quorum reachable') : text('responding'));
 }
 
 /** What a sentinel is doing in each state of its failover (sentinel.c, sentinelFailoverStateStr). */

@@ -5,7 +5,8 @@ import type { RuleId } from './rule-id';
 
 /** Something that could not be checked. */
 export interface Gap {
-  readonly input: Input;
+  /** `findings`: an exercise hides all of them. */
+  readonly input: Input | 'findings';
   /** What, and why. */
   readonly reason: Text;
   /** Node ids. */

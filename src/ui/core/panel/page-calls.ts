@@ -9,6 +9,7 @@ import { COMMANDS } from '../../commands';
 import { showCause } from '../../compose/fix-files';
 import { copyReport, saveReport } from '../../drills/drill';
 import { runConsoleCall } from '../../learn/console-calls';
+import { runStepCall } from '../../learn/step-calls';
 import { moveBack, startMoving } from '../../topologies/migration';
 import type { CommandContext } from '../command-context';
 import { failureSentence, localize } from '../localize';
@@ -37,6 +38,7 @@ export async function runPageCall(
 
 async function answer(context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> {
   if (call.name === 'console') return runConsoleCall(context, topologyId, call);
+  if (call.name === 'step') return runStepCall(context, topologyId, call);
   if (call.name === 'cancelDrill') return runningDrills.cancel(topologyId);
   if (call.name === 'dismissLosses')
     return (context.sessions.byAddress(topologyId) ?? context).timeline.dismiss(topologyId, call.entries);

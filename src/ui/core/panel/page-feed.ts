@@ -17,7 +17,14 @@ import type { HistoryData } from '../../../core/monitor/history/replication-hist
 import type { EngineStatus } from '../../../core/monitor/store';
 import type { RunningDrill } from '../../../drills/drill/running-drill';
 import type { ConnectedProgram } from '../../../drills/programs/program-identity';
-import type { MigrationStatus, PageSnapshot, PageUpdate, ToPage, UpdatedNode } from '../../../protocol';
+import type {
+  MigrationStatus,
+  PageSnapshot,
+  PageUpdate,
+  StepStatus,
+  ToPage,
+  UpdatedNode,
+} from '../../../protocol';
 import type { NextStarts } from '../../compose/next-starts';
 
 /** The store's current state, as far as it concerns one page. */
@@ -35,6 +42,7 @@ interface PageSource {
   readonly access?: ClientAccess | undefined;
   readonly nextStart?: ShownStart | undefined;
   readonly drill?: RunningDrill | undefined;
+  readonly step?: StepStatus | undefined;
 }
 
 /** Where the data comes from that is recorded over time. */
@@ -58,6 +66,7 @@ const partsOf = (source: Partial<PageSource>): ToPage[] => [
   { kind: 'access', access: source.access },
   { kind: 'nextStart', next: source.nextStart },
   { kind: 'drill', drill: source.drill },
+  { kind: 'step', status: source.step },
 ];
 
 /** A hydrated page has none of these parts. */
@@ -164,36 +173,26 @@ export class PageFeed {
  * The part of a topology that the page receives. Fields are listed one by one, so that a field added to the snapshot
  * later, which may be a secret, is not sent by accident. The spec is never sent.
  */
-export function forPage(topology: TopologySnapshot): PageSnapshot {
-  const {
-    id,
-    name,
-    origin,
-    shape,
-    engine,
-    state,
-    nodes,
-    joining,
-    exercise,
-    activities,
-    partition,
-    revision,
-  } = topology;
-  return {
-    id,
-    name,
-    origin,
-    shape,
-    engine,
-    state,
-    nodes,
-    joining,
-    exercise,
-    activities,
-    partition,
-    revision,
-  };
-}
+const SENT = [
+  'id',
+  'name',
+  'origin',
+  'shape',
+  'engine',
+  'state',
+  'nodes',
+  'joining',
+  'exercise',
+  'activities',
+  'partition',
+  'revision',
+] as const;
+
+export const forPage = (topology: TopologySnapshot): PageSnapshot =>
+  Object.fromEntries(SENT.map((field) => [field, topology[field]])) as Pick<
+    TopologySnapshot,
+    (typeof SENT)[number]
+  >;
 
 /**
  * The update from `before` to `after`: the nodes that are different objects now, and the order of all. Undefined if

@@ -23,6 +23,7 @@ import {
   WORKING_MS,
 } from '../../../protocol';
 import { ShownDrill } from '../../drills/shown-drill';
+import { stepStatuses } from '../../learn/step-statuses';
 import { t } from '../localize';
 import type { Remedy } from '../run-command';
 import { Pace } from './pace';
@@ -78,6 +79,7 @@ export class Panel implements vscode.Disposable {
   #selected: string | undefined;
   #ready = false;
   #hasConsole = false;
+  #watchesSteps = false;
   #isDisposed = false;
   #visible: boolean | undefined;
   readonly #pace = new Pace(() => this.#soon());
@@ -96,11 +98,13 @@ export class Panel implements vscode.Disposable {
       if (change.kind !== 'topology' || change.id === topologyId) this.#soon();
     });
     const { timeline, migrations, findings, nextStarts } = options.records;
-    const recorded = [timeline, migrations, findings, nextStarts ?? [], runningDrills].flat().map((source) =>
-      source.onChange((id) => {
-        if (id === topologyId) this.#soon();
-      }),
-    );
+    const recorded = [timeline, migrations, findings, nextStarts ?? [], runningDrills, stepStatuses]
+      .flat()
+      .map((source) =>
+        source.onChange((id) => {
+          if (id === topologyId) this.#soon();
+        }),
+      );
     // Only the topologies of an engine have a console.
     const transcript =
       options.monitor instanceof EngineMonitor ? transcriptOf(options.monitor, topologyId) : undefined;
@@ -142,6 +146,7 @@ export class Panel implements vscode.Disposable {
     this.#pace.reset();
     this.#calls.clear();
     if (this.#hasConsole) void this.#run({ name: 'console', action: 'close' });
+    if (this.#watchesSteps) void this.#run({ name: 'step', action: 'unwatch' });
   }
 
   get #who(): string {
@@ -202,6 +207,7 @@ export class Panel implements vscode.Disposable {
       access: this.#access.current,
       nextStart: next && shownStart(next),
       drill: this.#drill.current(),
+      step: stepStatuses.of(this.#id),
     });
   }
 
@@ -219,6 +225,10 @@ export class Panel implements vscode.Disposable {
     const topology = this.#options.monitor.store.get(this.#id);
     if (topology) this.#programs.update(topology);
     if (!this.#ready || !this.#panel.visible) return;
+    if (topology?.exercise && !this.#watchesSteps) {
+      this.#watchesSteps = true;
+      void this.#run({ name: 'step', action: 'watch' });
+    }
     const examined = this.#options.records.findings.examined(this.#id);
     if (examined) this.#access.update(examined);
     const post = (): PromiseLike<unknown>[] => this.#news().map((message) => this.#post(message));

@@ -36,6 +36,8 @@ const CONTROLS = [
   ...['Redis Topologies', 'Console', 'Review', 'Send to Terminal', 'Hint', 'Show Commands', 'Edit Text'],
   ...[
     'Run Again',
+    'Begin Again',
+    'Show Findings',
     'Try Again',
     'Compare',
     'Apply',

@@ -1,0 +1,82 @@
+import { stepCount } from '../../core/model/exercise-steps';
+import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { type Text, text } from '../../core/model/text';
+import { keepResult } from '../../learn/exercises/results';
+import { answerQuestion, askForHelp, runStepActions } from '../../learn/exercises/runner/runner';
+import { watchSteps } from '../../learn/exercises/runner/watch-steps';
+import type { StepCall } from '../../protocol';
+import type { CommandContext } from '../core/command-context';
+import { failureSentence } from '../core/localize';
+import { runCommand } from '../core/run-command';
+import { beginAgain } from './exercise';
+import { stepStatuses } from './step-statuses';
+
+/** By topology id: what stops the watching of an open dashboard, and the actions that are running. */
+const watches = new Map<string, () => void>();
+const runs = new Map<string, AbortController>();
+
+/** A failure is also kept for the panel to show. @throws Failure, Cancelled */
+export async function runStepCall(context: CommandContext, id: string, call: StepCall): Promise<void> {
+  if (call.action === 'watch' || call.action === 'unwatch') {
+    watches.get(id)?.();
+    watches.delete(id);
+    if (call.action === 'watch') watches.set(id, watch(context, id));
+    return;
+  }
+  const { step } = call;
+  stepStatuses.update(id, { step, failure: undefined });
+  try {
+    if (call.action === 'answer') await answerQuestion(context, id, step, call.choice);
+    else if (call.action === 'help') await askForHelp(context, id, step, call.help);
+    else if (call.action === 'run') await run(context, id, step);
+    else if (call.action === 'cancel') runs.get(id)?.abort();
+    else await runCommand(context, 'redisTopologyLab.startExercise', [id], beginAgain);
+  } catch (error) {
+    if (!(error instanceof Cancelled))
+      stepStatuses.update(id, {
+        step,
+        failure: error instanceof Failure ? failureSentence(error) : errorMessage(error),
+      });
+    throw error;
+  }
+}
+
+async function run(context: CommandContext, id: string, step: number): Promise<void> {
+  // The second click of a double click.
+  if (runs.has(id)) return;
+  const running = new AbortController();
+  runs.set(id, running);
+  const tell = (doing: Text | undefined): void =>
+    stepStatuses.update(id, { step, doing, missing: undefined });
+  tell(text('Running…'));
+  try {
+    await runStepActions(context, id, step, { signal: running.signal, step: tell });
+  } finally {
+    runs.delete(id);
+    tell(undefined);
+  }
+}
+
+/** Checks the open step, and keeps the result once none is left. @returns a function that stops this */
+function watch(context: CommandContext, id: string): () => void {
+  const { store } = context.monitor;
+  const isFinished = (): boolean => {
+    const progress = store.get(id)?.exercise;
+    return progress !== undefined && progress.done >= stepCount(progress);
+  };
+  const stopChecking = watchSteps(context, id, (missing) => {
+    if (missing) stepStatuses.update(id, { step: missing.step, missing: missing.what });
+  });
+  let wasFinished = isFinished();
+  const unsubscribe = store.subscribe(() => {
+    if (wasFinished || !isFinished()) return;
+    wasFinished = true;
+    keepResult(context, id).catch((error: unknown) =>
+      context.notify(text('The result of the exercise could not be kept: {0}', errorMessage(error))),
+    );
+  });
+  return () => {
+    stopChecking();
+    unsubscribe();
+  };
+}

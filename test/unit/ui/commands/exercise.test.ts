@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { Cancelled, existing } from '../../../../src/core/model/failure';
+import { COURSE } from '../../../../src/learn/exercises/course';
+import type { CommandContext } from '../../../../src/ui/core/command-context';
+import { beginExercise } from '../../../../src/ui/learn/exercise';
+import { asked } from '../../../fixtures/offline/fake-vscode';
+import { contextWith } from './context';
+
+/** A Swarm with the exercise `t`. It has no means to remove anything. */
+function swarmWithExercise(): CommandContext {
+  const context = contextWith();
+  context.monitor.store.setExercise('t', { shape: 'replication', done: 1 });
+  Object.assign(context.monitor, { connect: async () => ({ machines: ['a', 'b'] }), relist: async () => {} });
+  asked.length = 0;
+  return context;
+}
+
+test('an exercise that the engine cannot run is refused before the present one is touched', async () => {
+  await expect(beginExercise(swarmWithExercise(), existing(COURSE['split-brain']))).rejects.toThrow(
+    'partitions nodes',
+  );
+  expect(asked).toEqual([]);
+});
+
+test('the present exercise stays unless the learner agrees', async () => {
+  await expect(beginExercise(swarmWithExercise(), existing(COURSE.quorum))).rejects.toThrow(Cancelled);
+  expect(asked).toEqual([
+    {
+      question: 'Begin “Quorum against majority”?',
+      detail: 'This removes t, and deletes the keys there. Your work is kept for the report.',
+    },
+  ]);
+});

@@ -1,0 +1,129 @@
+import type { ExerciseAction, ExerciseStep } from '../../src/core/model/exercise-plan';
+import { currentStep, hidesFindings, offersSolution } from '../../src/core/model/exercise-steps';
+import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { groupBy } from '../../src/core/model/util/group-by';
+import { joinWords } from '../../src/learn/console/command-line';
+import { planStep, type StepAction } from '../../src/learn/console/exercise-step';
+import { filledIn, nodesCalled } from '../../src/learn/exercises/runner/plan-nodes';
+import type { TopologyAction } from '../../src/protocol';
+import { t } from '../l10n';
+import { type Child, el, type VNode } from '../rendering/elements';
+import type { Scene } from '../state/scene';
+import { actionLabel } from '../widgets/action-labels';
+import { textButton } from '../widgets/controls';
+import { copyButton } from '../widgets/copy';
+import { actionItem, said } from './step-words';
+
+/** The hints and commands that the learner has asked for. Each step begins without them. */
+const revealed = new Set<string>();
+
+/** The help that the open step has. @param isAnswered the solution would give the answer to a question away */
+export function stepHelp(
+  scene: Scene,
+  { hint, solution = [] }: ExerciseStep,
+  step: number,
+  isAnswered: boolean,
+): Child[] {
+  const { snapshot, act } = scene;
+  const builtIn = currentStep(snapshot);
+  const isSolvable = isAnswered && offersSolution(snapshot);
+  const showFindings = (): void => void act.ask({ name: 'step', action: 'help', step, help: 'findings' });
+  const buttons = [
+    hint !== undefined && revealButton(scene, step, 'hint', t('Hint')),
+    hidesFindings(snapshot) && textButton(t('Show Findings'), showFindings, { kind: 'small' }),
+    isSolvable && revealButton(scene, step, 'solution', t('Show Commands')),
+    isSolvable && actionButton(scene, 'doExerciseStep', 'small'),
+  ];
+  return [
+    buttons.some(Boolean) && el('div', { key: 'help', class: 'strip' }, ...buttons),
+    revealed.has(`${step} hint`) && said(scene, 'hint', hint ?? '', 'clue'),
+    revealed.has(`${step} solution`) &&
+      (builtIn
+        ? commands(scene, planStep(builtIn, snapshot))
+        : el(
+            'ul',
+            { key: 'commands', class: 'commands' },
+            ...solution.flatMap((one) => solutionItems(scene, one)),
+          )),
+  ];
+}
+
+function revealButton({ act }: Scene, step: number, help: 'hint' | 'solution', label: string): VNode {
+  const key = `${step} ${help}`;
+  const click = async (): Promise<void> => {
+    if (!revealed.delete(key) && (await act.ask({ name: 'step', action: 'help', step, help })).ok)
+      revealed.add(key);
+    act.redraw();
+    document.querySelector(help === 'hint' ? '.clue' : '.commands')?.scrollIntoView({ block: 'nearest' });
+  };
+  return textButton(label, () => void click(), { key, kind: 'small', expanded: revealed.has(key) });
+}
+
+/** Whether the topology takes no operation now. */
+export const isBusy = ({ runningAction, trouble, stepStatus }: Scene): boolean =>
+  trouble !== undefined || runningAction()?.kind === 'running' || stepStatus?.doing !== undefined;
+
+export const actionButton = (scene: Scene, action: TopologyAction, kind: 'second' | 'small'): VNode =>
+  textButton(actionLabel(action), () => scene.act.call({ name: 'topology', action }), {
+    kind,
+    disabled: isBusy(scene) && action !== 'copyPassword',
+  });
+
+function solutionItems(scene: Scene, action: ExerciseAction): Child[] {
+  if (!('run' in action)) return [actionItem(scene, action)];
+  const { snapshot } = scene;
+  const nodes = [action.on].flat().flatMap((name) => nodesCalled(name, snapshot));
+  if (nodes.length === 0) return [actionItem(scene, action)];
+  return nodes.map((node) =>
+    el(
+      'li',
+      {},
+      el('p', { class: 'dim' }, t('On {0}:', node.name)),
+      ...[action.run].flat().map((line) => typedLine(scene, node, filledIn(line, snapshot))),
+    ),
+  );
+}
+
+function commands(scene: Scene, actions: readonly StepAction[]): VNode {
+  if (actions.length === 0)
+    return el('p', { key: 'no commands', class: 'dim' }, t('This step needs no command right now.'));
+  return el(
+    'ul',
+    { key: 'commands', class: 'commands' },
+    ...groupBy(actions, ({ node }) => node.id).map((own) =>
+      el(
+        'li',
+        { key: own[0].node.id },
+        own[0].kind === 'command' && el('p', { class: 'dim' }, t('On {0}:', own[0].node.name)),
+        ...own.map((action) => actionLine(scene, action)),
+      ),
+    ),
+  );
+}
+
+function actionLine(scene: Scene, action: StepAction): VNode {
+  if (action.kind !== 'start') return typedLine(scene, action.node, joinWords(action.command));
+  const { id, name } = action.node;
+  return textButton(t('Start {0}', name), () => scene.act.call({ name: 'node', node: id, action: 'start' }), {
+    icon: 'debug-start',
+    kind: 'small',
+  });
+}
+
+function typedLine({ act }: Scene, { id, name }: NodeSnapshot, line: string): VNode {
+  return el(
+    'div',
+    { class: 'typed' },
+    el(
+      'button',
+      {
+        class: 'unfold',
+        type: 'button',
+        title: t('Type on {0}: {1}', name, line),
+        on: { click: () => act.prepare(name, line) },
+      },
+      el('code', {}, line),
+    ),
+    copyButton(`${id} ${line}`, t('Copy Command'), () => line, act.redraw, true),
+  );
+}

@@ -75,15 +75,39 @@ function asAdvice(finding: Finding, topology: TopologySnapshot, optionsOf: Clien
       ),
       commands: [...questionsFor(steps.flat(), topology), ...steps.flat()],
     };
+  const next = slotAdvice(remedy.repair, topology);
+  return { ...rest, remedy: advise(joinTexts([said, ...next], ' ') ?? said) };
+}
+
+/**
+ * Where two masters have keys of a slot, `redis-cli --cluster fix` names an owner before it moves them, and the former
+ * owner then deletes its own.
+ */
+function slotAdvice(repair: Repair, topology: TopologySnapshot): Text[] {
+  const notFix = text('Do not use “{0}”, which can delete some of these keys.', 'redis-cli --cluster fix');
+  if (repair.kind === 'closeSlots')
+    return [
+      text(
+        'List the keys of each slot with CLUSTER GETKEYSINSLOT, and MIGRATE them to the importing master. When none is left, run “{0}” on that master, and then on the others.',
+        'CLUSTER SETSLOT slot NODE importer-id',
+      ),
+      notFix,
+    ];
+  if (repair.kind === 'returnKeys')
+    return [
+      text('On the master that has the keys, open each slot with “{0}”.', OPEN_SLOT),
+      text('MIGRATE its keys to the owner, and close it with “{0}”.', 'CLUSTER SETSLOT slot STABLE'),
+      notFix,
+    ];
+  if (!('slots' in repair)) return [];
   const first = topology.nodes.find(observedRole);
   const tool = `--cluster fix ${(first && addressOf(first)) ?? 'HOST:PORT'}`;
-  const fix = first?.pod
-    ? tryCommand(`${podClientLine(first.pod, first, [clientProgram(first)], true)} ${tool}`)
-    : text('Run “{0}” on a machine that can reach all nodes.', `redis-cli ${tool}`);
-  // `redis-cli --cluster fix` overlooks keys on the wrong master unless their slot is marked as importing or migrating.
-  const open = text('On the master that has the keys, open each slot with “{0}”.', OPEN_SLOT);
-  const next = remedy.repair.kind === 'returnKeys' ? [open, fix] : 'slots' in remedy.repair ? [fix] : [];
-  return { ...rest, remedy: advise(joinTexts([said, ...next], ' ') ?? said) };
+  return [
+    text('Save a copy of every master’s data first, because the next command can delete keys.'),
+    first?.pod
+      ? tryCommand(`${podClientLine(first.pod, first, [clientProgram(first)], true)} ${tool}`)
+      : text('Run “{0}” on a machine that can reach all nodes.', `redis-cli ${tool}`),
+  ];
 }
 
 /** A master that comes back loses no write, whereas a promotion may. */

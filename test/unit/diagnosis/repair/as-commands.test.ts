@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
+import { existing } from '../../../../src/core/model/failure';
 import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { render } from '../../../../src/core/model/text';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { asCommands } from '../../../../src/diagnosis/findings/repairs/repair-commands';
-import { replication, replicaWith } from '../../../fixtures/offline/broken';
+import { cluster, replication, replicaWith } from '../../../fixtures/offline/broken';
 
 function orphan(replicationId: string, offset: number): Answer {
   const answer = replicaWith(0, {
@@ -38,4 +40,21 @@ test('the commands promote the replica that is ahead', () => {
 test('there are no commands if only the keys could show which replica is ahead', () => {
   const found = withoutMaster(orphan('x', 10), orphan('y', 20));
   expect([found?.rule, found?.remedy.kind, found?.commands]).toEqual(['no-master', 'advice', undefined]);
+});
+
+test('keys of a slot that two masters have are moved by hand, because redis-cli can delete them', () => {
+  const t: TopologySnapshot = {
+    ...cluster({
+      open: {
+        a: [{ slot: 7, kind: 'migrating', peerId: 'c' }],
+        c: [{ slot: 7, kind: 'importing', peerId: 'a' }],
+      },
+    }),
+    origin: 'address',
+  };
+  const repair = { kind: 'closeSlots', slots: [7] } as const;
+  const any = existing(withoutMaster(orphan('x', 10), orphan('x', 20)));
+  const { remedy } = asCommands({ ...any, commands: [], remedy: { kind: 'action', repair } }, t, () => []);
+  const advice = remedy.kind === 'advice' ? render(remedy.text) : '';
+  expect(advice).toMatch(/MIGRATE them .* Do not use “redis-cli --cluster fix”/);
 });

@@ -110,7 +110,7 @@ export class ActionRun {
     const keys = Array.from({ length: traffic }, (_, i) => `${prefix}${i + 1}`);
     const value = 'x'.repeat(valueBytes);
     const ownerOf = (key: string, otherwise: NodeSnapshot): NodeSnapshot =>
-      (on === 'current-master' && topology.shape === 'cluster'
+      ([on].flat().includes('current-master') && topology.shape === 'cluster'
         ? votingMasters(topology).find((node) => includesSlot(ownSlots(node), keySlot(key)))
         : undefined) ?? otherwise;
     const shares = nodesFor(on, topology).flatMap((node) => [

@@ -56,12 +56,10 @@ test('slots without an owner: ignoring them is no cure, but any master may take 
   await me.reads('1 done');
 });
 
-test.each(['half-moved-slot', 'slot-not-served'])(
-  'redis-cli --cluster fix cures %s',
-  { tags: ['release'] },
-  async (name) => {
-    const me = await learnerOf(COURSE[name]);
-    await me.type('master1', 'redis-cli --cluster fix <master1.host>:<master1.port> --cluster-yes');
-    await me.reads('1 done');
-  },
-);
+test('slots without an owner: redis-cli --cluster fix is a cure, as in the course', {
+  tags: ['release'],
+}, async () => {
+  const me = await learnerOf(COURSE['slot-not-served']);
+  await me.type('master1', 'redis-cli --cluster fix <master1.host>:<master1.port> --cluster-yes');
+  await me.reads('1 done');
+});

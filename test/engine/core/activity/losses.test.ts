@@ -199,7 +199,7 @@ onServers('redis:8.8', (image) => {
       await docker('restart', '-t', '0', containerOf(master).id);
       const entry = await report();
       expect(render(entry.what)).toMatch(/went from 1,002 keys to 0, because .* restarted empty/);
-      expect(explanation(entry)).toContain('appendonly yes');
+      expect(explanation(entry)).toContain('set appendonly to yes');
       expect(await lab.run(replicas[0] ?? master, 'DBSIZE')).toBe(0);
     },
   );

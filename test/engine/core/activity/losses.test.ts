@@ -6,7 +6,13 @@ import type { TimelineEntry } from '../../../../src/core/activity/entry';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, keysOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
+import {
+  containerOf,
+  keysOf,
+  observedRole,
+  sentinelNodes,
+  viewsOf,
+} from '../../../../src/core/model/topology';
 import { reconnect } from '../../../../src/topologies/partition/cut';
 import { proposePartition } from '../../../../src/topologies/partition/partition';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -214,6 +220,10 @@ onServers('redis:8.8', (image) => {
     const promoted = await heir();
     await lab.run(master, 'REPLICAOF', containerOf(promoted).ip ?? '', String(promoted.port));
     await lab.run(master, 'CLIENT', 'UNPAUSE');
+    // The leader names the old master until it has reconfigured the other replica.
+    await lab.see(id, 'the end of the failover', 40_000, ({ nodes }) =>
+      nodes.flatMap(viewsOf).every(({ masterPort }) => masterPort === promoted.port),
+    );
     await lab.expectHealthy(id);
     expect(observedRole(now(master))).toBe('replica');
     expect(await ledger.lostOn(promoted)).toBe(0);

@@ -63,8 +63,8 @@ export class Learner {
     const { workbench, testbed } = this.me;
     await start();
     await workbench.answerDialog(this.name, say('Remove and Begin'));
-    const { id } = this.node(0);
-    await workbench.webview(`.sheet:not(:has([data-node="${id}"])) .exercise [aria-current]`);
+    const [old] = this.node(0).id.split('/');
+    await workbench.webview(`.sheet:has([data-node]:not([data-node^="${old}/"])) .exercise [aria-current]`);
     const dashboard = await Dashboard.shown(workbench, this.name);
     return new Learner(this.me, this.name, (await testbed.look(this.name)).nodes, dashboard);
   }

@@ -1,5 +1,5 @@
 import { isStopped } from '../../src/core/model/capabilities';
-import { hidesFindings } from '../../src/core/model/exercise-steps';
+import { hidesFindings, openStep } from '../../src/core/model/exercise-steps';
 import { formatBytes } from '../../src/core/model/format';
 import { isBeingRemoved } from '../../src/core/model/health/explained';
 import { failoverCourses } from '../../src/core/model/health/failover-progress';
@@ -71,7 +71,9 @@ function content(scene: Scene): Header {
   if (snapshot.state !== 'complete') return unfinished(snapshot.state, scene);
   if (scene.runningDrill) return drillHeader(scene.runningDrill, scene);
   const split = splitOf(snapshot);
-  if (split) return partitionHeader(split, actionButton('heal', scene, 'primary'), scene);
+  // In an exercise, the step says what to do next.
+  const healing = openStep(snapshot) === undefined ? 'primary' : 'second';
+  if (split) return partitionHeader(split, actionButton('heal', scene, healing), scene);
   const moving = migrationHeader(hidesFindings(snapshot) ? [] : openSlots(snapshot), scene);
   if (moving) return scene.migration.progress ? withProblem(moving, scene) : moving;
   if (outage) {

@@ -107,6 +107,9 @@ async function prepare(
   await runOperation(app, topology, { doing }, { ...operation, step: () => {} }, (own) =>
     new ActionRun(app, topology.id, own, { isStrict: true, onSeen: () => {} }).perform(prepare),
   );
+  // A creation that has just ended would have the views call the prepared fault “starting”.
+  const { store } = app.monitor;
+  for (const activity of store.get(topology.id)?.activities ?? []) store.activities.forget(activity);
   await addNote(app, topology, { kind: 'ready' });
 }
 

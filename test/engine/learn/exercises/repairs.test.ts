@@ -17,7 +17,7 @@ test('a replica that cannot log in: its master may change instead, but the keys 
 
 test('sentinels that cannot fail over: starting the master is no cure, and neither is one sentinel', async () => {
   const me = await learnerOf(COURSE['no-failover']);
-  await me.reads('do not name a working master');
+  await me.reads('There is no working master');
   await me.start('master');
   await me.reads('not every sentinel could replace it');
   await me.type('sentinel1', 'SENTINEL SET mymaster quorum 3');
@@ -28,7 +28,7 @@ test('sentinels that cannot fail over: starting the master is no cure, and neith
 
 test('replicas that may not be promoted: starting the master is no cure, but one candidate is enough', async () => {
   const me = await learnerOf(COURSE['no-promotion']);
-  await me.reads('do not name a working master');
+  await me.reads('There is no working master');
   await me.start('master');
   await me.reads('next crash would end in the same way');
   await me.type('replica2', 'CONFIG SET replica-priority 5');

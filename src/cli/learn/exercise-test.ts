@@ -88,18 +88,26 @@ export function resultOf(
   tested: TestedExercise | Failure,
 ): ExerciseResult {
   const names = nameNodes(spec.shape, nodeSpecs(spec));
+  // The author knows the nodes by the names in the file.
+  const inFile = new Map(Object.entries(names).map(([written, name]) => [name, written]));
+  const renamed = (words: string): string => words.replace(/[\w-]+/g, (word) => inFile.get(word) ?? word);
   const steps = plan.steps.map(({ title }, index): StepResult => {
     const step = tested instanceof Failure ? undefined : tested.steps[index];
     const outcome = step?.problem ? 'failed' : step ? 'passed' : 'skipped';
-    const problem = step?.problem && say(step.problem);
-    return { title: say(wordsText(title, names)), outcome, problem, tookMs: step && Math.round(step.ms) };
+    const problem = step?.problem && renamed(say(step.problem));
+    return {
+      title: renamed(say(wordsText(title, names))),
+      outcome,
+      problem,
+      tookMs: step && Math.round(step.ms),
+    };
   });
   return {
     file,
     title: say(wordsText(plan.title, names)),
     image: spec.image,
     passed: steps.every(({ outcome }) => outcome === 'passed'),
-    problem: tested instanceof Failure ? failureLines(tested, spec.name).join(' ') : undefined,
+    problem: tested instanceof Failure ? renamed(failureLines(tested, spec.name).join(' ')) : undefined,
     steps,
   };
 }

@@ -9,6 +9,7 @@ import { removeTopology } from '../../topologies/removal/remove-topology';
 import { startExercise } from './exercise';
 import { isReached } from './goals/progress';
 import { wordsIn } from './plan-of';
+import { UnexpectedReply } from './runner/actions';
 import { runChecks } from './runner/checks';
 import { answerQuestion, awaitStep, doExerciseStep, runStepActions } from './runner/runner';
 
@@ -26,6 +27,12 @@ export interface TestedExercise {
   readonly steps: readonly TestedStep[];
 }
 
+/** The author needs the solutions, and how a reply differs instead of the words for the learner. */
+const forAuthor = (plan: ExercisePlan): ExercisePlan => ({
+  ...JSON.parse(JSON.stringify(plan, (field, value) => (field === 'missing' ? undefined : value))),
+  help: true,
+});
+
 /** Goes through an exercise on a topology of its own, which is then removed. @throws Failure if it cannot begin; Cancelled */
 export async function testExercise(
   app: Application,
@@ -34,7 +41,7 @@ export async function testExercise(
   operation: OperationContext,
 ): Promise<TestedExercise> {
   const began = performance.now();
-  const id = await startExercise(app, spec, operation, { ...plan, help: true });
+  const id = await startExercise(app, spec, operation, forAuthor(plan));
   const readyMs = performance.now() - began;
   const steps: TestedStep[] = [];
   try {
@@ -43,12 +50,11 @@ export async function testExercise(
       const title = wordsIn(progress, step.title);
       operation.step(text('Step {0}. {1}', index + 1, title));
       const from = performance.now();
-      const problem = await testStep(app, id, plan, index, { ...operation, step: () => {} }).catch(
-        (error: unknown) => {
-          if (!(error instanceof Failure)) throw error;
-          return error.next ? text('{0}. {1}', withCause(error), error.next) : withCause(error);
-        },
-      );
+      const problem = await testStep(app, id, plan, index, operation).catch((error: unknown) => {
+        if (error instanceof UnexpectedReply) return error.how;
+        if (!(error instanceof Failure)) throw error;
+        return error.next ? text('{0}. {1}', withCause(error), error.next) : withCause(error);
+      });
       steps.push({ title, ms: performance.now() - from, ...(problem && { problem }) });
       if (problem) break;
     }
@@ -79,7 +85,7 @@ async function testStep(
   const topology = await app.monitor.query(id);
   if (await passes()) return text('Its checks pass before anything is done.');
   if (question) await answerQuestion(app, id, index, question.answer ?? 1);
-  if (actions) await runStepActions(app, id, index, operation);
+  if (actions) await runStepActions(app, id, index, operation, { isStrict: true });
   if (actions && solution && (await passes()))
     return text('Its checks pass after its actions, without its solution.');
   if (solution || checks.length < check.length) await doExerciseStep(app, topology, operation);

@@ -17,7 +17,7 @@ test('each step gets a line, also after the one that failed', () => {
   const result = resultOf(read, { readyMs: 1, steps: [step, { ...step, problem: text('No.') }] });
   expect(resultLines(result)).toEqual([
     '✖ Mine (a.json, redis:8.8)',
-    expect.stringMatching(/^ {2}✔ 1\. Stop e-\d+: 20 ms$/),
+    '  ✔ 1. Stop master: 20 ms',
     '  ✖ 2. Two: No.',
     '  ○ 3. Three: not reached',
   ]);

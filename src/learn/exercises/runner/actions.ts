@@ -33,10 +33,13 @@ export interface ActionOptions {
 
 type ActionWith<Field extends string> = Extract<ExerciseAction, Record<Field, unknown>>;
 
-const unexpected = (how: Text): Failure =>
-  new Failure(text('A server did not reply as the exercise expects'), {
-    next: text('{0} If you have changed the servers, undo that, or begin the exercise again.', how),
-  });
+export class UnexpectedReply extends Failure {
+  constructor(readonly how: Text) {
+    super(text('A server did not reply as the exercise expects'), {
+      next: text('{0} If you have changed the servers, undo that, or begin the exercise again.', how),
+    });
+  }
+}
 
 /** Carries out the actions of a plan, one after the other. The caller holds the topology's lock. */
 export class ActionRun {
@@ -85,7 +88,7 @@ export class ActionRun {
       everyMs: 200,
       signal,
     });
-    if (missing) throw unexpected(missing);
+    if (missing) throw new UnexpectedReply(missing);
     for (const one of seen) this.options.onSeen(one, false);
   }
 
@@ -99,7 +102,7 @@ export class ActionRun {
         const { seen, differs } = compare(answered, expected, topology);
         const isError = answered.reply.kind === 'error';
         this.options.onSeen(excerpt(seen), isError);
-        if (differs) throw unexpected(differs);
+        if (differs) throw new UnexpectedReply(differs);
         if (isError && this.options.isStrict && !expectsSomething(expected))
           throw new Failure(text('{0} refused {1}', seen.node, seen.line), { why: seen.reply[0] });
       }
@@ -133,7 +136,8 @@ export class ActionRun {
       this.options.onSeen(excerpt({ node: name, line, reply: counts }), isError);
       const wanted = contains ?? (this.options.isStrict ? 'OK' : '');
       const other = words.find((one) => !one.includes(wanted));
-      if (other) throw unexpected(text('On {0}, {1} gives “{2}”, without “{3}”.', name, line, other, wanted));
+      if (other)
+        throw new UnexpectedReply(text('On {0}, {1} gives “{2}”, without “{3}”.', name, line, other, wanted));
     }
   }
 

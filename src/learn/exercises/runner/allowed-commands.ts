@@ -6,13 +6,15 @@
 
 import { isCommand } from '../../../core/model/parse/typed-command';
 import { type Text, text } from '../../../core/model/text';
+import { closestWord } from '../../../core/model/util/closest-word';
+import { suggest } from '../../../topologies/topology-file/topology-fields';
 import { addressAt } from '../../console/addresses';
 import { subcommands } from '../../console/command-line';
 
 const names = (list: string): string[] => list.split(/\s+/);
 
 /** A check is repeated until it passes, so it may only read. */
-const READING = [
+export const READING = [
   ...names(`PING ECHO INFO ROLE DBSIZE LASTSAVE EXISTS TYPE TTL PTTL KEYS SCAN GET MGET STRLEN GETRANGE GETBIT BITCOUNT
     HGET HMGET HGETALL HEXISTS HLEN HKEYS HVALS LLEN LINDEX LRANGE SCARD SISMEMBER SMEMBERS ZCARD ZCOUNT ZRANGE ZRANK
     ZSCORE XLEN XRANGE XPENDING`),
@@ -26,7 +28,7 @@ const READING = [
   ...subcommands('SENTINEL', 'MASTER MASTERS REPLICAS SENTINELS CKQUORUM GET-MASTER-ADDR-BY-NAME'),
 ];
 
-const CHANGING = [
+export const CHANGING = [
   ...names(`SET SETEX SETNX MSET APPEND SETBIT INCR INCRBY DECR DECRBY DEL UNLINK RENAME EXPIRE PEXPIRE PERSIST HSET HDEL
     HINCRBY LPUSH RPUSH LPOP RPOP SADD SREM ZADD ZREM ZINCRBY XADD PFADD FLUSHDB FLUSHALL SELECT MULTI EXEC DISCARD WATCH
     WAIT WAITAOF ASKING READONLY READWRITE SAVE BGSAVE BGREWRITEAOF REPLICAOF SLAVEOF FAILOVER MIGRATE`),
@@ -69,7 +71,10 @@ export function whyNotAllowed(words: readonly string[], isCheck: boolean): Text 
   const isReading = isCommand(words, ...READING);
   if (isReading && !isCommand(words, 'ACL LOG RESET')) return undefined;
   if (!isReading && !isCommand(words, ...CHANGING))
-    return text('An exercise may not send “{0}”. The manual lists the commands that it may send.', name);
+    return suggest(
+      text('An exercise may not send “{0}”. The manual lists the commands that it may send.', name),
+      closestWord(name.toUpperCase(), [...READING, ...CHANGING]),
+    );
   if (isCheck) return text('A check may only read, but “{0}” changes something. Make it an action.', name);
   const firstRefused = (from: number, allowed?: readonly string[]): Text | undefined =>
     words.flatMap((word, i) => (i >= from && (i - from) % 2 === 0 && whyNotSettable(word, allowed)) || [])[0];
@@ -84,7 +89,7 @@ export function whyNotAllowed(words: readonly string[], isCheck: boolean): Text 
   return !hasBusPort && addressesIn(words).every(isOwn)
     ? undefined
     : text(
-        '“{0}” may only be given the address of a node of the exercise, such as {1}.',
+        'An address in “{0}” must be that of a node of the exercise, such as {1}.',
         name,
         '<replica1.host> <replica1.port>',
       );

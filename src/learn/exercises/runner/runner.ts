@@ -91,6 +91,7 @@ async function perform(
   actions: readonly ExerciseAction[],
   by: 'step' | 'lab',
   operation: OperationContext,
+  isStrict = false,
 ): Promise<Seen[]> {
   const all: Seen[] = [];
   const onSeen = (seen: Seen, isError: boolean): void => {
@@ -106,21 +107,26 @@ async function perform(
   };
   const shown = { doing: wordsIn(progress, step.title), duringPartition: true };
   await runOperation(app, topology, shown, operation, (own) =>
-    new ActionRun(app, topology.id, own, { isStrict: false, onSeen }).perform(actions),
+    new ActionRun(app, topology.id, own, { isStrict, onSeen }).perform(actions),
   );
   return all;
 }
 
-/** Runs the actions of the open step, also for a second time. @throws Failure, Cancelled */
+/**
+ * Runs the actions of the open step, also for a second time.
+ * @param options with `isStrict`, every error must be expected. A learner, who may have typed a command already, gets past it
+ * @throws Failure, Cancelled
+ */
 export async function runStepActions(
   app: Application,
   topologyId: string,
   index: number,
   operation: OperationContext,
+  { isStrict = false } = {},
 ): Promise<void> {
   const open = openAt(app, topologyId, index);
   refuseUnanswered(open);
-  const seen = await perform(app, open, open.step.actions ?? [], 'step', operation);
+  const seen = await perform(app, open, open.step.actions ?? [], 'step', operation, isStrict);
   await addNote(app, open.topology, { kind: 'ran', step: index, seen });
   await lookAtStep(app, topologyId, operation.signal);
 }

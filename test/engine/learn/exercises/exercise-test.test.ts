@@ -61,19 +61,21 @@ test('each wrong file is reported', async () => {
     write('solved', { solution: SET }, { prepare: SET }),
     write('unsolved', { solution: { on: 'master', run: 'GET a', is: 1 } }),
     write('unproven', {}),
+    write('mistyped', { actions: [{ on: 'master', run: 'SET a' }, SET] }),
     write('unprepared', { solution: SET }, { prepare: { on: 'master', run: 'SET a' } }),
     '--json',
   );
   const failed = (problem: string) => ({
     steps: [{ outcome: 'failed', problem: expect.stringContaining(problem) }],
   });
-  expect({ code, created }).toEqual({ code: 1, created: 4 });
+  expect({ code, created }).toEqual({ code: 1, created: 5 });
   expect(JSON.parse(stdout)).toMatchObject({
     passed: false,
     exercises: [
       failed('pass before anything is done'),
       failed('gives “(nil)”, not “1”'),
       failed('neither actions nor a solution'),
+      failed('master refused SET a'),
       { problem: expect.stringContaining('refused SET a'), steps: [{ outcome: 'skipped' }] },
     ],
   });

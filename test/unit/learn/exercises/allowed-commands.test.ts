@@ -1,9 +1,15 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { existing } from '../../../../src/core/model/failure';
 import { decode } from '../../../../src/core/model/parse/typed-command';
 import { render } from '../../../../src/core/model/text';
 import { splitLine } from '../../../../src/learn/console/command-line';
-import { whyNotAllowed, whyNotSettable } from '../../../../src/learn/exercises/runner/allowed-commands';
+import {
+  CHANGING,
+  READING,
+  whyNotAllowed,
+  whyNotSettable,
+} from '../../../../src/learn/exercises/runner/allowed-commands';
 
 /** These lines are only judged, never sent. */
 function refusalOf(line: string, isCheck = false): string | undefined {
@@ -104,9 +110,7 @@ test.each([
   `CLUSTER MEET ${OTHER}`,
   `CLUSTER MEET ${OWN} 22`,
   `SENTINEL MONITOR mymaster ${OTHER} 2`,
-])('%s has an address that is refused', (line) =>
-  expect(refusalOf(line)).toMatch(/only be given the address/),
-);
+])('%s has an address that is refused', (line) => expect(refusalOf(line)).toMatch(/must be that of a node/));
 
 test.each([
   'SENTINEL SET mymaster auth-pass "a\\nport 1"',
@@ -122,4 +126,18 @@ test('no setting that names a file, a program or an address is allowed', () => {
     'dir dbfilename appendfilename logfile include loadmodule bind replicaof enable-debug-command';
   expect(refused.split(' ').filter((name) => !whyNotSettable(name))).toEqual([]);
   expect(whyNotSettable('Repl-Backlog-Size')).toBeUndefined();
+});
+
+test('a mistyped command gets a suggestion', () =>
+  expect(refusalOf('SETT a 1')).toContain('Did you mean “SET”?'));
+
+test('the manual lists exactly the commands that are allowed', () => {
+  const manual = readFileSync('docs/exercises.md', 'utf8');
+  const listed = (heading: string) =>
+    [...(manual.split(heading)[1]?.split('\n')[0] ?? '').matchAll(/`(.*?)`/g)].flatMap(([, list = '']) => {
+      const [name, subcommands = '', more] = list.split(' ');
+      return more ? list.split(' ') : subcommands.split('|').map((one) => `${name} ${one}`);
+    });
+  expect(listed('Commands that read')).toEqual(READING);
+  expect(listed('Other commands')).toEqual(CHANGING);
 });

@@ -207,6 +207,16 @@ test.each([
   await o.close();
 });
 
+test('the header of an experiment does not offer to undo what its steps have done', async () => {
+  const o = await open();
+  const snapshot = inExercise(movingSlots(), planNamed('redirections'));
+  await o.show(snapshot);
+  const update = { ...snapshot, order: snapshot.nodes.map(({ id }) => id) };
+  await o.send({ kind: 'update', update, now: NOW + 60_000 });
+  expect(await o.page.locator('.header').innerText()).toContain('step 1 of 4');
+  await o.close();
+});
+
 // The page's sizes in windows of 1024×700 and 1366×768, with the side bar open.
 test.each([
   ['dark', 'en', 1018, 678],

@@ -1,5 +1,5 @@
 import { isStopped } from '../../src/core/model/capabilities';
-import { hidesFindings, openStep } from '../../src/core/model/exercise-steps';
+import { hidesFindings, isExperiment, openStep } from '../../src/core/model/exercise-steps';
 import { formatBytes } from '../../src/core/model/format';
 import { isBeingRemoved } from '../../src/core/model/health/explained';
 import { failoverCourses } from '../../src/core/model/health/failover-progress';
@@ -74,7 +74,10 @@ function content(scene: Scene): Header {
   // In an exercise, the step says what to do next.
   const healing = openStep(snapshot) === undefined ? 'primary' : 'second';
   if (split) return partitionHeader(split, actionButton('heal', scene, healing), scene);
-  const moving = migrationHeader(hidesFindings(snapshot) ? [] : openSlots(snapshot), scene);
+  const moving = migrationHeader(
+    hidesFindings(snapshot) || isExperiment(snapshot) ? [] : openSlots(snapshot),
+    scene,
+  );
   if (moving) return scene.migration.progress ? withProblem(moving, scene) : moving;
   if (outage) {
     const { since, sentence, clientsSee, lost, isFailingOver } = outage;
@@ -97,7 +100,7 @@ function content(scene: Scene): Header {
               localize(cause),
             ],
             seen,
-            [t('What to do'), localize(whatToDo)],
+            ...(isExperiment(snapshot) ? [] : [[t('What to do'), localize(whatToDo)] as const]),
           ),
     };
   }

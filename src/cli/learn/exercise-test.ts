@@ -33,7 +33,7 @@ interface ExerciseResult {
   readonly title: string;
   readonly image: string;
   readonly passed: boolean;
-  /** Why it could not be created, prepared or removed. */
+  /** Why it could not be created or prepared. */
   readonly problem: string | undefined;
   readonly steps: readonly StepResult[];
 }

@@ -1,4 +1,4 @@
-import { hasBuiltInSteps } from './exercise-plan';
+import { type ExercisePlan, hasBuiltInSteps } from './exercise-plan';
 import { type ExerciseProgress, notesOf } from './exercise-progress';
 import type { TopologySnapshot } from './snapshot';
 import type { Shape } from './spec';
@@ -47,10 +47,13 @@ export function builtInSteps(progress: ExerciseProgress): readonly StepId[] {
 export const currentStep = ({ exercise, state }: TopologySnapshot): StepId | undefined =>
   exercise && state === 'complete' ? builtInSteps(exercise)[exercise.done] : undefined;
 
-const kindOfOpen = (snapshot: TopologySnapshot): string | undefined =>
-  snapshot.exercise && openStep(snapshot) !== undefined
-    ? notesOf(snapshot.exercise, 'start')[0]?.plan.kind
-    : undefined;
+function kindOfOpen(snapshot: TopologySnapshot): ExercisePlan['kind'] {
+  const [start] = openStep(snapshot) === undefined ? [] : notesOf(snapshot.exercise ?? {}, 'start');
+  return start && (start.plan.kind ?? 'experiment');
+}
+
+/** Whether what is broken is so on purpose, and its steps say what to do about it. */
+export const isExperiment = (snapshot: TopologySnapshot): boolean => kindOfOpen(snapshot) === 'experiment';
 
 /** Whether a learner has yet to connect the nodes. */
 export function isBeingWired(snapshot: TopologySnapshot): boolean {

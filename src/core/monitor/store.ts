@@ -205,6 +205,11 @@ export class Store {
     this.#changes.emit({ kind: 'list' });
   }
 
+  /** What has been written so far is not to count in any loss. */
+  forgetWrites(id: string): void {
+    this.#lossWatches.delete(id);
+  }
+
   /** Reports what a topology has lost, and gives its replaced masters their count of writes. */
   #watched(topology: TopologySnapshot, isPoll: boolean): TopologySnapshot {
     const watch = getOrCreate(this.#lossWatches, topology.id, () => new LossWatch());

@@ -407,6 +407,9 @@ function dataNodeFor({ words, topology, dataCommands = [] }: Rejected): NodeSnap
   );
 }
 
+/** What SENTINEL CONFIG takes. */
+const OF_SENTINELS = /^((resolve|announce)-|sentinel-(user|pass)$|loglevel$|\*$)/i;
+
 const wrongKindOfNode: Explanation = (rejected) => {
   const { words, line, error, node, topology, list } = rejected;
   if (/cluster support disabled/.test(error))
@@ -420,8 +423,10 @@ const wrongKindOfNode: Explanation = (rejected) => {
       line,
     );
   if (node.intended !== 'sentinel' || closestWord(words[0] ?? '', ['SENTINEL'])) return undefined;
-  if (!isCommand(words, 'SET') && findCommand(list, ['SENTINEL', ...words])?.name.includes(' '))
-    return undefined;
+  // These exist with and without SENTINEL, but only data nodes have keys, and settings such as maxmemory.
+  const isForData =
+    isCommand(words, 'SET') || (isCommand(words, 'CONFIG') && !OF_SENTINELS.test(words[2] ?? ''));
+  if (!isForData && findCommand(list, ['SENTINEL', ...words])?.name.includes(' ')) return undefined;
   return warning(
     text('{0} is a sentinel, which stores no keys and supports only a few commands.', node.name),
     dataNodeFor(rejected),

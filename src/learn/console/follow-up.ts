@@ -283,7 +283,9 @@ const monitor: FollowUp = (now) => {
           node,
           joinWords(['SENTINEL', 'SET', name, 'quorum', `${quorum}`]),
         )
-      : info(text('{0} now monitors {1}.', node.name, master?.name ?? view.masterIp)),
+      : isCommand(words, 'SENTINEL SET')
+        ? info(text('Each sentinel has its own settings, so this changed only {0}.', node.name))
+        : info(text('{0} now monitors {1}.', node.name, master?.name ?? view.masterIp)),
   );
 };
 

@@ -85,14 +85,18 @@ export async function startExercise(
   try {
     await prepare(app, await monitor.query(id), plan, operation);
   } catch (error) {
-    await removeTopology(monitor, id, { ...operation, signal: NEVER }).catch((failed: unknown) =>
-      app.notify(text('{0} could not be removed: {1}', spec.name, errorMessage(failed))),
-    );
+    await discardExercise(app, id, spec.name);
     throw error;
   }
   await collectEvidence(monitor, id);
   return id;
 }
+
+/** Removes an exercise in which nobody has worked. A failure is told, so that it does not hide what happened before. */
+export const discardExercise = (app: Application, id: string, name: string): Promise<void> =>
+  removeTopology(app.monitor, id, { signal: NEVER, step: () => {} }).catch((failed: unknown) =>
+    app.notify(text('{0} could not be removed: {1}', name, errorMessage(failed))),
+  );
 
 async function prepare(
   app: Application,
@@ -110,6 +114,8 @@ async function prepare(
   // A creation that has just ended would have the views call the prepared fault “starting”.
   const { store } = app.monitor;
   for (const activity of store.get(topology.id)?.activities ?? []) store.activities.forget(activity);
+  // A master that the preparation has killed would be said to have failed while clients wrote.
+  store.forgetWrites(topology.id);
   await addNote(app, topology, { kind: 'ready' });
 }
 

@@ -2,11 +2,10 @@ import type { Application } from '../../core/application';
 import type { ExercisePlan } from '../../core/model/exercise-plan';
 import { currentStep } from '../../core/model/exercise-steps';
 import { existing, Failure, withCause } from '../../core/model/failure';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { removeTopology } from '../../topologies/removal/remove-topology';
-import { startExercise } from './exercise';
+import { discardExercise, startExercise } from './exercise';
 import { isReached } from './goals/progress';
 import { wordsIn } from './plan-of';
 import { UnexpectedReply } from './runner/actions';
@@ -60,7 +59,7 @@ export async function testExercise(
     }
     return { readyMs, steps };
   } finally {
-    await removeTopology(app.monitor, id, { ...operation, signal: NEVER, step: () => {} });
+    await discardExercise(app, id, spec.name);
   }
 }
 

@@ -105,7 +105,5 @@ async function checkFinding(
       missing: text('This cannot be checked unless the nodes respond and reach each other.'),
       seen: [],
     };
-  return shown(
-    finding === 'any' ? text('No finding is open.') : text('The finding “{0}” is not open.', finding),
-  );
+  return { seen: [] };
 }

@@ -46,6 +46,8 @@ export async function learnerOf(plan: ExercisePlan | undefined) {
     app,
     id,
     topology,
+    /** What the console says of a command on a node. */
+    says: async (index: number, line: string) => (await typist.type(index, line)).says,
     /** Waits until the panel says this, or `N done`. */
     reads: (words: string) => expect.poll(look, { ...PATIENCE, interval: 300 }).toContain(words),
     start: (on: string) =>

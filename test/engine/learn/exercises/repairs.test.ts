@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { existing } from '../../../../src/core/model/failure';
 import { COURSE } from '../../../../src/learn/exercises/course';
+import { answerQuestion } from '../../../../src/learn/exercises/runner/runner';
 import { learnerOf } from './learner';
 
 test('a replica that cannot log in: its master may change instead, but the keys must stay', async () => {
@@ -62,4 +63,17 @@ test('slots without an owner: redis-cli --cluster fix is a cure, as in the cours
   const me = await learnerOf(COURSE['slot-not-served']);
   await me.type('master1', 'redis-cli --cluster fix <master1.host>:<master1.port> --cluster-yes');
   await me.reads('1 done');
+});
+
+test('the keys of a preparation are not reported as lost, and the console says where a setting applies', async () => {
+  const me = await learnerOf(COURSE['no-failover']);
+  const losses: unknown[] = [];
+  me.app.monitor.store.onLoss(({ loss }) => losses.push(loss));
+  expect(await me.says(3, 'CONFIG SET min-replicas-to-write 1')).toContain('is a sentinel');
+  await me.type('sentinels', 'SENTINEL SET mymaster quorum 2');
+  await me.reads('1 done');
+  await answerQuestion(me.app, me.id, 1, 1);
+  await me.reads('2 done');
+  expect(losses).toEqual([]);
+  expect(await me.says(3, 'SENTINEL SET mymaster quorum 3')).toContain('changed only sentinel-1');
 });

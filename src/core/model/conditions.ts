@@ -142,7 +142,7 @@ const isLoading = (node: NodeSnapshot | undefined): Text | undefined =>
 const hiding = {
   describe: (topology: TopologySnapshot) =>
     hidesFindings(topology) && text('Findings are hidden in this exercise'),
-  next: text('Look for the cause in the console, or click Show Findings in the dashboard.'),
+  next: text('Look for the cause in the console, or click Show Findings below the step in VS Code.'),
   remedy: 'openDashboard',
 } as const;
 

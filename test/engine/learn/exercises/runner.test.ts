@@ -41,9 +41,7 @@ const COUNTING: ExercisePlan = {
   ],
 };
 
-test('a step needs its answer, its actions and its checks, and another window goes on with it', {
-  tags: ['core'],
-}, async () => {
+test('a step needs its answer, its actions and its checks, and another window goes on with it', async () => {
   const me = await learnerOf(COUNTING);
   await expect(runStepActions(me.app, me.id, 0, work())).rejects.toThrow('Answer the question first');
   await answerQuestion(me.app, me.id, 0, 2);

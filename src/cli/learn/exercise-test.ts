@@ -72,7 +72,11 @@ async function testFiles(invocation: Invocation, files: readonly string[], image
   return passed;
 }
 
-async function testFile({ app, out, operation }: Invocation, read: ExerciseFile): Promise<ExerciseResult> {
+/** Another process may take a port between its choice and the start of its node. */
+const ATTEMPTS = 3;
+
+async function testFile(invocation: Invocation, read: ExerciseFile, attempt = 1): Promise<ExerciseResult> {
+  const { app, out, operation } = invocation;
   const spec = await withPortsForRun(app, read.spec, {}, []);
   const tested = await out
     .showSlowSteps(() => testExercise(app, read.plan, spec, operation))
@@ -80,6 +84,8 @@ async function testFile({ app, out, operation }: Invocation, read: ExerciseFile)
       if (error instanceof Failure) return error;
       throw error;
     });
+  const isPortTaken = tested instanceof Failure && tested.remedies.includes('choosePorts');
+  if (isPortTaken && attempt < ATTEMPTS) return testFile(invocation, read, attempt + 1);
   return resultOf({ ...read, spec }, tested);
 }
 

@@ -35,6 +35,8 @@ interface Open {
 function openAt({ monitor }: Application, topologyId: string, index: number): Open {
   const topology = existing(monitor.store.get(topologyId));
   const { exercise: progress } = topology;
+  if (openStep(topology) === undefined)
+    throw new Failure(text('{0} has no exercise step left to do', topology.name));
   const step = progress && openStep(topology) === index && planOf(progress).steps[index];
   if (!progress || !step) throw new Failure(text('This step of the exercise is no longer open'));
   if (awaitedOf(progress) === 'preparation')

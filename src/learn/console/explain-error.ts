@@ -45,21 +45,20 @@ type Explanation = (rejected: Rejected) => Note | undefined;
 export function explainError(rejected: Rejected): Note | undefined {
   // The others read the state of the servers, in which a learner is meant to find the fault.
   const aboutTheLine = [migrateLogin, debug, punctuation, notACommand, wrongKindOfNode, spelling];
-  for (const explain of hidesFindings(rejected.topology)
-    ? aboutTheLine
-    : [
-        byCode,
-        migrateLogin,
-        debug,
-        punctuation,
-        notACommand,
-        slots,
-        replicate,
-        address,
-        wrongKindOfNode,
-        sentinel,
-        spelling,
-      ]) {
+  const all = [
+    byCode,
+    migrateLogin,
+    debug,
+    punctuation,
+    notACommand,
+    slots,
+    replicate,
+    address,
+    wrongKindOfNode,
+    sentinel,
+    spelling,
+  ];
+  for (const explain of hidesFindings(rejected.topology) ? aboutTheLine : all) {
     const note = explain(rejected);
     if (note) return withSoundAdvice(note, rejected.topology, rejected.list);
   }

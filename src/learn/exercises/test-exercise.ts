@@ -20,8 +20,6 @@ export interface TestedStep {
 }
 
 export interface TestedExercise {
-  /** How long creation and preparation took. */
-  readonly readyMs: number;
   /** Up to the first that failed. */
   readonly steps: readonly TestedStep[];
 }
@@ -39,9 +37,7 @@ export async function testExercise(
   spec: Spec,
   operation: OperationContext,
 ): Promise<TestedExercise> {
-  const began = performance.now();
   const id = await startExercise(app, spec, operation, forAuthor(plan));
-  const readyMs = performance.now() - began;
   const steps: TestedStep[] = [];
   try {
     const progress = existing(app.monitor.store.get(id)?.exercise);
@@ -57,7 +53,7 @@ export async function testExercise(
       steps.push({ title, ms: performance.now() - from, ...(problem && { problem }) });
       if (problem) break;
     }
-    return { readyMs, steps };
+    return { steps };
   } finally {
     await discardExercise(app, id, spec.name);
   }

@@ -242,3 +242,15 @@ test.each([
     await o.close();
   },
 );
+
+test('a hint that was asked for in one exercise is not shown in the next', async () => {
+  const o = await open();
+  const first = inExercise(replication(2, 'learn'), planNamed('replica-login'));
+  await o.show(first);
+  await o.page.getByRole('button', { name: 'Hint' }).click();
+  await o.send({ kind: 'reply', id: (await lastCall(o))?.id, result: { ok: true } });
+  await o.page.locator('.clue').waitFor();
+  await o.show({ ...first, id: 'another' });
+  expect(await o.page.locator('.clue').count()).toBe(0);
+  await o.close();
+});

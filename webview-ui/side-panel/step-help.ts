@@ -17,6 +17,9 @@ import { actionItem, said } from './step-words';
 /** The hints and commands that the learner has asked for. Each step begins without them. */
 const revealed = new Set<string>();
 
+/** The help of one exercise must not show, unrecorded, in the next. */
+const keyOf = ({ snapshot }: Scene, step: number, help: string): string => `${snapshot.id} ${step} ${help}`;
+
 /** The help that the open step has. @param isAnswered the solution would give the answer to a question away */
 export function stepHelp(
   scene: Scene,
@@ -36,8 +39,8 @@ export function stepHelp(
   ];
   return [
     buttons.some(Boolean) && el('div', { key: 'help', class: 'strip' }, ...buttons),
-    revealed.has(`${step} hint`) && said(scene, 'hint', hint ?? '', 'clue'),
-    revealed.has(`${step} solution`) &&
+    revealed.has(keyOf(scene, step, 'hint')) && said(scene, 'hint', hint ?? '', 'clue'),
+    revealed.has(keyOf(scene, step, 'solution')) &&
       (builtIn
         ? commands(scene, planStep(builtIn, snapshot))
         : el(
@@ -48,8 +51,9 @@ export function stepHelp(
   ];
 }
 
-function revealButton({ act }: Scene, step: number, help: 'hint' | 'solution', label: string): VNode {
-  const key = `${step} ${help}`;
+function revealButton(scene: Scene, step: number, help: 'hint' | 'solution', label: string): VNode {
+  const { act } = scene;
+  const key = keyOf(scene, step, help);
   const click = async (): Promise<void> => {
     if (!revealed.delete(key) && (await act.ask({ name: 'step', action: 'help', step, help })).ok)
       revealed.add(key);

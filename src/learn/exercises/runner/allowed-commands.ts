@@ -57,7 +57,10 @@ const SENTINEL_SETTINGS = names(
 export const whyNotSettable = (name: string, allowed: readonly string[] = SETTINGS): Text | undefined =>
   allowed.includes(name.toLowerCase())
     ? undefined
-    : text('An exercise may not set “{0}”. It may set: {1}.', name.slice(0, 60), allowed.join(', '));
+    : suggest(
+        text('An exercise may not set “{0}”. It may set: {1}.', name.slice(0, 60), allowed.join(', ')),
+        closestWord(name, allowed),
+      );
 
 /** Why an exercise may not send this command; undefined if it may. @param words with their placeholders */
 export function whyNotAllowed(words: readonly string[], isCheck: boolean): Text | undefined {

@@ -91,6 +91,10 @@ test.each([
   'SENTINEL SET quorum rename-command CONFIG x',
 ])('%s has a setting that is refused', (line) => expect(refusalOf(line)).toMatch(/^An exercise may not set/));
 
+test('a mistyped setting gets a suggestion', () => {
+  expect(refusalOf('CONFIG SET replica-priorty 0')).toMatch(/ Did you mean “replica-priority”\?$/);
+});
+
 test.each([
   `REPLICAOF ${OTHER}`,
   `slaveof ${OTHER}`,

@@ -6,7 +6,7 @@ import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';
 import { createVolume, listVolumesWith, removeVolume } from '../../core/docker/volumes/volumes';
 import { type ExercisePlan, type Words, wordsText } from '../../core/model/exercise-plan';
-import { type ExerciseNote, notesOf } from '../../core/model/exercise-progress';
+import { notesOf, type Seen } from '../../core/model/exercise-progress';
 import { stepCount } from '../../core/model/exercise-steps';
 import { Failure } from '../../core/model/failure';
 import { render, text } from '../../core/model/text';
@@ -111,17 +111,18 @@ export async function keepResult(app: Application, topologyId: string): Promise<
   for (const { volume } of old) await removeVolume(engine, volume);
 }
 
-/** If space is short, the servers' replies are cut. @throws Failure */
+/** If space is short, the servers' replies are cut, and then the commands too. @throws Failure */
 function labelsOf({ entries, ...attempt }: ExerciseWork): Record<string, string> {
   const { progress } = attempt;
   const notes = progress.notes?.filter(
     (note) => note.kind !== 'ran' || note === notesOf(progress, 'ran', note.step).at(-1),
   );
-  const cut = (note: ExerciseNote): ExerciseNote =>
-    'seen' in note ? { ...note, seen: note.seen.map((one) => ({ ...one, reply: [], isCut: true })) } : note;
+  const pack = (cut: (seen: Seen) => Seen | []): string | undefined => {
+    const kept = notes?.map((note) => ('seen' in note ? { ...note, seen: note.seen.flatMap(cut) } : note));
+    return packRecords([{ ...attempt, progress: { ...progress, notes: kept } }]);
+  };
   const packed =
-    packRecords([{ ...attempt, progress: { ...progress, notes } }]) ??
-    packRecords([{ ...attempt, progress: { ...progress, notes: notes?.map(cut) } }]);
+    pack((seen) => seen) ?? pack((seen) => ({ ...seen, reply: [], isCut: true })) ?? pack(() => []);
   if (!packed)
     throw new Failure(text('The exercise is too large to be stored'), {
       next: text('Shorten its texts, or split it into two.'),

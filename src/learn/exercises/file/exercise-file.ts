@@ -1,10 +1,8 @@
-import { type ExercisePlan, nameNodes } from '../../../core/model/exercise-plan';
+import type { ExercisePlan } from '../../../core/model/exercise-plan';
 import { Failure } from '../../../core/model/failure';
-import type { Spec } from '../../../core/model/spec';
 import { joinTexts, text } from '../../../core/model/text';
 import { isRecord } from '../../../core/model/util/json';
-import { packNote } from '../../../core/monitor/listing/exercise-records';
-import { nodeSpecs } from '../../../topologies/create/plan-topology';
+import { packRecords } from '../../../core/stored/records';
 import {
   type CheckedFields,
   checkFields,
@@ -14,6 +12,9 @@ import { type FileFormat, parseFile } from '../../../topologies/topology-file/to
 import { ExerciseProblems } from './exercise-problems';
 import { exerciseSchema } from './exercise-schema';
 import { readFields } from './read-fields';
+
+/** A label holds 250,000 characters, and that of a result needs room for the learner’s work beside the plan. */
+const MAX_PACKED_PLAN = 200_000;
 
 /** `NAME.redis-exercise.json`. It is read as a plan in its standard form. */
 export const EXERCISE_FORMAT: FileFormat<ExercisePlan> = {
@@ -26,7 +27,16 @@ export const EXERCISE_FORMAT: FileFormat<ExercisePlan> = {
       problems.push(...topology.problems.map((one) => ({ ...one, path: ['topology', ...one.path] })));
     if ('problems' in topology || problems.length > 0) return { problems };
     const plan = { ...read, topology: topology.fields } as ExercisePlan;
-    problems.push(...new ExerciseProblems(plan, topology.spec).found, ...sizeProblems(plan, topology.spec));
+    problems.push(...new ExerciseProblems(plan, topology.spec).found);
+    if ((packRecords([plan])?.length ?? Number.POSITIVE_INFINITY) > MAX_PACKED_PLAN)
+      problems.push({
+        path: [],
+        what: text(
+          '{0}. {1}',
+          text('The exercise is too large to be stored'),
+          text('Shorten its texts, or split it into two.'),
+        ),
+      });
     return problems.length > 0 ? { problems } : plan;
   },
   invalid: (file, problems) =>
@@ -45,14 +55,4 @@ function checkTopology(fields: Record<string, unknown>): CheckedFields {
       ? text('The topology of an exercise has no “name”: it gets one when the exercise starts.')
       : text('An exercise may not read files, so it has no “seed”. Write its keys in “prepare”.');
   return { problems: [{ path: [refused], inName: true, what }] };
-}
-
-function sizeProblems(plan: ExercisePlan, spec: Spec): FieldProblem[] {
-  try {
-    packNote({ kind: 'start', at: 0, plan, names: nameNodes(spec.shape, nodeSpecs(spec)) });
-    return [];
-  } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    return [{ path: [], what: text('{0}. {1}', error.what, error.next ?? '') }];
-  }
 }

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { LABEL } from '../../../../src/core/docker/labels';
@@ -112,6 +113,20 @@ test('the furthest attempt outlives its topology, and every attempt is counted',
   expect(volumes.map(({ name }) => name === later).sort()).toEqual([false, true]);
   // Remains are what has the label of a topology.
   expect(volumes.filter(({ labels }) => LABEL.topology in labels)).toEqual([]);
+});
+
+test('an exercise is kept, and can be removed, if its commands would not fit beside it', async () => {
+  const actions = Array.from({ length: 40 }, (_, i) => ({
+    on: ['master'],
+    run: [`SET k${i} ${randomBytes(3400).toString('base64')}`],
+  }));
+  const steps = [{ title: 'Write', text: 'Write.', actions }];
+  const plan = copyOf({ title: '', topology: { shape: 'replication', replicas: 0 }, steps });
+  const me = await begin(plan);
+  await runStepActions(me.app, me.id, 0, work());
+  await awaitStep(me.app, me.id, 0, work());
+  await remove(me);
+  expect((await inNewWindow(plan)).data).toMatchObject([{ done: 1 }]);
 });
 
 test('a wiring exercise reads the same once it is kept, also with stopped nodes', async () => {

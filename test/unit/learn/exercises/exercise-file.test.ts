@@ -112,7 +112,8 @@ test.each<[object, RegExp]>([
   [withFields({ steps: [] }), /^\[\] .*1 to 50 items/],
   [withFields({ prepare: Array(101).fill(PING) }), /“prepare” must be a list of 1 to 100 items/],
   [withFields({ topology: 'cluster' }), /^"cluster" “topology” must be an object/],
-  [withFields({ summary: randomBytes(300_000).toString('base64') }), /^\{ .*too large to be stored/],
+  // It would fit into a label, but its result would not.
+  [withFields({ summary: randomBytes(170_000).toString('base64') }), /^\{ .*too large to be stored/],
   [withTopology({ replcas: 1 }), /^"replcas" .*Did you mean “replicas”/],
   [withTopology({ name: 'a' }), /^"name" /],
   [withTopology({ seed: 'a.rdb' }), /^"seed" /],

@@ -45,6 +45,16 @@ test('a healthy topology is one sentence and a row of figures that its nodes rep
   await o.close();
 });
 
+test('the lag says so if a replica that responds is not counted', async () => {
+  const o = await open();
+  const whole = replication();
+  const [master] = replication(1).nodes;
+  const cut = withNode(whole, 'cache-6381', linkDown(30));
+  await o.show(withNode(cut, 'cache-6379', (node) => master ?? node));
+  expect((await headerWords(o)).cells.Lag).toBe('0 B1 of 2 replicas');
+  await o.close();
+});
+
 test('under sentinels, clients are given the master’s name and the sentinels, not its address', async () => {
   const o = await open({ width: 1024, height: 700 });
   const label = 'Connect to the sentinels of “sessions”';

@@ -320,12 +320,15 @@ function figures(scene: Scene): VNode {
     of.reduce((total, { server }) => total + read(server), 0);
   const memories = all.flatMap(({ server }) => server.usedMemory ?? []);
   const lags = responding.flatMap(({ node }) => lagBytes(node, snapshot) ?? []);
+  // One that its master does not list has no known lag, and may be far behind.
+  const replicas = all.filter(({ replication }) => replication.role === 'replica').length;
+  const counted = lags.length < replicas ? t('{0} of {1} replicas', lags.length, replicas) : '';
   return el(
     'dl',
     { key: 'figures', class: 'cells' },
     masters.length > 0 &&
       cell(t('Commands'), t('{0}/s', number(sum(masters, (s) => s.opsPerSecond))), '', totalSparkline(scene)),
-    lags.length > 0 && cell(t('Lag'), formatBytes(Math.max(...lags))),
+    lags.length > 0 && cell(t('Lag'), formatBytes(Math.max(...lags)), counted),
     masters.length > 0 && cell(t('Keys'), number(sum(masters, (s) => s.keys))),
     memories.length > 0 && cell(t('Memory'), formatBytes(memories.reduce((a, b) => a + b))),
     all.length > 0 && cell(t('Clients'), number(sum(all, (s) => s.connectedClients))),

@@ -32,6 +32,7 @@ import { cli } from '../../../fixtures/command-line';
 import { node, work } from '../../../fixtures/fixture';
 import { pathOf } from '../../../fixtures/restore-path';
 import { forRelease, testRows } from '../../../fixtures/variants';
+import { ensureImages } from '../../../lab/images';
 import { mastersOf, send } from './every-kind';
 import { restoreAndDie } from './restore-and-die';
 
@@ -55,6 +56,7 @@ function clientOf(at: NodeSnapshot): NodeConnection {
 
 /** A topology whose keys are all on its first master, and have changed since its backup. */
 async function prepared(shape: Shape, image: string, changes: Partial<Spec> = {}, bytes = 1) {
+  await ensureImages([image], () => {});
   const spec = await fixture.spec(shape, image, { ...(shape !== 'cluster' && { replicas: 1 }), ...changes });
   const t = await fixture.create(spec, spec.auth === 'password' ? { password: 'a secret' } : {});
   onTestFinished(async () => {

@@ -1,9 +1,8 @@
 import type { Duplex } from 'node:stream';
 import type { ConnectionListener, ForwardedCommand } from '../programs/exchange';
-import { CommandTranslator } from './command-translator';
 import { Conversation } from './conversation';
-import { ReplyTranslator } from './reply-translator';
 import type { Translation } from './translate-addresses';
+import { CommandTranslator, ReplyTranslator } from './translators';
 
 const LARGE_CHUNK_BYTES = 16 * 1024;
 

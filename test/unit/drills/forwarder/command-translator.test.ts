@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { CommandTranslator } from '../../../../src/drills/forwarder/command-translator';
 import { Conversation } from '../../../../src/drills/forwarder/conversation';
+import { CommandTranslator } from '../../../../src/drills/forwarder/translators';
 
 function encode(line: string): string {
   const words = line.split(' ');

@@ -6,6 +6,7 @@ import { text } from '../../core/model/text';
 import { observedRole, rightfulMaster } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { Forwarder, type ForwarderOptions, type Upstream } from '../forwarder/forwarder';
+import { ConnectionLog } from './forwarded/connection-log';
 import type { TrafficLog } from './forwarded/traffic-log';
 import { currentMaster, dialForClient, FOLLOW_MS, openTrafficLog } from './forwarding';
 import { readKeyState } from './key-state';
@@ -87,7 +88,7 @@ export class MasterEndpoint {
           traffic.turnAway();
           throw error;
         }),
-      onConnection: (connection) => traffic.open(connection),
+      onConnection: (connection) => new ConnectionLog(traffic, connection),
       onError: (error) => monitor.log.debug(`endpoint: ${errorMessage(error)}`),
       hidesEndOf: (node) => this.oldConnections === 'silent' && node === this.victim,
     });

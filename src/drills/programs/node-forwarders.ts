@@ -7,6 +7,7 @@ import type { ServerAccess } from '../../core/monitor/roles';
 import { Forwarder, type ForwarderOptions, type Upstream } from '../forwarder/forwarder';
 import { FORWARDER_HOST, type Translation } from '../forwarder/translate-addresses';
 import { LATE_REPLY_MS } from './exchange';
+import { ConnectionLog } from './forwarded/connection-log';
 import type { Naming } from './forwarded/program-traffic';
 import type { TrafficLog } from './forwarded/traffic-log';
 import { dialForClient, FOLLOW_MS, MasterFollower, openTrafficLog } from './forwarding';
@@ -135,7 +136,8 @@ export class NodeForwarders {
         nodeBehind: (port) => this.#nodeBehind(port),
       },
       connect: () => this.#connect(node),
-      onConnection: (connection) => (isSentinel ? traffic.options.openSentinel() : traffic.open(connection)),
+      onConnection: (connection) =>
+        isSentinel ? traffic.options.openSentinel() : new ConnectionLog(traffic, connection),
       onError: (error) => this.#monitor.log.debug(`forwarder of ${node.name}: ${errorMessage(error)}`),
       // An engine closes the connections to a published port when it disconnects the container.
       hidesEndOf: (name) => {

@@ -8,11 +8,11 @@ const MAX_LIBRARIES = 10;
 /** Command patterns, such as `GET user:*`, kept for each library. Random keys would add new ones without end. */
 const MAX_WORK = 50;
 
-interface Seen {
-  readonly work: Set<string>;
-  readonly endlessWork: Set<string>;
-  longestWaitMs: number;
-  closesAfterMs?: number | undefined;
+class Seen {
+  readonly work = new Set<string>();
+  readonly endlessWork = new Set<string>();
+  longestWaitMs = 0;
+  closesAfterMs: number | undefined;
 }
 
 /** Notes which client library carries which work of a program, so that advice goes to the one that has failed. */
@@ -58,10 +58,6 @@ export class ClientLibraries {
 
   #of(library: string): Seen | undefined {
     if (this.#seen.size >= MAX_LIBRARIES) return this.#seen.get(library);
-    return getOrCreate(this.#seen, library, () => ({
-      work: new Set(),
-      endlessWork: new Set(),
-      longestWaitMs: 0,
-    }));
+    return getOrCreate(this.#seen, library, () => new Seen());
   }
 }

@@ -1,21 +1,19 @@
 import { plainClientName } from '../../../core/model/parse/client-list';
 import { keyName } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/cache';
-import type { ClientOptions } from '../client-options';
-import type { NewConnection } from '../exchange';
 import {
   type ConnectionListener,
   type ForwardedCommand,
   type ForwardedReply,
   LATE_REPLY_MS,
+  type NewConnection,
 } from '../exchange';
-import type { LockLog } from '../locks/lock-log';
-import { SUBSCRIPTIONS, type WorkKinds } from '../work/work-kinds';
-import type { Workload } from '../work/workload';
+import { SUBSCRIPTIONS } from '../work/work-kinds';
 import { LINGER_MS } from './dropped-writes';
 import { ConnectionLosses } from './forwarded-losses';
-import { libraryOf, type TrafficConnection, type TrafficPrograms, type Work } from './program-traffic';
+import { libraryOf, TrafficConnection, type Work } from './program-traffic';
 import { isRefusal } from './reply-record';
+import type { TrafficLog } from './traffic-log';
 
 /** A client that closes a connection sooner than this has not run into a timeout. ms */
 const MIN_TIMEOUT_MS = 200;
@@ -25,50 +23,14 @@ const MAX_TRACKERS = 1000;
 /** Pairs of a node and an error code that are counted. Scripts can make up any number of codes. */
 const MAX_REFUSALS = 50;
 
-/** What the log of all traffic knows about the topology and the other connections. */
-interface AllTraffic {
-  readonly connections: Set<TrafficConnection>;
-  readonly kinds: WorkKinds;
-  readonly options: ClientOptions;
-  readonly locks: LockLog;
-  readonly faultAt: number;
-  readonly recoveredAt: number;
-  serverCloses: number;
-  isBroken(node: string): boolean;
-  isOutdated(node: string): boolean;
-  wasReplaced(node: string): boolean;
-  isCurrent(connection: TrafficConnection): boolean;
-  turnAway(node: string): void;
-  workOf(connection: TrafficConnection, command: ForwardedCommand): Work | undefined;
-  wait(connection: TrafficConnection, workload: Workload, at: number): void;
-  waitersIn(workload: Workload): number;
-}
-
 /** Counts what is said on one connection for the work of its program. */
 export class ConnectionLog implements ConnectionListener {
-  readonly #log: AllTraffic;
-  readonly #programs: TrafficPrograms;
+  readonly #log: TrafficLog;
   readonly #connection: TrafficConnection;
 
-  constructor(log: AllTraffic, programs: TrafficPrograms, opened: NewConnection) {
+  constructor(log: TrafficLog, { node, host, unanswered }: NewConnection) {
     this.#log = log;
-    this.#programs = programs;
-    this.#connection = {
-      ...opened,
-      name: '',
-      library: '',
-      libraryVersion: '',
-      database: 0,
-      firstUsedAt: 0,
-      usedAt: 0,
-      work: new Map(),
-      trackers: new Map(),
-      waitsIn: new Set(),
-      waitedIn: new Set(),
-      queued: [],
-      subscriptions: new Map(),
-      transactions: new Map(),
-    };
+    this.#connection = new TrafficConnection(node, host, unanswered);
     log.connections.add(this.#connection);
   }
 
@@ -82,7 +44,7 @@ export class ConnectionLog implements ConnectionListener {
     if (newName !== connection.name) {
       connection.name = newName;
       connection.lastWork = undefined;
-      this.#programs.release(connection);
+      log.roster.release(connection);
       // Its subscriptions go on, and their messages must still count for the program that made them.
       for (const [key, { program, workload }] of connection.work)
         if (workload.kind === SUBSCRIPTIONS) program.connections.add(connection);
@@ -127,7 +89,7 @@ export class ConnectionLog implements ConnectionListener {
       connection.transactions.delete(command);
     }
     if (reply.kind === 'value' && command.name.endsWith('subscribe'))
-      (work?.program ?? this.#programs.find(connection))?.channels.add(
+      (work?.program ?? log.roster.find(connection))?.channels.add(
         command,
         connection.subscriptions,
         reply.at,
@@ -154,7 +116,7 @@ export class ConnectionLog implements ConnectionListener {
 
   onUnknown(): void {
     this.#connection.isUnreadable = true;
-    this.#programs.of(this.#connection).isUnreadable = true;
+    this.#log.roster.of(this.#connection).isUnreadable = true;
   }
 
   onPause(isPaused: boolean): void {
@@ -176,7 +138,7 @@ export class ConnectionLog implements ConnectionListener {
     const connection = this.#connection;
     connection.leftAt = at;
     log.connections.delete(connection);
-    this.#programs.release(connection);
+    log.roster.release(connection);
     if (this.#seemsAbandoned) {
       if (!connection.isCutOff || connection.hasQuit) connection.left?.noteClose(at);
       this.#countHang();

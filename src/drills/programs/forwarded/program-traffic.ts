@@ -13,31 +13,32 @@ import { ProgramPace } from './program-pace';
 import { SubscribedChannels, type Subscriptions } from './subscribed-channels';
 
 /** What is known about one program from its commands and their replies. */
-export interface ProgramTraffic {
-  identity: ProgramIdentity;
+export class ProgramTraffic {
   /** By kind of work and shard. */
-  readonly workloads: Map<string, Workload>;
-  readonly trackers: PatternTrackers;
-  readonly channels: SubscribedChannels;
-  readonly clients: ClientLibraries;
-  readonly pace: ProgramPace;
+  readonly workloads = new Map<string, Workload>();
+  readonly trackers = new PatternTrackers();
+  readonly channels = new SubscribedChannels();
+  readonly clients = new ClientLibraries();
+  readonly pace = new ProgramPace();
   /** By node and code, the most recent last. */
-  readonly refusals: Map<string, Refusal>;
+  readonly refusals = new Map<string, Refusal>();
   /** Writes that a replaced master acknowledged. */
-  readonly losses: Map<TrafficConnection, ConnectionLosses>;
+  readonly losses = new Map<TrafficConnection, ConnectionLosses>();
   /** How it was doing when its time to move was up, and the connections that it seemed to have left by then. */
-  atRelease?: ProgramState | undefined;
-  left: LeftConnection[];
-  behavior: ClientBehavior;
+  atRelease: ProgramState | undefined;
+  left: LeftConnection[] = [];
+  behavior: ClientBehavior = {};
   /** Its open connections that have done work, and the most at a time. */
-  readonly connections: Set<TrafficConnection>;
-  mostConnections: number;
+  readonly connections = new Set<TrafficConnection>();
+  mostConnections = 0;
   /** When a connection last began work that was new to it, ms since 1970. */
-  openedAt: number;
+  openedAt = 0;
   /** Whether one of its connections could not be followed. */
-  isUnreadable: boolean;
+  isUnreadable = false;
   /** Until when it may still read replies on a connection that it has left, ms since 1970. */
-  lingersUntil: number;
+  lingersUntil = 0;
+
+  constructor(public identity: ProgramIdentity) {}
 }
 
 /** A workload, and the program that it belongs to. */
@@ -46,28 +47,28 @@ export interface Work {
   readonly workload: Workload;
 }
 
-export interface TrafficConnection extends NewConnection {
-  name: string;
-  library: string;
-  libraryVersion: string;
+export class TrafficConnection implements NewConnection {
+  name = '';
+  library = '';
+  libraryVersion = '';
   /** What it has done, by kind of work and shard. */
-  readonly work: Map<string, Work>;
+  readonly work = new Map<string, Work>();
   /** The entry of `work` that was last looked up, which the reply and often the next command need again. */
   lastWork?: (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: Work }) | undefined;
   /** When the connection last sent each tracked command, ms since 1970. */
-  readonly trackers: Map<PatternTracker, number>;
+  readonly trackers = new Map<PatternTracker, number>();
   /** When it was first and last given work, ms since 1970. */
-  firstUsedAt: number;
-  usedAt: number;
-  database: number;
-  readonly subscriptions: Subscriptions;
+  firstUsedAt = 0;
+  usedAt = 0;
+  database = 0;
+  readonly subscriptions: Subscriptions = new Map();
   /** Where it is blocked or subscribed, and where it has ever been. */
-  readonly waitsIn: Set<Workload>;
-  readonly waitedIn: Set<Workload>;
+  readonly waitsIn = new Set<Workload>();
+  readonly waitedIn = new Set<Workload>();
   /** The writes of its open transaction, by command and key. */
-  queued: ForwardedCommand[];
+  queued: ForwardedCommand[] = [];
   /** The shard of each transaction that has not been answered, by its EXEC. */
-  readonly transactions: Map<ForwardedCommand, number | undefined>;
+  readonly transactions = new Map<ForwardedCommand, number | undefined>();
   /** Its latest command that had a key. */
   lastKeyed?: ForwardedCommand;
   isUnreadable?: boolean;
@@ -79,6 +80,12 @@ export interface TrafficConnection extends NewConnection {
   left?: LeftConnection | undefined;
   /** When the client closed it, ms since 1970. */
   leftAt?: number;
+
+  constructor(
+    readonly node: string,
+    readonly host: string,
+    readonly unanswered: NewConnection['unanswered'],
+  ) {}
 }
 
 /** The name and version of a connection's library; empty if it has not introduced itself. */
@@ -120,23 +127,7 @@ export class TrafficPrograms {
   /** The program that a connection belongs to. Unlike `find`, this adds the program if it is new. */
   of(connection: TrafficConnection): ProgramTraffic {
     const identity = { ...this.#identityOf(connection), library: libraryOf(connection) };
-    const program = getOrCreate(this.#programs, this.#keyOf(connection), () => ({
-      identity,
-      workloads: new Map(),
-      pace: new ProgramPace(),
-      refusals: new Map(),
-      trackers: new PatternTrackers(),
-      channels: new SubscribedChannels(),
-      clients: new ClientLibraries(),
-      losses: new Map(),
-      left: [],
-      behavior: {},
-      connections: new Set<TrafficConnection>(),
-      mostConnections: 0,
-      openedAt: 0,
-      isUnreadable: false,
-      lingersUntil: 0,
-    }));
+    const program = getOrCreate(this.#programs, this.#keyOf(connection), () => new ProgramTraffic(identity));
     if (program.identity.library === '') program.identity = identity;
     return program;
   }

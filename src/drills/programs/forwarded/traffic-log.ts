@@ -3,11 +3,10 @@ import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
 import { getOrCreate } from '../../../core/model/util/cache';
 import { silences } from '../../faults/faults';
 import { ClientOptions } from '../client-options';
-import type { ConnectionListener, ForwardedCommand, NewConnection } from '../exchange';
+import type { ForwardedCommand } from '../exchange';
 import { LockLog } from '../locks/lock-log';
 import { SUBSCRIPTIONS, WorkKinds } from '../work/work-kinds';
 import { Workload } from '../work/workload';
-import { ConnectionLog } from './connection-log';
 import type { PatternTracker } from './pattern-trackers';
 import {
   type Naming,
@@ -43,7 +42,7 @@ export class TrafficLog {
   readonly locks = new LockLog();
   /** How many connections were ended without their client asking for it. */
   serverCloses = 0;
-  readonly #programs: TrafficPrograms;
+  readonly roster: TrafficPrograms;
   #master: string;
   /** Masters that were replaced, each with whether clients should no longer use it. */
   readonly #replaced = new Map<string, boolean>();
@@ -59,7 +58,7 @@ export class TrafficLog {
   ) {
     this.#master = master;
     this.kinds = new WorkKinds(writing, waiting);
-    this.#programs = new TrafficPrograms(naming);
+    this.roster = new TrafficPrograms(naming);
   }
 
   /** In a cluster, the one that took over last. */
@@ -78,7 +77,7 @@ export class TrafficLog {
   }
 
   get programs(): ProgramTraffic[] {
-    return this.#programs.all;
+    return this.roster.all;
   }
 
   /** Whether one of these programs waits for data or works regularly, so that a fault would show. */
@@ -104,7 +103,7 @@ export class TrafficLog {
   forgetEnded(now: number): void {
     // A program that connects for each request, as PHP does, may have no connection right now.
     // It is kept, or its next request would be taken for the program that is about to start.
-    this.#programs.forget(
+    this.roster.forget(
       (one) => one.connections.size === 0 && !(one.openedAt > now - REOPENED_MS && this.isSteady(now, [one])),
     );
   }
@@ -164,7 +163,7 @@ export class TrafficLog {
   /** A program's connections, including those that have its name but have done no work. */
   connectionsOf(program: ProgramTraffic): TrafficConnection[] {
     return [...this.connections].filter((one) =>
-      one.work.size > 0 ? program.connections.has(one) : this.#programs.find(one) === program,
+      one.work.size > 0 ? program.connections.has(one) : this.roster.find(one) === program,
     );
   }
 
@@ -176,10 +175,6 @@ export class TrafficLog {
   /** Whether a drill keeps this node away from its network. */
   isDisconnected(node: string): boolean {
     return this.isBroken(node) && this.#fault?.kind === 'cutOff';
-  }
-
-  open(opened: NewConnection): ConnectionListener {
-    return new ConnectionLog(this, this.#programs, opened);
   }
 
   /** Undefined if the command is no work, or a subscription. */
@@ -263,7 +258,7 @@ export class TrafficLog {
     if (kind === undefined) return undefined;
     const key = shard === undefined ? kind : `${kind} ${shard}`;
     const work = getOrCreate(connection.work, key, () =>
-      this.#programs.assign(
+      this.roster.assign(
         connection,
         key,
         command,

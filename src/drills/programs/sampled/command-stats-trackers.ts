@@ -26,26 +26,27 @@ interface Sender {
 }
 
 /** The programs are named by their keys. */
-interface Counted {
-  readonly tracker: CommandTracker;
-  readonly senders: Map<string, Sender>;
+class Counted {
+  readonly senders = new Map<string, Sender>();
   /** Its errors since the fault that are not usual, by node and code. */
-  readonly errors: Map<string, Refusal>;
+  readonly errors = new Map<string, Refusal>();
   /** An error that it got before the fault. */
   usualError?: string;
   /** How often it was executed before the fault. */
-  count: number;
+  count = 0;
+
+  constructor(readonly tracker: CommandTracker) {}
 }
 
-interface Shard {
-  readonly commands: Map<string, Counted>;
+class Shard {
+  readonly commands = new Map<string, Counted>();
   /** The programs that were active before the fault, and the number of samples of its master. */
-  readonly programs: Set<string>;
-  samples: number;
+  readonly programs = new Set<string>();
+  samples = 0;
   /** Whether its counts include commands that no connection of a program shows: those of scripts, or our own traffic. */
-  hasOtherSources: boolean;
+  hasOtherSources = false;
   /** How many reads found no key before the fault, and since the recovery. */
-  readonly misses: { before: number; after: number };
+  readonly misses = { before: 0, after: 0 };
   servedAt?: number;
 }
 
@@ -102,17 +103,7 @@ export class CommandStatsTrackers {
   ): void {
     const { node, at, waiting = KNOWN_WAITING } = sample;
     this.#since = Math.min(this.#since, at);
-    const shard = getOrCreate(
-      this.#shards,
-      index,
-      (): Shard => ({
-        commands: new Map(),
-        programs: new Set(),
-        samples: 0,
-        hasOtherSources: false,
-        misses: { before: 0, after: 0 },
-      }),
-    );
+    const shard = getOrCreate(this.#shards, index, () => new Shard());
     const shown = this.#monitored.add(index, sample, growth.misses, connected, this.recoveredAt);
     const blocked = new Set<string>();
     for (const [program, clients] of connected)
@@ -236,16 +227,9 @@ export class CommandStatsTrackers {
     const key = isScript(name) ? 'script' : name;
     if (this.#hasFault) return shard.commands.get(key);
     shard.hasOtherSources ||= isScript(name);
-    return getOrCreate(shard.commands, key, () => ({
-      tracker: new CommandTracker(
-        name.toUpperCase().replace('|', ' '),
-        waits ? 'blocking' : 'command',
-        index,
-      ),
-      senders: new Map(),
-      errors: new Map(),
-      count: 0,
-    }));
+    const label = name.toUpperCase().replace('|', ' ');
+    const kind = waits ? 'blocking' : 'command';
+    return getOrCreate(shard.commands, key, () => new Counted(new CommandTracker(label, kind, index)));
   }
 
   /** The code that a command has probably failed with. Undefined if it may be a refusal, which `RefusalBlame` traces. */

@@ -26,13 +26,8 @@ export interface Span {
 }
 
 /** A period in which a node refused the commands of a program. */
-export interface RefusedSpan {
-  readonly node: string;
+export interface RefusedSpan extends Pick<Span, 'node' | 'seenAt' | 'from' | 'to'> {
   readonly code: string;
-  /** When a sample first showed it; `from` is an estimate. */
-  readonly seenAt: number;
-  readonly from: number;
-  readonly to: number;
   /** Refused commands of the node. Servers do not count them for each connection. */
   readonly times: number;
   /** The longest time without one, ms. */
@@ -44,26 +39,27 @@ export interface RefusedSpan {
   readonly kind: 'failing' | 'doubtful' | 'redirected';
 }
 
-export interface ProgramRecord {
-  readonly program: ProgramIdentity;
+export class ProgramRecord {
   /**
    * When it sent commands that were executed, waited in one such as BLPOP, or was subscribed; but not on a master that had
    * been replaced. In the order of their start.
    */
-  readonly served: readonly Span[];
-  readonly refused: readonly RefusedSpan[];
+  served: readonly Span[] = [];
+  refused: readonly RefusedSpan[] = [];
   /** Its current connections by node. A node that does not respond has none. */
-  readonly connections: ReadonlyMap<string, number>;
+  readonly connections = new Map<string, number>();
   /** When each connection was first and last seen to wait for data. */
-  readonly consumers: ReadonlyMap<string, Pick<Span, 'from' | 'to'>>;
+  readonly consumers = new Map<string, Pick<Span, 'from' | 'to'>>();
   /** Since when the nodes that it used have responded without listing it, if they have. */
-  readonly leftAt?: number | undefined;
+  leftAt?: number | undefined;
   /** The most connections at the same time. */
-  readonly mostConnections: number;
+  mostConnections = 0;
   /** Commands per second on each node since its connections there were opened, as of the first sample. */
-  readonly usualRates: ReadonlyMap<string, number>;
+  readonly usualRates = new Map<string, number>();
   /** The nodes that listed it, but do not list client libraries. */
-  readonly oldNodes: ReadonlySet<string>;
+  readonly oldNodes = new Set<string>();
+
+  constructor(readonly program: ProgramIdentity) {}
 }
 
 /** What a master did between two samples, after it had been replaced. */
@@ -76,31 +72,8 @@ export interface LateWork {
 /** The most periods kept for a program that works in bursts. */
 const MAX_SPANS = 500;
 
-interface Tracked {
-  readonly program: ProgramIdentity;
-  served: Span[];
-  refused: RefusedSpan[];
-  readonly connections: Map<string, number>;
-  readonly consumers: Map<string, Pick<Span, 'from' | 'to'>>;
-  leftAt?: number | undefined;
-  mostConnections: number;
-  readonly usualRates: Map<string, number>;
-  readonly oldNodes: Set<string>;
-}
-
-export const emptyRecord = (program: ProgramIdentity): Tracked => ({
-  program,
-  served: [],
-  refused: [],
-  connections: new Map(),
-  consumers: new Map(),
-  mostConnections: 0,
-  usualRates: new Map(),
-  oldNodes: new Set(),
-});
-
 interface LastSample extends KnownSample {
-  readonly blame: RefusalBlame<Tracked>;
+  readonly blame: RefusalBlame<ProgramRecord>;
 }
 
 /** Turns what the nodes say about their clients several times a second into what happened to each program. */
@@ -108,7 +81,7 @@ export class ProgramLog {
   readonly succession: Succession;
   readonly trackers = new CommandStatsTrackers();
   readonly #shardOf: (node: string) => number;
-  readonly #programs = new Map<string, Tracked>();
+  readonly #programs = new Map<string, ProgramRecord>();
   readonly #last = new Map<string, LastSample>();
 
   /** Nodes that have not responded since the last sample. */
@@ -203,7 +176,7 @@ export class ProgramLog {
   }
 
   /** Updates who is connected to a node. @returns the connections of each program */
-  #connected({ node, at, clients }: NodeSample): Map<Tracked, ListedClient[]> {
+  #connected({ node, at, clients }: NodeSample): Map<ProgramRecord, ListedClient[]> {
     const found = Map.groupBy(clients.filter(isProgram), (client) => this.#tracked(identityOf(client)));
     for (const [program, own] of found)
       if (own.some((client) => client.isLibraryUnknown)) program.oldNodes.add(node);
@@ -219,8 +192,8 @@ export class ProgramLog {
     return found;
   }
 
-  #tracked(program: ProgramIdentity): Tracked {
-    return getOrCreate(this.#programs, programKey(program), () => emptyRecord(program));
+  #tracked(program: ProgramIdentity): ProgramRecord {
+    return getOrCreate(this.#programs, programKey(program), () => new ProgramRecord(program));
   }
 }
 
@@ -241,13 +214,13 @@ function extended(spans: readonly Span[], now: Span, previousSample: number | un
 
 /** @param isRefused whether a connection of the program sent a command that was refused, and none that was executed */
 function withRefusals(
-  spans: RefusedSpan[],
+  spans: readonly RefusedSpan[],
   before: NodeSample,
   { node, at }: NodeSample,
   { refusals }: CounterDelta,
   blames: readonly Blame[],
   isRefused: boolean,
-): RefusedSpan[] {
+): readonly RefusedSpan[] {
   let all = spans;
   for (const [code, times] of refusals) {
     const blame = blames.find((one) => one.code === code);

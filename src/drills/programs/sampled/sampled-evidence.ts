@@ -9,7 +9,7 @@ import { NOTICED_MS, wasObserved } from '../program-impact';
 import type { CommandStatsTrackers } from './command-stats-trackers';
 import { type JoinedRecord, joinAcrossVersions, mayContinueAsLookalike } from './mixed-versions';
 import { JOINED_MS } from './node-sample';
-import { emptyRecord, type ProgramLog, type ProgramRecord, type RefusedSpan, type Span } from './program-log';
+import { type ProgramLog, ProgramRecord, type RefusedSpan, type Span } from './program-log';
 import {
   GONE_MS,
   hasMoved,
@@ -32,7 +32,7 @@ export function sampledEvidence(
 ): ProgramEvidence[] {
   const all = new Map(records.map((record) => [programKey(record.program), record]));
   for (const { program } of dropped)
-    getOrCreate(all, programKey(program), () => ({ ...emptyRecord(program), mostConnections: 1 }));
+    getOrCreate(all, programKey(program), () => ({ ...new ProgramRecord(program), mostConnections: 1 }));
   const programs = joinAcrossVersions([...all.values()], period).map((record) => ({
     record,
     keys: record.listedAs.map(programKey),

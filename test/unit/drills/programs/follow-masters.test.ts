@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { Answer } from '../../../../src/core/model/snapshot';
+import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
 import { MasterFollower } from '../../../../src/drills/programs/forwarding';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
@@ -17,7 +18,7 @@ function owner(slots: SlotRange, epoch: number): Answer {
 function outdatedAfter(...rounds: readonly Answer[][]): string[][] {
   const log = new TrafficLog('n0', new Set());
   const follower = new MasterFollower(log);
-  for (const node of ['n0', 'n1']) log.open({ node, host: '', unanswered: () => [] });
+  for (const node of ['n0', 'n1']) new ConnectionLog(log, { node, host: '', unanswered: () => [] });
   return rounds.map((answers) => {
     follower.follow(
       topology(

@@ -170,7 +170,7 @@ test.each([
   after.goOn('get a', 36_000);
   if (why !== 'writes stay away') {
     after.goOn('incr a', 36_000);
-    after.onUnknown('');
+    after.onUnknown();
   }
   expect(verdict()?.verdict).toBe(expected);
 });

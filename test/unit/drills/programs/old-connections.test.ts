@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createConnection, createServer, type Socket } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Forwarder } from '../../../../src/drills/forwarder/forwarder';
+import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import {
   forwardedEvidence,
   releasePrograms,
@@ -147,7 +148,7 @@ test('a client that fills the socket buffers of a frozen master, closes and move
       node: log.master,
       stream: createConnection((server.address() as AddressInfo).port, '127.0.0.1'),
     }),
-    onConnection: (connection) => log.open(connection),
+    onConnection: (connection) => new ConnectionLog(log, connection),
     onError: (error) => expect.unreachable(String(error)),
   });
   onTestFinished(async () => {

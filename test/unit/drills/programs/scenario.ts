@@ -5,6 +5,7 @@ import type { ListedClient } from '../../../../src/core/model/parse/client-list'
 import { render } from '../../../../src/core/model/text';
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
 import { Conversation } from '../../../../src/drills/forwarder/conversation';
+import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import {
   forwardedEvidence,
   releasePrograms,
@@ -53,7 +54,7 @@ export const newTrafficLog = () =>
   new TrafficLog('old', new Set(['set', 'incr', 'rpush', 'xadd', 'hset', 'del']), { command: 'shop' });
 
 export function connect(log: TrafficLog, node: string) {
-  const listener = log.open({ node, host: '127.0.0.1', unanswered: () => talk.unanswered });
+  const listener = new ConnectionLog(log, { node, host: '127.0.0.1', unanswered: () => talk.unanswered });
   const talk: Conversation = new Conversation(listener);
   const send = (line: string, at: number) => talk.fromClient(resp(line), at);
   const answer = (reply: string, at: number) => talk.fromServer(Buffer.from(`${reply}\r\n`), at);

@@ -1,6 +1,7 @@
 import { expect } from 'vitest';
 import { isProgramImpact } from '../../../../src/core/stored/program-reports';
 import type { ForwardedCommand, ForwardedReply } from '../../../../src/drills/programs/exchange';
+import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import { forwardedEvidence } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
 import { isBehind, judge } from '../../../../src/drills/programs/judge';
@@ -16,7 +17,7 @@ export function scene() {
   const log = new TrafficLog('old', new Set(['incr', 'rpush', 'blpop']), { command: 'shop' });
   const connect = (node = log.master, clientName?: string) => {
     const waiting: ForwardedCommand[] = [];
-    const listener = log.open({ node, host: '127.0.0.1', unanswered: () => waiting });
+    const listener = new ConnectionLog(log, { node, host: '127.0.0.1', unanswered: () => waiting });
     const send = (line: string, sentAt: number): void => {
       const [name = '', key] = line.split(' ');
       const command = {

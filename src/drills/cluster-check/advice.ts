@@ -72,7 +72,7 @@ export function consequenceOf({ rule, outcome, command, clientWithoutMulti }: Cl
 /** What to change. */
 export function fixesOf(finding: ClusterFinding): Text[] {
   const { rule, command, owner } = finding;
-  if (owner) return [optionOf(owner)];
+  if (owner) return [LIBRARY_FIXES[owner]];
   if (finding.isCleanup)
     return [
       text(
@@ -179,31 +179,22 @@ const keepOffCluster = (library: string): Text =>
     library,
   );
 
-function optionOf(owner: KeyOwner): Text {
-  switch (owner) {
-    case 'bull':
-      return text(
-        'These look like keys of Bull or BullMQ. Set {0} on the queue and its workers. Queues with the same prefix share one slot, and all queues of a flow must be in the same slot.',
-        "prefix: '{jobs}'",
-      );
-    case 'bottleneck':
-      return text(
-        'These look like keys of Bottleneck. Put its id in braces, as in {0}, and use its ioredis datastore with clusterNodes.',
-        "id: '{limiter}'",
-      );
-    case 'bee-queue':
-      return text(
-        'These look like keys of bee-queue. It has no cluster client, so a hash tag is not enough: keep it on a server that is not in a cluster.',
-      );
-    case 'celery':
-      return text(
-        'These look like keys of Celery. Its redis transport has no cluster client: keep the broker on a server that is not in a cluster.',
-      );
-    case 'rq':
-      return keepOffCluster('RQ');
-    case 'resque':
-      return keepOffCluster('Resque / node-resque');
-    case 'sidekiq':
-      return keepOffCluster('Sidekiq');
-  }
-}
+const LIBRARY_FIXES: Readonly<Record<KeyOwner, Text>> = {
+  bull: text(
+    'These look like keys of Bull or BullMQ. Set {0} on the queue and its workers. Queues with the same prefix share one slot, and all queues of a flow must be in the same slot.',
+    "prefix: '{jobs}'",
+  ),
+  bottleneck: text(
+    'These look like keys of Bottleneck. Put its id in braces, as in {0}, and use its ioredis datastore with clusterNodes.',
+    "id: '{limiter}'",
+  ),
+  'bee-queue': text(
+    'These look like keys of bee-queue. It has no cluster client, so a hash tag is not enough: keep it on a server that is not in a cluster.',
+  ),
+  celery: text(
+    'These look like keys of Celery. Its redis transport has no cluster client: keep the broker on a server that is not in a cluster.',
+  ),
+  rq: keepOffCluster('RQ'),
+  resque: keepOffCluster('Resque / node-resque'),
+  sidekiq: keepOffCluster('Sidekiq'),
+};

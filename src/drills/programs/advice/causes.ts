@@ -3,10 +3,10 @@ import type { ProgramImpact } from '../../../core/model/observed/program-impact'
 import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
 import { fitsPattern } from '../../../core/model/slots/key-names';
 import type { Shape } from '../../../core/model/spec';
-import { joinTexts, text } from '../../../core/model/text';
+import { joinTexts, type Text, text } from '../../../core/model/text';
 import type { ClientLibrary, Fix } from '../../../topologies/connection-code/libraries/client-library';
 import { countRange, workList } from '../program-impact';
-import { oldMasterFixes, otherWaits, TRACKS_IN_VAIN, tracksMaster } from './waiting-advice';
+import { oldMasterFixes, otherWaits, reasons, TRACKS_IN_VAIN, tracksMaster } from './waiting-advice';
 
 /** Why a program failed, with the code of its client library that cures it. */
 export function fixesOf(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
@@ -32,7 +32,7 @@ export function fixesOf(program: ProgramImpact, library: ClientLibrary | undefin
 function locks({ stuckLocks = [] }: ProgramImpact): Fix[] {
   const blocked = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? key : [])).join(', ');
   const held = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? [] : key)).join(', ');
-  return [
+  return reasons(
     blocked &&
       text(
         'the lock {0} was left behind: the fault lost an unlock, or the reply that granted the lock. Retry a failed unlock, and give the lock a short expiry that its holder renews while it works.',
@@ -43,7 +43,7 @@ function locks({ stuckLocks = [] }: ProgramImpact): Fix[] {
         'the lock {0} is no longer released. If it is reentrant, a lost unlock or a repeated lock command leaves its holder with one hold too many. After the outermost unlock, even a failed one, unlock until the holder no longer has it.',
         held,
       ),
-  ].flatMap((why) => (why ? [{ why }] : []));
+  );
 }
 
 /** The traffic does not show which work a lock guards. */
@@ -51,28 +51,24 @@ function behindLock({ missingWork = [], stuckLocks = [] }: ProgramImpact): Fix[]
   const others = missingWork.filter(
     (work) => !stuckLocks.some(({ key }) => fitsPattern(key, work.split(' ')[1] ?? '')),
   );
-  if (others.length === 0) return [];
-  return [
-    {
-      why: text(
+  return reasons(
+    others.length > 0 &&
+      text(
         'it also no longer sends {0}. If that work does not need the lock, check whether its task still runs.',
         others.join(', '),
       ),
-    },
-  ];
+  );
 }
 
 /** Other programs that happen to be idle were not meant to be judged. */
 const tooQuiet = ({ outcome, stillRunning }: ProgramImpact): Fix[] =>
-  outcome === 'idle' && stillRunning
-    ? [
-        {
-          why: text(
-            'it sent too little to be judged. Give it work more often during the drill, about once a second. If it waits in a blocking command, its timeout must be longer than that wait.',
-          ),
-        },
-      ]
-    : [];
+  reasons(
+    outcome === 'idle' &&
+      stillRunning &&
+      text(
+        'it sent too little to be judged. Give it work more often during the drill, about once a second. If it waits in a blocking command, its timeout must be longer than that wait.',
+      ),
+  );
 
 function misdirected(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
   if (program.via === 'endpoint') return [staysOnReplica(library)];
@@ -89,52 +85,43 @@ function misdirected(program: ProgramImpact, library: ClientLibrary | undefined,
 }
 
 function refused(code: string, node: string, library: ClientLibrary | undefined): Fix {
-  switch (code) {
-    case 'NOSCRIPT':
-      return {
-        why: text('the new master does not have the program’s script.'),
-        how: library?.script ? undefined : text('Send the script again after a NOSCRIPT error.'),
-        line: library?.script,
-        failure: 'script',
-      };
-    case 'NOPERM':
-      return {
-        why: text(
-          'its ACL user has fewer permissions on {0}. Users are not replicated, so define them identically on every node.',
-          node,
-        ),
-      };
-    case 'NOAUTH':
-    case 'WRONGPASS':
-      return {
-        why: text(
-          'it is not logged in on {0} ({1}). Put the login into the client’s options, so that every new connection sends it, and define users identically on every node.',
-          node,
-          code,
-        ),
-      };
-    case 'NOGROUP':
-      return {
-        why: text(
-          'it does not find its stream or consumer group on {0} (NOGROUP). If the failure lost them, create them again after that error, with XGROUP CREATE and MKSTREAM.',
-          node,
-        ),
-      };
-    default:
-      return {
-        why: SERVER_STATES.has(code)
-          ? text(
-              '{0} refuses its commands with {1}, which is caused by the state of the server. Check the findings of the topology.',
-              node,
-              code,
-            )
-          : text(
-              '{0} answers with {1} errors, which the program did not get before. Log the full error, and check whether the program relies on something that it sets up only at its start, such as a key or the state of a connection.',
-              node,
-              code,
-            ),
-      };
-  }
+  if (code !== 'NOSCRIPT') return { why: whyRefused(code, node) };
+  return {
+    why: text('the new master does not have the program’s script.'),
+    how: library?.script ? undefined : text('Send the script again after a NOSCRIPT error.'),
+    line: library?.script,
+    failure: 'script',
+  };
+}
+
+function whyRefused(code: string, node: string): Text {
+  if (code === 'NOPERM')
+    return text(
+      'its ACL user has fewer permissions on {0}. Users are not replicated, so define them identically on every node.',
+      node,
+    );
+  if (code === 'NOAUTH' || code === 'WRONGPASS')
+    return text(
+      'it is not logged in on {0} ({1}). Put the login into the client’s options, so that every new connection sends it, and define users identically on every node.',
+      node,
+      code,
+    );
+  if (code === 'NOGROUP')
+    return text(
+      'it does not find its stream or consumer group on {0} (NOGROUP). If the failure lost them, create them again after that error, with XGROUP CREATE and MKSTREAM.',
+      node,
+    );
+  return SERVER_STATES.has(code)
+    ? text(
+        '{0} refuses its commands with {1}, which is caused by the state of the server. Check the findings of the topology.',
+        node,
+        code,
+      )
+    : text(
+        '{0} answers with {1} errors, which the program did not get before. Log the full error, and check whether the program relies on something that it sets up only at its start, such as a key or the state of a connection.',
+        node,
+        code,
+      );
 }
 
 const SERVER_STATES = new Set([
@@ -157,7 +144,7 @@ function forgottenState(
 ): Fix[] {
   if (missingWork.length === 0 || cutShort || ending === 'silent') return [];
   const elsewhere = missingWork.filter((work) => / \(database \d+\)$/.test(work));
-  return [
+  return reasons(
     elsewhere.length > 0 &&
       (code === undefined || ['NOGROUP', 'WRONGTYPE', 'ERR'].includes(code)) &&
       text(
@@ -177,7 +164,7 @@ function forgottenState(
         'if it caches {0} with CLIENT TRACKING, it may be serving stale values. After each reconnect, empty the cache and turn tracking on again.',
         workList(missingWork),
       ),
-  ].flatMap((why) => (why ? [{ why }] : []));
+  );
 }
 
 /** A refusal may just have been the last reply before a closed connection ended the program. */
@@ -228,10 +215,10 @@ function losses({ lostCommands = [] }: ProgramImpact): Fix[] {
       .map(({ command, possible }) => text('up to {0} × {1}', formatCount(possible), command)),
     ', ',
   );
-  return [
+  return reasons(
     lost && text('the old master acknowledged and then dropped {0}.', lost),
     doubtful && text('the old master may have acknowledged and then dropped {0}.', doubtful),
-  ].flatMap((why) => (why ? [{ why, isDetail: true }] : []));
+  ).map((fix) => ({ ...fix, isDetail: true }));
 }
 
 function staysOnReplica(library: ClientLibrary | undefined): Fix {

@@ -37,7 +37,7 @@ export interface Framework extends CatalogEntry {
   readonly proof?: RegExp;
   /** Whether its cures for a silent master also serve its subscriptions. */
   readonly subscribes?: boolean;
-  readonly cures: Readonly<Partial<Record<FailureKind, readonly CureStep[]>>>;
+  readonly cures: Readonly<Partial<Record<FailureKind, CureStep | readonly CureStep[]>>>;
 }
 
 /** Under which failure a framework lists the cure for one of its client's. */
@@ -58,8 +58,10 @@ export function frameworkFixes(
   program: ProgramImpact,
   shape: Shape,
 ): { readonly own: Fix[]; readonly uncured: Fix[] } {
-  const stepsFor = (failure: FailureKind | undefined): readonly CureStep[] =>
-    (failure && framework.cures[failure]?.filter(({ isNeeded }) => isNeeded?.(program, shape) ?? true)) || [];
+  const stepsFor = (failure: FailureKind | undefined): readonly CureStep[] => {
+    const steps = [(failure && framework.cures[failure]) ?? []].flat();
+    return steps.filter(({ isNeeded }) => isNeeded?.(program, shape) ?? true);
+  };
   const failureOf = (fix: Fix): FailureKind | undefined => failureFor(framework, fix, program, shape);
   const waitSeconds = longestWaitSeconds(program);
   const own = [...new Set(forClient.map(failureOf))].flatMap((failure) => {

@@ -10,12 +10,10 @@ import type { Framework } from './framework';
 const BULLMQ_WAIT_SECONDS = 10;
 
 /** A worker gets UNBLOCKED first, after which it would rest for 15 s. */
-const BULLMQ_RECONNECTS = [
-  {
-    how: text('Add this to the “connection” of each worker and queue.'),
-    line: () => 'reconnectOnError: (error) => /^(READONLY|UNBLOCKED)/.test(error.message) && 2',
-  },
-];
+const BULLMQ_RECONNECTS = {
+  how: text('Add this to the “connection” of each worker and queue.'),
+  line: () => 'reconnectOnError: (error) => /^(READONLY|UNBLOCKED)/.test(error.message) && 2',
+};
 
 export const BULLMQ: Framework = {
   title: 'BullMQ',
@@ -27,15 +25,13 @@ export const BULLMQ: Framework = {
   client: IOREDIS,
   clientPlace: text('Give BullMQ an ioredis client as “connection”, with maxRetriesPerRequest: null.'),
   cures: {
-    silentEndpoint: [
-      {
-        how: text(
-          'Add this to the “connection” of each worker and queue. With a shorter timeout, a worker fails whenever it waits for a job. Drill it with {0}.',
-          '--hold 60s',
-        ),
-        line: (wait) => `socketTimeout: ${(Math.max(wait, BULLMQ_WAIT_SECONDS) + 2) * 1000}`,
-      },
-    ],
+    silentEndpoint: {
+      how: text(
+        'Add this to the “connection” of each worker and queue. With a shorter timeout, a worker fails whenever it waits for a job. Drill it with {0}.',
+        '--hold 60s',
+      ),
+      line: (wait) => `socketTimeout: ${(Math.max(wait, BULLMQ_WAIT_SECONDS) + 2) * 1000}`,
+    },
     readOnly: BULLMQ_RECONNECTS,
     stopped: BULLMQ_RECONNECTS,
   },
@@ -66,12 +62,10 @@ export const PHP_SESSIONS: Framework = {
   signs: { command: /^\S+ PHPREDIS_SESSION/ },
   tested: { version: 'with phpredis 5.3', cures: ['silentEndpoint'], survives: ['readOnly'] },
   cures: {
-    silentEndpoint: [
-      {
-        how: text('Append this to session.save_path, with & in place of ? if that has parameters.'),
-        line: () => '?read_timeout=2',
-      },
-    ],
+    silentEndpoint: {
+      how: text('Append this to session.save_path, with & in place of ? if that has parameters.'),
+      line: () => '?read_timeout=2',
+    },
   },
 };
 
@@ -89,18 +83,14 @@ export const DJANGO: Framework = {
   title: 'Django',
   tested: { version: '6.1', cures: ['silentEndpoint', 'readOnly'] },
   cures: {
-    silentEndpoint: [
-      {
-        how: text('If the BACKEND in CACHES is Django’s own, add this to that cache.'),
-        line: (wait) => `"OPTIONS": {"socket_timeout": ${wait + 2}}`,
-      },
-    ],
-    readOnly: [
-      {
-        how: text('If the BACKEND in CACHES is Django’s own, import redis, and add this to that cache.'),
-        line: () => '"OPTIONS": {"retry_on_error": [redis.ReadOnlyError]}',
-      },
-    ],
+    silentEndpoint: {
+      how: text('If the BACKEND in CACHES is Django’s own, add this to that cache.'),
+      line: (wait) => `"OPTIONS": {"socket_timeout": ${wait + 2}}`,
+    },
+    readOnly: {
+      how: text('If the BACKEND in CACHES is Django’s own, import redis, and add this to that cache.'),
+      line: () => '"OPTIONS": {"retry_on_error": [redis.ReadOnlyError]}',
+    },
   },
 };
 
@@ -109,18 +99,14 @@ export const DJANGO_REDIS: Framework = {
   title: 'django-redis',
   tested: { version: '7.0', cures: ['silentEndpoint', 'readOnly'] },
   cures: {
-    silentEndpoint: [
-      {
-        how: text('Add this to the cache in CACHES.'),
-        line: (wait) => `"OPTIONS": {"SOCKET_TIMEOUT": ${wait + 2}}`,
-      },
-    ],
-    readOnly: [
-      {
-        how: text('Import redis, and add this to the cache in CACHES.'),
-        line: () => '"OPTIONS": {"CONNECTION_POOL_KWARGS": {"retry_on_error": [redis.ReadOnlyError]}}',
-      },
-    ],
+    silentEndpoint: {
+      how: text('Add this to the cache in CACHES.'),
+      line: (wait) => `"OPTIONS": {"SOCKET_TIMEOUT": ${wait + 2}}`,
+    },
+    readOnly: {
+      how: text('Import redis, and add this to the cache in CACHES.'),
+      line: () => '"OPTIONS": {"CONNECTION_POOL_KWARGS": {"retry_on_error": [redis.ReadOnlyError]}}',
+    },
   },
 };
 
@@ -130,35 +116,27 @@ export const SIDEKIQ: Framework = {
   signs: { name: /sidekiq/i, command: /^(?:BRPOP|LPUSH) queue:(?:default|critical|high|low|mailers)$/ },
   tested: { version: '7.3', cures: ['silentEndpoint', 'fixedSentinel'], survives: ['readOnly'] },
   cures: {
-    silentEndpoint: [
-      {
-        how: text('Set this timeout in Sidekiq.configure_server and configure_client.'),
-        line: (wait) => `config.redis = { timeout: ${Math.max(wait, 2) + 1} }`,
-      },
-    ],
-    fixedSentinel: [
-      {
-        how: text('Set this in Sidekiq.configure_server and configure_client.'),
-        line: () => 'config.redis = { url: "redis://#{master_name}", sentinels: sentinels, role: :master }',
-      },
-    ],
+    silentEndpoint: {
+      how: text('Set this timeout in Sidekiq.configure_server and configure_client.'),
+      line: (wait) => `config.redis = { timeout: ${Math.max(wait, 2) + 1} }`,
+    },
+    fixedSentinel: {
+      how: text('Set this in Sidekiq.configure_server and configure_client.'),
+      line: () => 'config.redis = { url: "redis://#{master_name}", sentinels: sentinels, role: :master }',
+    },
   },
 };
 
-const CELERY_HANGS = [
-  {
-    how: text(
-      'No cure is known: a Celery worker hangs even with socket_timeout. Restart it when “celery inspect ping” fails.',
-    ),
-  },
-];
+const CELERY_HANGS = {
+  how: text(
+    'No cure is known: a Celery worker hangs even with socket_timeout. Restart it when “celery inspect ping” fails.',
+  ),
+};
 
-const CELERY_RETRIES = [
-  {
-    how: text('Add this where you configure the Celery app.'),
-    line: () => 'app.conf.broker_channel_error_retry = True',
-  },
-];
+const CELERY_RETRIES = {
+  how: text('Add this where you configure the Celery app.'),
+  line: () => 'app.conf.broker_channel_error_retry = True',
+};
 
 export const CELERY: Framework = {
   title: 'Celery',
@@ -177,23 +155,21 @@ const RQ_HOW = text(
   'Start the worker like this, with your own arguments. It can exit when Redis fails, so your supervisor must always restart it. RQ overrides socket_timeout.',
 );
 
-const RQ_RESTARTS = [{ how: RQ_HOW, line: () => RQ_WORKER }];
+const RQ_RESTARTS = { how: RQ_HOW, line: () => RQ_WORKER };
 
 /** A job runs in a process with a connection of its own. That one times out first, and then the worker's. */
-const RQ_TIMES_OUT = [
-  {
-    how: text(
-      '{0} During a job, the worker needs two timeouts to recover, so drill it with {1}.',
-      RQ_HOW,
-      '--hold 30s',
-    ),
-    line: () => RQ_WORKER,
-  },
-];
+const RQ_TIMES_OUT = {
+  how: text(
+    '{0} During a job, the worker needs two timeouts to recover, so drill it with {1}.',
+    RQ_HOW,
+    '--hold 30s',
+  ),
+  line: () => RQ_WORKER,
+};
 
-const RQ_STAYS_SUBSCRIBED = [
-  { how: text('No cure is known: an RQ worker misses commands such as stop-job until it is restarted.') },
-];
+const RQ_STAYS_SUBSCRIBED = {
+  how: text('No cure is known: an RQ worker misses commands such as stop-job until it is restarted.'),
+};
 
 export const RQ: Framework = {
   title: 'RQ',

@@ -285,11 +285,15 @@ function nothingToAdd(program: ProgramImpact, library: ClientLibrary | undefined
   );
 }
 
+/** Fixes that only explain, one for each of these reasons that applies. */
+export const reasons = (...all: (Text | false | '' | undefined)[]): Fix[] =>
+  all.flatMap((why) => (why ? { why } : []));
+
 /** Explains the waits that are not the client's doing. */
 export function otherWaits({ waited = [], ending }: ProgramImpact): Fix[] {
   const held = waited.filter(({ on }) => on === 'healthyNode');
   const unsent = waited.filter(({ on }) => on === 'program');
-  return [
+  return reasons(
     held.length > 0 &&
       text(
         '{0} waited on {1}, which had not failed. A command that needs other nodes, such as a search, can wait there for the failed one, and holds up the commands behind it. Give it a time limit and a connection of its own.',
@@ -303,5 +307,5 @@ export function otherWaits({ waited = [], ending }: ProgramImpact): Fix[] {
         'its client had moved to the new master, but the program held back {0}. Look for a wait in the program, such as a lock that has to expire or a long pause before a retry.',
         namesOf(unsent, text('a command')),
       ),
-  ].flatMap((why) => (why ? [{ why }] : []));
+  );
 }

@@ -54,44 +54,36 @@ export function expectationsOf(
   { maxOutage, maxLost, maxProgramOutage }: Limits,
 ): Expectation[] {
   const outage = longestWait(report.felt);
-  const lost = lostWrites(report);
   const { script } = report;
   const scriptEnd = scriptFailure(report);
-  return [
-    ...(script
-      ? [{ what: `${script.name} succeeds`, subject: script.name, failure: scriptEnd && say(scriptEnd) }]
-      : []),
-    {
-      what: 'The topology recovers',
-      subject: 'The topology did not recover',
-      isDetail: true,
-      failure: report.trouble && say(report.trouble),
-    },
-    ...(maxOutage === undefined
-      ? []
-      : [
-          {
-            what: `Clients wait for ${exactDuration(maxOutage)} at most`,
-            of: 'test clients' as const,
-            failure: outage > maxOutage ? `they waited for ${exactDuration(outage)}` : undefined,
-          },
-        ]),
-    ...(maxLost === undefined
-      ? []
-      : [
-          {
-            what: `At most ${formatCount(maxLost)} acknowledged writes are lost`,
-            of: 'test clients' as const,
-            failure:
-              lost === undefined
-                ? 'it could not be determined how many were lost'
-                : lost > maxLost
-                  ? `${formatCount(lost)} were lost`
-                  : undefined,
-          },
-        ]),
-    ...(maxProgramOutage === undefined ? [] : programExpectations(report, maxProgramOutage)),
-  ];
+  const all: Expectation[] = [];
+  if (script)
+    all.push({ what: `${script.name} succeeds`, subject: script.name, failure: scriptEnd && say(scriptEnd) });
+  all.push({
+    what: 'The topology recovers',
+    subject: 'The topology did not recover',
+    isDetail: true,
+    failure: report.trouble && say(report.trouble),
+  });
+  if (maxOutage !== undefined)
+    all.push({
+      what: `Clients wait for ${exactDuration(maxOutage)} at most`,
+      of: 'test clients',
+      failure: outage > maxOutage ? `they waited for ${exactDuration(outage)}` : undefined,
+    });
+  if (maxLost !== undefined)
+    all.push({
+      what: `At most ${formatCount(maxLost)} acknowledged writes are lost`,
+      of: 'test clients',
+      failure: lossFailure(lostWrites(report), maxLost),
+    });
+  if (maxProgramOutage !== undefined) all.push(...programExpectations(report, maxProgramOutage));
+  return all;
+}
+
+function lossFailure(lost: number | undefined, limit: number): string | undefined {
+  if (lost === undefined) return 'it could not be determined how many were lost';
+  return lost > limit ? `${formatCount(lost)} were lost` : undefined;
 }
 
 /** What is not known to have gone well is not as expected. A connection that was idle proves nothing either way. */

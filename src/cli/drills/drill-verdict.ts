@@ -4,9 +4,9 @@ import type { ProgramsReport } from '../../core/model/observed/program-impact';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { DrillDeadline } from '../../drills/drill/deadline';
 import { compareWithEarlier } from '../../drills/drill/drill';
 import { programsDocument } from '../../drills/drill/drill-reports';
+import type { DrillTimes } from '../../drills/drill/with-programs/drill-programs';
 import { faultMsAfterWatching, USUAL_FAULT_MS } from '../../drills/faults/fault-duration';
 import { programsOutcome } from '../../drills/programs/programs-outcome';
 import { writeText } from '../core/files';
@@ -29,10 +29,7 @@ export const faultMsOf = ({ hold, maxProgramOutage = 0, slowJobs = 0 }: VerdictO
 export const drillOperation = (
   { operation, out, deadlineAt }: Invocation,
   { maxProgramOutage, slowJobs }: VerdictOptions,
-): OperationContext & {
-  readonly deadline: DrillDeadline | undefined;
-  readonly watchMs: number | undefined;
-} => ({
+): OperationContext & DrillTimes => ({
   ...operation,
   watchMs: slowJobs,
   step(what) {

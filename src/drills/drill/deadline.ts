@@ -40,16 +40,6 @@ export function latestFaultEnd(
   return Math.max(safe, Math.min(faultAt + maxProgramOutageMs + LINGER_MS, at - MIN_RECOVERY_MS));
 }
 
-/** How long a drill waits for a program that is connected but not yet seen to work, ms. */
-const IDLE_MS = 3000;
-
-/** When it stops doing so, ms since 1970. */
-export const idleWaitEnd = (
-  deadline: DrillDeadline | undefined,
-  plan: Partial<Pick<DrillPlan, 'fault'>>,
-  now: number,
-): number => Math.min(now + IDLE_MS, latestFaultEnd(deadline, plan, now));
-
 /** How long a program gets from its first command until it works steadily. ms */
 const STEADY_WITHIN_MS = 20_000;
 

@@ -17,7 +17,7 @@ import { ConnectionLost, NoReply, type Reply, ServerError } from '../../core/red
 import { isUntrusted } from '../../core/redis/tls';
 import { startTimeout, timeLimits } from '../../core/time-limits';
 import { shardFor } from '../../topologies/failover/plan-failover';
-import { targetOf } from '../../topologies/nodes/node-handle';
+import { isServerTrouble, targetOf } from '../../topologies/nodes/node-handle';
 import { FAULT_KINDS } from '../faults/faults';
 import { countMoments } from './drill-result';
 
@@ -357,9 +357,7 @@ const TIMED_OUT = 'ETIMEDOUT no reply in time';
 export function clientError(error: unknown, fault: Fault): string {
   if (isAggregate(error)) {
     // Of the nodes that were asked for the master, the broken one is the one that a program was using.
-    const broken: unknown = error.errors.find(
-      (one) => one instanceof NoRoute || one instanceof NoReply || one instanceof ServerError,
-    );
+    const broken: unknown = error.errors.find(isServerTrouble);
     return broken ? clientError(broken, fault) : errorMessage(error);
   }
   if (error instanceof ConnectionLost) return RESET;

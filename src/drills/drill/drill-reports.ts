@@ -10,8 +10,9 @@ import {
 import { formatCount, formatDuration } from '../../core/model/format';
 import type { ClientImpact, DrillReport, Requests } from '../../core/model/observed/drill-report';
 import type { ProgramImpact, ProgramsReport } from '../../core/model/observed/program-impact';
-import { text } from '../../core/model/text';
-import { type Advice, codeLines, programAdvice } from '../programs/advice/program-advice';
+import type { Shape } from '../../core/model/spec';
+import { type Text, text } from '../../core/model/text';
+import { codeLines, programAdvice } from '../programs/advice/program-advice';
 import { methodFor, NO_PROGRAMS, programTable } from '../programs/program-impact';
 import { programsOutcome } from '../programs/programs-outcome';
 import { compareDrills } from './compare-drills';
@@ -32,30 +33,17 @@ import { describeRequests } from './with-programs/program-run';
 export function drillDocument(topologyName: string, report: DrillReport): Document {
   const { felt, trouble, at, lastedMs, events, programs, shape, run } = report;
   const hasPrograms = isAboutPrograms(report);
-  const fixes = programAdvice(programs ?? [], shape).flatMap(adviceParts);
+  const clients = hasPrograms ? text('Test clients of the drill') : text('Impact on clients');
+  const told = felt.flatMap(toldRows);
+  const happened = events.map(({ afterMs, what }) => [after(afterMs), what]);
   const learnt = lessons(report).map(note);
   const sections: (Section | false)[] = [
-    fixes.length > 0 && { title: text('What to change in your programs'), parts: fixes },
+    ...adviceSections(programs ?? [], shape),
     programs !== undefined && programsSection(programs, run?.requests),
-    {
-      title: hasPrograms ? text('Test clients of the drill') : text('Impact on clients'),
-      parts: [{ kind: 'table', head: IMPACT_COLUMNS, rows: felt.flatMap(impactRows) }],
-    },
-    felt.some(({ refusals }) => refusals.length > 0) && {
-      title: text('Errors returned to clients'),
-      parts: [{ kind: 'table', head: TOLD, rows: felt.flatMap(toldRows) }],
-    },
+    tableSection(clients, IMPACT_COLUMNS, felt.flatMap(impactRows)),
+    told.length > 0 && tableSection(text('Errors returned to clients'), TOLD, told),
     learnt.length > 0 && { title: text('Recommendations'), parts: learnt },
-    events.length > 0 && {
-      title: text('Events during the drill'),
-      parts: [
-        {
-          kind: 'table',
-          head: [text('After'), text('Event')],
-          rows: events.map((e) => [after(e.afterMs), e.what]),
-        },
-      ],
-    },
+    events.length > 0 && tableSection(text('Events during the drill'), EVENT_COLUMNS, happened),
     {
       title: text('How it was measured'),
       parts: [
@@ -88,15 +76,8 @@ export function comparisonDocument(topologyName: string, earlier: DrillReport, l
     heading: topologyName,
     lead: [verdict],
     sections: [
-      { title: text('Impact on clients'), parts: [{ kind: 'table', head, rows: results }] },
-      ...(testClients.length > 0
-        ? [
-            {
-              title: text('Test clients of the drill'),
-              parts: [{ kind: 'table', head, rows: testClients } as const],
-            },
-          ]
-        : []),
+      tableSection(text('Impact on clients'), head, results),
+      ...(testClients.length > 0 ? [tableSection(text('Test clients of the drill'), head, testClients)] : []),
       { title: text('What differed'), parts: [why ? note(why) : { kind: 'table', head, rows: differences }] },
     ],
   };
@@ -107,24 +88,29 @@ export function programsDocument(
   topologyName: string,
   { at, cause, shape, programs }: ProgramsReport,
 ): Document {
-  const advice = programAdvice(programs, shape);
   return {
     heading: topologyName,
     lead: [programsOutcome(programs), text('{0}, {1}', cause, stamp(at))],
     sections: [
-      ...(advice.length > 0
-        ? [{ title: text('What to change in your programs'), parts: advice.flatMap(adviceParts) }]
-        : []),
+      ...adviceSections(programs, shape),
       programsSection(programs),
       { title: text('How it was measured'), parts: [note(methodFor(programs))] },
     ],
   };
 }
 
-const adviceParts = (advice: Advice): SectionPart[] => [
-  note(advice.what),
-  { kind: 'commands', lines: codeLines(advice) },
-];
+function tableSection(title: Text, head: readonly Text[], rows: readonly (readonly Cell[])[]): Section {
+  return { title, parts: [{ kind: 'table', head, rows }] };
+}
+
+/** None if there is no advice. */
+function adviceSections(programs: readonly ProgramImpact[], shape: Shape): Section[] {
+  const parts = programAdvice(programs, shape).flatMap((advice): SectionPart[] => [
+    note(advice.what),
+    { kind: 'commands', lines: codeLines(advice) },
+  ]);
+  return parts.length > 0 ? [{ title: text('What to change in your programs'), parts }] : [];
+}
 
 const programsSection = (programs: readonly ProgramImpact[], requests?: Requests): Section => ({
   title: text('Your programs'),
@@ -142,6 +128,7 @@ const IMPACT_COLUMNS = [
   text('Lost writes'),
 ];
 
+const EVENT_COLUMNS = [text('After'), text('Event')];
 const TOLD = [text('Clients of master'), text('Count'), text('Message')];
 
 const METHOD = text(

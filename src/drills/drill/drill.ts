@@ -5,8 +5,7 @@ import { assertPossible } from '../../core/model/conditions';
 import { exactDuration } from '../../core/model/format';
 import type { DrillReport, ProgramRun } from '../../core/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { TextArg } from '../../core/model/text';
-import { type Text, text } from '../../core/model/text';
+import { type Text, type TextArg, text } from '../../core/model/text';
 import { selectNode } from '../../core/select-node';
 import { settlePorts } from '../../topologies/create/published-ports';
 import type { Proposal } from '../../topologies/proposal';
@@ -23,8 +22,8 @@ import { planPossibleDrill } from './prepare-drill';
 import { type DrillWork, drill } from './run-drill';
 import type { Runbook } from './runbook/runbook';
 import { runningDrills, trackedBy } from './running-drills';
+import type { DrilledPrograms } from './with-programs/drill-observers';
 import { programsGrade } from './with-programs/program-figures';
-import type { DrilledPrograms } from './with-programs/watch-programs';
 
 /** The most events kept in a report. More add nothing: a cluster that does not recover keeps repeating itself. */
 const MAX_EVENTS = 100;

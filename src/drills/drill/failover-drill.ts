@@ -8,8 +8,8 @@ import { text } from '../../core/model/text';
 import { failOver } from '../../topologies/failover/failover';
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { type DrilledEndpoint, EndpointPrograms } from './with-programs/drill-observers';
 import { DrillPrograms, type DrillTimes } from './with-programs/drill-programs';
-import { type DrilledEndpoint, EndpointPrograms } from './with-programs/forwarded-programs';
 
 const FOLLOW_MS = 10_000;
 

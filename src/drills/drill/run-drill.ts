@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { attachContainer, type HelperContainer } from '../../core/docker/containers/helper-container';
-import type { Engine } from '../../core/docker/engine';
+import { attachContainer } from '../../core/docker/containers/helper-container';
 import { LABEL } from '../../core/docker/labels';
 import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { formatDuration, shortContainerId } from '../../core/model/format';
@@ -27,8 +26,8 @@ import { isSingleServer, planPossibleDrill, TRY_A_FAILOVER } from './prepare-dri
 import { restoreSettings, settingsOf, settingsToCompare } from './read-drill-settings';
 import { type Runbook, rehearse } from './runbook/runbook';
 import type { DrillStage } from './running-drill';
+import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/drill-observers';
 import type { DrillPrograms, DrillTimes } from './with-programs/drill-programs';
-import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/watch-programs';
 
 /** A drill also reports several times a second how its clients are doing. */
 export interface DrillWork extends OperationContext, DrillTimes {
@@ -86,7 +85,12 @@ export async function drill(
   const running = forgets ? await settingsOf(monitor, node) : undefined;
   const remarks = [...plan.remarks, ...(isSingleServer(topology) ? [noFailoverTried(topology)] : [])];
   const record = await recordOf(monitor, node, plan, clients.keys, running);
-  const held = await leaseRecord(engine, topologyId, containerOf(node).image, record);
+  // If this window crashes, another one finds the record on the engine and undoes the drill.
+  const held = await attachContainer(engine, {
+    image: containerOf(node).image,
+    script: 'exec cat > /dev/null',
+    labels: { [LABEL.topology]: topologyId, [LABEL.drill]: JSON.stringify(record) },
+  });
   // Events of the engine and the sentinels are only collected for topologies that are being watched.
   const watcher = `drill:${topologyId}`;
   monitor.attention(watcher, topologyId);
@@ -341,22 +345,6 @@ function howTheyAre({ waitingMs }: DrillClients): Text {
     ? text('Clients have been waiting for {0}', formatDuration(waitingMs))
     : text('Clients can write');
 }
-
-/**
- * Stores the record on the engine. If this window crashes, another one finds it there and undoes the drill.
- * @throws Failure
- */
-const leaseRecord = (
-  engine: Engine,
-  topologyId: string,
-  image: string,
-  record: DrillRecord,
-): Promise<HelperContainer> =>
-  attachContainer(engine, {
-    image,
-    script: 'exec cat > /dev/null',
-    labels: { [LABEL.topology]: topologyId, [LABEL.drill]: JSON.stringify(record) },
-  });
 
 /** Without it, a program that passes would seem ready for a managed service, where the server is replaced. */
 const noFailoverTried = ({ name }: TopologySnapshot): Text =>

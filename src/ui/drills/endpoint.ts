@@ -2,7 +2,7 @@ import { env, StatusBarAlignment, window } from 'vscode';
 import { type Address, hostPort } from '../../core/model/connection-info';
 import { NEVER } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
-import type { DrilledEndpoint } from '../../drills/drill/with-programs/forwarded-programs';
+import type { DrilledEndpoint } from '../../drills/drill/with-programs/drill-observers';
 import { assertEndpointPossible, openEndpoint } from '../../drills/programs/master-endpoint';
 import { accessForPrograms } from '../../topologies/connection-code/program-access';
 import type { CommandId } from '../command-ids';

@@ -11,8 +11,7 @@ import { faultNamed } from '../../faults/fault-names';
 import type { BackgroundProgram } from '../../programs/child-program';
 import type { ForwardedNodes } from '../../programs/forward-nodes';
 import { NOTICED_MS } from '../../programs/program-impact';
-import type { FinishRun } from '../drill';
-import { proposeDrill } from '../drill';
+import { type FinishRun, proposeDrill } from '../drill';
 import type { DrillWork } from '../run-drill';
 import { runningDrills, trackedBy } from '../running-drills';
 import {
@@ -23,11 +22,10 @@ import {
   type StartingProgram,
 } from './await-program';
 import { type ConnectionHelp, withConnectionHint } from './connection-hint';
-import type { DrilledEndpoint } from './forwarded-programs';
+import type { DrilledEndpoint, DrilledPrograms } from './drill-observers';
 import { PlainClientWatch } from './plain-client';
 import { markStillRunning } from './program-run';
 import { RequestLoad, type RequestOptions } from './request-load';
-import type { DrilledPrograms } from './watch-programs';
 
 /** How long a program may take to send its first command, unless the whole drill has a time limit. ms */
 const FIRST_COMMAND_MS = 60_000;

@@ -14,12 +14,14 @@ import { hasWorkDue, isBehind, judge } from '../../programs/judge';
 import { mayBeSameProgram, programKey } from '../../programs/program-identity';
 import { programName, wasObserved, worstFirst } from '../../programs/program-impact';
 import { LEARNING_MS, MAX_OVERDUE_MS } from '../../programs/work/arrival-times';
-import { type DrillDeadline, FINISH_MS, idleWaitEnd, latestFaultEnd, steadyWaitEnd } from '../deadline';
+import { type DrillDeadline, FINISH_MS, latestFaultEnd, steadyWaitEnd } from '../deadline';
 import { BEFORE_FAULT_MS } from '../drill-result';
 import type { DrillPlan } from '../plan-drill';
 
 /** The recovery itself may close connections, so programs get this long afterwards even without a hold. ms */
 const MIN_RETURN_MS = 4000;
+/** How long a drill waits for a program that is connected but not yet seen to work, ms. */
+const IDLE_MS = 3000;
 
 const WATCHING = text('Watching for slow jobs');
 
@@ -103,7 +105,7 @@ export class DrillPrograms {
       await rest(BEFORE_FAULT_MS, signal);
     }
     const begun = Date.now();
-    const idleEnd = idleWaitEnd(deadline, this.#plan, begun);
+    const idleEnd = Math.min(begun + IDLE_MS, latestFaultEnd(deadline, this.#plan, begun));
     const learningEnd = Math.max(
       idleEnd,
       Math.min(begun + LEARNING_MS.mixed, steadyWaitEnd(deadline, begun)),

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NEVER } from '../../../../src/core/model/operation-context';
+import { ForwardedPrograms } from '../../../../src/drills/drill/with-programs/drill-observers';
 import { DrillPrograms, type WatchedFault } from '../../../../src/drills/drill/with-programs/drill-programs';
-import { ForwardedPrograms } from '../../../../src/drills/drill/with-programs/forwarded-programs';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { FAULT, scene, TAKEOVER } from './traffic-scene';
 

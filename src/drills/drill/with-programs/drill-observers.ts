@@ -1,0 +1,221 @@
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { observedRole } from '../../../core/model/topology';
+import type { ServerAccess } from '../../../core/monitor/roles';
+import { disconnects, silences } from '../../faults/faults';
+import { directClientNames } from '../../programs/direct-clients';
+import type { MasterEndpoint } from '../../programs/endpoint-forwarder';
+import type { ProgramEvidence } from '../../programs/evidence';
+import { forwardedEvidence, releasePrograms } from '../../programs/forwarded/forwarded-evidence';
+import { forwardedPositions, type ProgramPosition } from '../../programs/forwarded/program-positions';
+import type { TrafficLog } from '../../programs/forwarded/traffic-log';
+import { readKeyState } from '../../programs/key-state';
+import type { KeyPlace, KeyState } from '../../programs/locks/watched-lock';
+import { AWAY_MS, CALM_MS, ProgramObserver } from '../../programs/observe-programs';
+import type { OldConnections } from '../../programs/old-connections';
+import { wasObserved } from '../../programs/program-impact';
+import type { DrillPlan } from '../plan-drill';
+import { type DrillObserver, DrillPrograms, type DrillTimes, type WatchedFault } from './drill-programs';
+
+type KeyReader = (place: KeyPlace) => Promise<KeyState | undefined>;
+
+/** The programs whose connections pass through us during a drill. */
+export class ForwardedPrograms implements DrillObserver {
+  readonly calmMs = 0;
+  readonly #traffic: TrafficLog;
+  readonly #via: 'endpoint' | 'forwarder';
+  readonly #plan: WatchedFault;
+  readonly #readKey: KeyReader;
+
+  constructor(traffic: TrafficLog, via: 'endpoint' | 'forwarder', plan: WatchedFault, readKey: KeyReader) {
+    this.#traffic = traffic;
+    this.#via = via;
+    this.#plan = plan;
+    this.#readKey = readKey;
+  }
+
+  get hasTakenOver(): boolean {
+    return this.#traffic.recoveredAt <= Date.now();
+  }
+
+  /** Forwarders have seen their programs since they were opened. */
+  async start(): Promise<void> {}
+
+  /** A test may begin its drill right after it has connected. */
+  hasIdlePrograms(): boolean {
+    const traffic = this.#traffic;
+    const now = Date.now();
+    return (
+      traffic.hasLateWork(now) ||
+      traffic.programs.some((one) => one.connections.size > 0 && !traffic.isSteady(now, [one]))
+    );
+  }
+
+  needsWatching(): boolean {
+    const traffic = this.#traffic;
+    const now = Date.now();
+    return traffic.programs.some((one) => traffic.isSteady(now, [one]) && one.trackers.needsWatching(now));
+  }
+
+  async beforeFault(): Promise<void> {
+    this.#traffic.beginFault(this.#plan.victim.name, Date.now(), this.#plan.fault);
+  }
+
+  beforeUndoing(wereHeld: boolean): void {
+    releasePrograms(this.#traffic, Date.now(), wereHeld);
+  }
+
+  async beforeJudging(): Promise<void> {
+    const overdue = this.#traffic.locks.watched.filter((lock) => lock.isOverdue(Date.now()));
+    await Promise.all(
+      overdue.map(async (lock) => {
+        lock.observed = await this.#readKey(lock.place);
+      }),
+    );
+  }
+
+  evidence(): ProgramEvidence[] {
+    return forwardedEvidence(this.#traffic, this.#via, Date.now());
+  }
+
+  positions(): ProgramPosition[] {
+    return forwardedPositions(this.#traffic.programs, Date.now());
+  }
+
+  stop(): void {}
+}
+
+/** An endpoint whose programs a drill is to judge. */
+export interface DrilledEndpoint {
+  readonly endpoint: MasterEndpoint;
+  /** For this drill only. */
+  readonly oldConnections?: OldConnections;
+  /** Aborted when the program has exited, so that there is nothing to wait for. */
+  readonly exited?: AbortSignal;
+}
+
+/** The programs that use an endpoint during a drill, which decides what happens to their old connections. */
+export class EndpointPrograms extends ForwardedPrograms {
+  readonly #endpoint: MasterEndpoint;
+  readonly #oldConnections: { readonly usual: OldConnections; readonly drilled: OldConnections };
+  readonly #victim: string;
+
+  constructor({ endpoint, oldConnections = endpoint.oldConnections }: DrilledEndpoint, plan: WatchedFault) {
+    super(endpoint.traffic, 'endpoint', plan, (place) => endpoint.readKey(place));
+    this.#endpoint = endpoint;
+    this.#oldConnections = { usual: endpoint.oldConnections, drilled: oldConnections };
+    this.#victim = plan.victim.name;
+  }
+
+  override beforeFault(): Promise<void> {
+    this.#endpoint.oldConnections = this.#oldConnections.drilled;
+    this.#endpoint.victim = this.#victim;
+    return super.beforeFault();
+  }
+
+  override stop(): void {
+    this.#endpoint.oldConnections = this.#oldConnections.usual;
+    this.#endpoint.victim = undefined;
+  }
+}
+
+/** The user's programs during a drill, as the nodes list them. */
+class SampledPrograms implements DrillObserver {
+  readonly calmMs = CALM_MS;
+  readonly #observer: ProgramObserver;
+  readonly #plan: DrillPlan;
+  /** Those that the fault affects. */
+  readonly #masters: readonly NodeSnapshot[];
+  #faultAt: number | undefined;
+
+  /** @param names those of the programs to judge; all if omitted */
+  constructor(
+    monitor: ServerAccess,
+    { id, nodes }: TopologySnapshot,
+    plan: DrillPlan,
+    names?: ReadonlySet<string>,
+  ) {
+    this.#observer = new ProgramObserver(monitor, id, {
+      throughContainers: !disconnects(plan.fault),
+      followsCommands: true,
+      names,
+    });
+    this.#plan = plan;
+    const affected = [plan.victim.id, ...plan.neighbors];
+    this.#masters = nodes.filter((node) => affected.includes(node.id) && observedRole(node) === 'master');
+  }
+
+  get hasTakenOver(): boolean {
+    return this.#observer.hasTakenOver;
+  }
+
+  start(): Promise<void> {
+    return this.#observer.start();
+  }
+
+  hasIdlePrograms(): boolean {
+    return !this.#observer.since(Date.now()).every(wasObserved);
+  }
+
+  needsWatching(): boolean {
+    return this.#observer.needsWatching();
+  }
+
+  async beforeFault(): Promise<void> {
+    const { rescue, fault } = this.#plan;
+    if (rescue.kind === 'failover' && silences(fault)) await this.#observer.expectSilence(this.#masters);
+    this.#faultAt = Date.now();
+    this.#observer.faultBegins(this.#masters.map(({ name }) => name));
+  }
+
+  beforeUndoing(wereHeld: boolean): void {
+    this.#observer.faultEnds(this.#faultAt ?? Date.now(), wereHeld);
+  }
+
+  evidence(isWary: boolean): ProgramEvidence[] {
+    const all = this.#observer.evidence(this.#faultAt ?? Date.now(), isWary ? AWAY_MS : undefined);
+    // Only a master that continues can still answer.
+    return silences(this.#plan.fault) ? all : all.map((one) => ({ ...one, isLingering: false }));
+  }
+
+  positions(): ProgramPosition[] {
+    return this.#observer.positions(this.#faultAt);
+  }
+
+  stop(): void {
+    this.#observer.stop();
+  }
+}
+
+/** What a drill is told about the user's programs, beyond what the nodes say. */
+export type DrilledPrograms =
+  | DrilledEndpoint
+  | {
+      /** What passes the forwarders of the nodes, if there are any. */
+      readonly traffic?: TrafficLog | undefined;
+      /** Aborted when the program has exited, so that there is nothing to wait for. */
+      readonly exited?: AbortSignal;
+    };
+
+/** Judges programs by their traffic if it passes through us, and samples all others. */
+export function watchDrilledPrograms(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+  plan: DrillPlan,
+  through: DrilledPrograms = {},
+  { deadline, watchMs }: DrillTimes = {},
+): DrillPrograms {
+  const options = { deadline, watchMs, exited: through.exited };
+  const traffic = 'endpoint' in through ? through.endpoint.traffic : through.traffic;
+  if (!traffic) return new DrillPrograms(new SampledPrograms(monitor, topology, plan), plan, options);
+  const forwarded =
+    'endpoint' in through
+      ? new EndpointPrograms(through, plan)
+      : new ForwardedPrograms(traffic, 'forwarder', plan, (place) =>
+          readKeyState(monitor, topology.id, place),
+        );
+  const findOthers = async (): Promise<SampledPrograms | undefined> => {
+    const names = await directClientNames(monitor, topology, traffic);
+    return names.size > 0 ? new SampledPrograms(monitor, topology, plan, names) : undefined;
+  };
+  return new DrillPrograms(forwarded, plan, { ...options, findOthers });
+}

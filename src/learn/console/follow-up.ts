@@ -41,6 +41,8 @@ const USUAL_MS = 12_000;
 const DOUBTFUL_MS = 2000;
 
 const settled = (note: Note): Effect => ({ note, patienceMs: 0 });
+const pending = (note: Note): Effect => ({ note, patienceMs: USUAL_MS });
+const doubtful = (note: Note): Effect => ({ note, patienceMs: DOUBTFUL_MS });
 
 /** How to tell the effect of a command whose OK only means that the server will try; undefined for other commands. */
 export function followUpOf(typed: Typed): FollowUp | undefined {
@@ -136,10 +138,9 @@ const link: FollowUp = (now) => {
   const { words, node, topology } = now;
   const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
   if (facts?.role !== 'replica')
-    return {
-      note: warning(text('Despite the OK, {0} is not a replica.', node.name), node, 'INFO replication'),
-      patienceMs: USUAL_MS,
-    };
+    return pending(
+      warning(text('Despite the OK, {0} is not a replica.', node.name), node, 'INFO replication'),
+    );
   const { masterHost, masterPort } = facts;
   const master = masterOf(node, topology);
   const name = master?.name ?? `${masterHost}:${masterPort}`;
@@ -150,10 +151,7 @@ const link: FollowUp = (now) => {
     isCommand(words, 'REPLICAOF', 'SLAVEOF') &&
     (words[1]?.toLowerCase() !== masterHost.toLowerCase() || Number(words[2]) !== masterPort)
   )
-    return {
-      note: info(text('{0} has been assigned a different master in the meantime.', node.name)),
-      patienceMs: DOUBTFUL_MS,
-    };
+    return doubtful(info(text('{0} has been assigned a different master in the meantime.', node.name)));
   // Sentinels would undo a promotion.
   const chosen = sentinelsMaster(topology);
   const undo = chosen ? correct(addressWords(chosen)) : 'REPLICAOF NO ONE';
@@ -169,8 +167,8 @@ const link: FollowUp = (now) => {
       ),
     );
   if (isInLoop(node, topology))
-    return {
-      note: warning(
+    return doubtful(
+      warning(
         text(
           '{0} is in a loop of replicas that replicate each other, so there is no master to accept writes.',
           node.name,
@@ -178,13 +176,9 @@ const link: FollowUp = (now) => {
         node,
         undo,
       ),
-      patienceMs: DOUBTFUL_MS,
-    };
+    );
   if (facts.syncInProgress)
-    return {
-      note: info(text('{0} has begun to copy the data of {1}.', node.name, name)),
-      patienceMs: USUAL_MS,
-    };
+    return pending(info(text('{0} has begun to copy the data of {1}.', node.name, name)));
   if (master && masterOf(master, topology) === master) {
     const why = text(
       '{0} is configured to replicate itself ({1})',
@@ -198,32 +192,28 @@ const link: FollowUp = (now) => {
   if (master && observedRole(master) === 'replica') {
     // A chain works, and tutorials teach it. It is a mistake only in an exercise, or where sentinels would undo it.
     if (topology.shape === 'replication' && !currentStep(topology))
-      return {
-        note: info(text('{0} now replicates {1}, which is itself a replica.', node.name, name)),
-        patienceMs: DOUBTFUL_MS,
-      };
+      return doubtful(info(text('{0} now replicates {1}, which is itself a replica.', node.name, name)));
     const root = rootMaster(node, topology);
     const what = text(
       '{0} replicates {1}, which is itself a replica, instead of the master.',
       node.name,
       name,
     );
-    return { note: warning(what, node, root && correct(addressWords(root))), patienceMs: DOUBTFUL_MS };
+    return doubtful(warning(what, node, root && correct(addressWords(root))));
   }
   return settled(info(text('{0} now replicates {1}.', node.name, name)));
 };
 
 const promotion: FollowUp = ({ node, topology }) => {
   if (observedRole(node) !== 'master')
-    return {
-      note: warning(
+    return pending(
+      warning(
         text(
           'Despite the OK, {0} has not become a master. For that, its current master and a majority of all masters must respond.',
           node.name,
         ),
       ),
-      patienceMs: USUAL_MS,
-    };
+    );
   const chosen = sentinelsMaster(topology);
   return settled(
     chosen && chosen !== node
@@ -247,7 +237,7 @@ const monitor: FollowUp = (now) => {
       /^[\d.]+$/.test(words[3] ?? '') &&
       `${view.masterIp} ${view.masterPort}` !== words.slice(3, 5).join(' '))
   )
-    return { note: info(text('{0} no longer monitors that address.', node.name)), patienceMs: DOUBTFUL_MS };
+    return doubtful(info(text('{0} no longer monitors that address.', node.name)));
   const remove = joinWords(['SENTINEL', 'REMOVE', name]);
   const wanted = currentStep(topology) ? MASTER_NAME : name;
   const count = Math.max(sentinelNodes(topology).length, view.otherSentinels.length + 1);

@@ -7,7 +7,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, rootMaster } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { NodeConnection } from '../../core/redis/connection';
+import type { NodeConnection } from '../../core/redis/connection';
+import { Connections } from '../../core/redis/connection-pool';
 import { ServerError } from '../../core/redis/reply';
 import type { Typed } from './command-line';
 import { findCommand, type ListedCommand, parseCommandList } from './command-list';
@@ -30,7 +31,7 @@ interface KeyState {
 export class Observer {
   readonly #monitor: EngineMonitor;
   /** By node id. The monitor's connections must stay in database 0. */
-  readonly #connections = new Map<string, NodeConnection>();
+  readonly #connections = new Connections();
   /** By the server's run id. */
   readonly #lists = new Map<string, readonly ListedCommand[]>();
   #isClosed = false;
@@ -130,7 +131,7 @@ export class Observer {
 
   close(): void {
     this.#isClosed = true;
-    for (const connection of this.#connections.values()) connection.close();
+    this.#connections.closeAll();
   }
 
   async #stateOf(
@@ -156,13 +157,7 @@ export class Observer {
   async #ask<T>(node: NodeSnapshot, ask: (connection: NodeConnection) => Promise<T>): Promise<T | undefined> {
     const target = this.#monitor.targetTo(node.id);
     if (!target || this.#isClosed) return undefined;
-    let connection = this.#connections.get(node.id);
-    if (connection?.key !== target.key) {
-      connection?.close();
-      connection = new NodeConnection(target);
-      this.#connections.set(node.id, connection);
-    }
-    return ask(connection).catch((error: unknown) => {
+    return ask(this.#connections.to(node.id, target)).catch((error: unknown) => {
       this.#monitor.log.warn(`console, asking ${node.name}: ${errorMessage(error)}`);
       return undefined;
     });

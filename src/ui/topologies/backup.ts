@@ -1,4 +1,5 @@
-import { env, type QuickInputButton, type QuickPickItem, ThemeIcon, window } from 'vscode';
+import { basename, dirname } from 'node:path';
+import { env, type QuickInputButton, type QuickPickItem, ThemeIcon, type Uri, window } from 'vscode';
 import { type BackupList, listBackups } from '../../core/docker/volumes/volumes';
 import type { Backup } from '../../core/model/backup';
 import { topologyCapabilities } from '../../core/model/capabilities';
@@ -13,19 +14,23 @@ import { ensureListed } from '../../core/monitor/known-topologies';
 import { backUpTopology, deleteBackups } from '../../topologies/backup/backup';
 import {
   backupNameProblem,
+  exportFolderName,
   suggestedBackupName,
   totalBytes,
   totalKeys,
 } from '../../topologies/backup/backup-layout';
-import { proposeRestore, proposeRestoreAsNew } from '../../topologies/backup/propose-restore';
+import { appendOnlyBeside } from '../../topologies/backup/data-sources';
+import { exportBackup } from '../../topologies/backup/export-backup';
+import { proposeImport, proposeRestore, proposeRestoreAsNew } from '../../topologies/backup/propose-restore';
 import type { Proposal } from '../../topologies/proposal';
 import type { Command, CommandContext } from '../core/command-context';
+import { chooseFolder, firstFolder, unusedFolder } from '../core/dialogs/chosen-files';
 import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm';
 import { newPasswordNote, offerPassword } from '../core/dialogs/inform';
 import { tellResult } from '../core/dialogs/notices';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
-import { inputBox, pickUnlessSingle } from '../core/dialogs/quick-pick';
+import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
 import { selectedFirst, selectedRow } from '../core/tree/selection';
 import { backupIdsOf } from '../core/tree/top-rows';
@@ -71,7 +76,7 @@ export const restoreDataCommand: Command = async (from, args) => {
 };
 
 /** Carries out a restore or an import if the user agrees. @throws Failure, Cancelled */
-export async function replaceData(
+async function replaceData(
   context: CommandContext,
   topologyId: string,
   proposal: Proposal<Text>,
@@ -164,7 +169,7 @@ interface BackupItem extends QuickPickItem {
  * The backup that is meant, or else one that the user picks from a list, in which others can be deleted.
  * @throws Failure, Cancelled
  */
-export async function pickBackup(monitor: EngineMonitor, title: string, meant?: string): Promise<Backup> {
+async function pickBackup(monitor: EngineMonitor, title: string, meant?: string): Promise<Backup> {
   const engine = await monitor.connect();
   for (;;) {
     const { saved: backups } = await listBackups(engine);
@@ -258,4 +263,67 @@ function savedDataItem(backup: Backup): QuickPickItem {
       formatBytes(totalBytes(backup)),
     ),
   };
+}
+
+/** Replaces a topology's data with that of snapshots or append-only files. */
+export const importDataCommand: Command = async (from, args) => {
+  const which = text('Select a topology to import data into');
+  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
+  const chosen = await window.showOpenDialog({
+    title: t('Import RDB files into {0}', topology.name),
+    openLabel: t('Import'),
+    canSelectMany: true,
+    filters: { [t('Data files')]: ['rdb', 'aof', 'manifest', 'gz'], [t('All files')]: ['*'] },
+    defaultUri: firstFolder(),
+  });
+  if (!chosen?.length) throw new Cancelled();
+  const paths = await orDataFolder(await withOtherShards(chosen.map(pathOf)));
+  const proposal = await proposeImport(context, await queryLoaded(context, topology.id, 'restore'), paths);
+  await replaceData(context, topology.id, proposal, t('Importing data into {0}', topology.name));
+};
+
+/** In remote windows, the file dialog can select only one file, but an exported cluster has one for each shard. */
+async function withOtherShards(paths: readonly string[]): Promise<readonly string[]> {
+  const [path, ...others] = paths;
+  if (!path || others.length > 0 || !/^shard-\d+\.rdb$/.test(basename(path))) return paths;
+  const placeHolder = t('This file is one shard of a cluster. What do you want to import?');
+  return folderOrFile(path, t('All RDB files in the same folder'), placeHolder);
+}
+
+/** On Windows and Linux, a dialog for files cannot select a folder. */
+async function orDataFolder(paths: readonly string[]): Promise<readonly string[]> {
+  const [path, ...others] = paths;
+  const log = path && others.length === 0 && (await appendOnlyBeside(path));
+  if (!log) return paths;
+  const placeHolder = t('The folder also has {0}, which may be newer. What do you want to import?', log);
+  return folderOrFile(path, t('What a server would load from this folder'), placeHolder);
+}
+
+async function folderOrFile(path: string, folderLabel: string, placeHolder: string): Promise<string[]> {
+  const items = [
+    { label: folderLabel, path: dirname(path) },
+    { label: t('Only {0}', basename(path)), path },
+  ];
+  return [(await quickPick(items, { placeHolder })).path];
+}
+
+/** Writes a backup into a new folder, as RDB files. */
+export const exportBackupCommand: Command = async (from, args) => {
+  const [id] = backupIdsOf(args.slice(0, 1));
+  const { monitor, log } = id === undefined ? await chooseEngine(from, args) : from;
+  const backup = await pickBackup(monitor, t('Export a backup'), id);
+  const folder = pathOf(await unusedFolder(await chooseFolder(exportFolderName(backup))));
+  const { what } = await withNotificationProgress(log, t('Exporting "{0}"', backup.name), true, (operation) =>
+    exportBackup(monitor, backup, folder, operation),
+  );
+  void window.showInformationMessage(localize(what));
+};
+
+/** The files are streamed, which VS Code's API for other file systems cannot do. */
+function pathOf(uri: Uri): string {
+  if (uri.scheme === 'file') return uri.fsPath;
+  throw new Failure(text('{0} is not on the machine that runs this extension', uri.path), {
+    next: text('Choose a location on that machine.'),
+    remedies: ['retry'],
+  });
 }

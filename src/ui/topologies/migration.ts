@@ -31,20 +31,12 @@ import { isSelected } from '../core/tree/selection';
 import { queryLoaded } from './loaded';
 import { resumable } from './resumable';
 
-export const reshardCommand = moveForm('reshard', text('Select a cluster to reshard'));
-
-export const rebalanceCommand = moveForm('rebalance', text('Select a cluster to rebalance'));
-
-export const drainCommand = moveForm('drain', text('Select a cluster to drain a master in'));
-
-export const moveSlotOfKeyCommand = moveForm('moveSlot', text('Select the cluster that contains the key'));
-
 /**
  * Creates a command that opens a form in the dashboard, where the user sees the plan before anything moves. If invoked
  * on a master, the form starts with it selected.
  * @param which the question if the command was not invoked on a topology
  */
-function moveForm(form: MoveForm, which: Text): Command {
+export function moveForm(form: MoveForm, which: Text): Command {
   return async (from, args) => {
     const { context, topology } = await pickTopology(from, args, which, 'movable');
     const node =

@@ -22,7 +22,7 @@ import { NodeTerminal, showTerminal } from '../learn/redis-cli-terminal';
  * Creates a command that performs an action on the containers of the chosen nodes.
  * @param which the question if no node was chosen
  */
-function nodeCommand(name: NodeActionName, which: Text): Command {
+export function nodeCommand(name: NodeActionName, which: Text): Command {
   return async (from, args) => {
     const { context, chosen } = await pickNodes(from, args, which, NODE_ACTIONS[name].able);
     await actOn(context, name, chosen);
@@ -41,18 +41,6 @@ export const actOn = (
     const { remarks } = await askingAboutLoss((acceptLoss) => proposal.run({ ...operation, acceptLoss }));
     for (const remark of remarks) context.notify(remark, { severity: 'warning' });
   });
-
-export const startCommand = nodeCommand('start', text('Select a node to start'));
-
-export const stopCommand = nodeCommand('stop', text('Select a node to stop'));
-
-export const restartCommand = nodeCommand('restart', text('Select a node to restart'));
-
-export const pauseCommand = nodeCommand('pause', text('Select a node to pause'));
-
-export const unpauseCommand = nodeCommand('unpause', text('Select a node to unpause'));
-
-export const killCommand = nodeCommand('kill', text('Select a node to kill'));
 
 /** Shows a node's details in the dashboard. A second argument `{ preserveFocus: true }` leaves the focus where it is. */
 export const inspect: Command = async (from, args) => {

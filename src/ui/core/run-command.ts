@@ -1,141 +1,105 @@
-import { commands } from 'vscode';
 import { Cancelled, errorMessage, Failure, type FailureAction } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { type CommandId, MANAGE_TRUST } from '../command-ids';
 import type { Command, CommandContext } from './command-context';
+import { type Offer, offerCommand, offerDashboard } from './dialogs/inform';
 import { collectNotices } from './dialogs/notices';
 import { failureSentence, t } from './localize';
 import { askForRegistryPrefix } from './registry-prefix';
 
-type Outcome =
-  | { readonly kind: 'done' }
-  | { readonly kind: 'cancelled' }
-  | { readonly kind: 'failed'; readonly message: string; readonly remedies: readonly Remedy[] };
-
-/** What a user can do about a failure, as a button. */
-export interface Remedy {
-  readonly title: string;
-  readonly run: () => Promise<void>;
+/** A failure as the user was told it, with a button for each remedy. */
+interface ShownFailure {
+  readonly message: string;
+  readonly remedies: readonly Offer[];
 }
 
 /**
  * Runs a command on the engine of the item it was invoked on. Every error reaches the user through here: a Failure says
  * what failed, why, and what to do next, with a button for each remedy. Cancellation is silent. Anything else is a bug,
  * and the message refers to the log. Never throws.
+ * @returns undefined unless it has failed
  */
 export async function runCommand(
   context: CommandContext,
   id: CommandId,
   args: readonly unknown[],
   command: Command,
-): Promise<Outcome> {
+): Promise<ShownFailure | undefined> {
   const { log } = context;
   log.info(`${id} ${args.filter((arg) => typeof arg === 'string').join(' ')}`);
   const notices = collectNotices(context);
-  const showFailure = (message: string, offers: readonly Remedy[]): void =>
-    notices.end({ what: text('{0}', message), severity: 'error', offers });
+  const showFailure = (message: string, remedies: readonly Offer[]): ShownFailure => {
+    notices.end({ what: text('{0}', message), severity: 'error', offers: remedies });
+    return { message, remedies };
+  };
   try {
     await command(notices.context.at(args[0]), args);
-    notices.end();
-    return { kind: 'done' };
   } catch (error) {
-    if (error instanceof Cancelled) {
-      log.info(`${id}: cancelled`);
-      notices.end();
-      return { kind: 'cancelled' };
-    }
     if (error instanceof Failure) {
       log.error(`${id}: ${error.message}`);
-      const message = failureSentence(error);
-      const run = (next: Command) => async () => void (await runCommand(context, id, args, next));
+      const run = (next: Command) => () => runCommand(context, id, args, next);
       const goOn = (action: FailureAction) => {
         const next = error instanceof FailedAfterAnswers ? error.goOn[action] : undefined;
         return next && run(next);
       };
-      const on = error.about ?? args[0];
-      const remedies = remediesOf(context, error.remedies, { on, again: run(command), goOn });
-      showFailure(message, remedies);
-      return { kind: 'failed', message, remedies };
+      const attempt = { on: error.about ?? args[0], again: run(command), goOn };
+      return showFailure(failureSentence(error), remediesOf(context, error.remedies, attempt));
     }
-    log.error(`${id}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
-    const message = t('An unexpected error occurred: {0}', errorMessage(error));
-    const remedies = remediesOf(context, ['showLog'], { on: undefined, again: async () => {} });
-    showFailure(message, remedies);
-    return { kind: 'failed', message, remedies };
+    if (!(error instanceof Cancelled)) {
+      log.error(`${id}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
+      const message = t('An unexpected error occurred: {0}', errorMessage(error));
+      return showFailure(message, remediesOf(context, ['showLog'], {}));
+    }
+    log.info(`${id}: cancelled`);
   }
+  notices.end();
+  return undefined;
 }
 
 interface Attempt {
   /** What the remedies apply to: the id of a topology or a node, if known. */
-  readonly on: unknown;
-  /** Runs the failed command again. */
-  readonly again: () => Promise<void>;
+  readonly on?: unknown;
+  /** Runs the failed command again. Without it, there is no Try Again. */
+  readonly again?: Offer['run'];
   /**
    * Replaces a remedy's usual action if the command can continue from the user's answers. Other ports or another image
    * can only be chosen in this way.
    */
-  readonly goOn?: (action: FailureAction) => (() => Promise<void>) | undefined;
+  readonly goOn?: (action: FailureAction) => Offer['run'] | undefined;
 }
 
-export const remediesOf = (
+export function remediesOf(
   context: CommandContext,
   actions: readonly FailureAction[],
-  attempt: Attempt,
-): readonly Remedy[] =>
-  actions.flatMap((action) => {
-    const { title, run: usual } = button(action, context, attempt);
-    const run = attempt.goOn?.(action) ?? usual;
-    return run ? [{ title, run }] : [];
-  });
-
-/** A remedy's title and its usual action, if it has one. */
-function button(
-  action: FailureAction,
-  context: CommandContext,
   { on, again, goOn }: Attempt,
-): { readonly title: string; readonly run?: Remedy['run'] } {
-  switch (action) {
-    case 'showLog':
-      return { title: t('Show Log'), run: async () => context.showLog() };
-    case 'retry':
-      return { title: t('Try Again'), run: again };
-    case 'acceptLoss':
-      return { title: t('Continue Anyway') };
-    case 'chooseMaster':
-      return { title: t('Choose a Master') };
-    case 'chooseContext':
-      return { title: t('Use Docker Context…'), run: invoke('redisTopologyLab.chooseContext') };
-    case 'chooseImage':
-      return { title: t('Choose Another Image') };
-    case 'setRegistryPrefix':
-      return {
-        title: t('Set Registry Prefix…'),
-        async run() {
-          const isSet = await askForRegistryPrefix();
-          if (isSet) await (goOn?.('retry') ?? again)();
-        },
-      };
-    case 'choosePorts':
-      return { title: t('Choose Other Ports') };
-    case 'finishTopology':
-      return { title: t('Finish Creating'), run: invoke('redisTopologyLab.finishTopology', on) };
-    case 'startTopology':
-      return { title: t('Start Topology'), run: invoke('redisTopologyLab.startAll', on) };
-    case 'finishMigration':
-      return { title: t('Repair…'), run: invoke('redisTopologyLab.fix', on) };
-    case 'removeTopology':
-      return { title: t('Remove Topology…'), run: invoke('redisTopologyLab.removeTopology', on) };
-    case 'openDashboard':
-      return { title: t('Open Dashboard'), run: invoke('redisTopologyLab.openDashboard', on) };
-    case 'enterPassword':
-      return { title: t('Enter Password…'), run: invoke('redisTopologyLab.enterPassword', on) };
-    case 'manageTrust':
-      return { title: t('Manage Workspace Trust'), run: invoke(MANAGE_TRUST) };
-  }
-}
-
-function invoke(id: CommandId | typeof MANAGE_TRUST, ...args: unknown[]): () => Promise<void> {
-  return async () => void (await commands.executeCommand(id, ...args));
+): Offer[] {
+  const usual: Record<FailureAction, Pick<Offer, 'title'> & Partial<Offer>> = {
+    showLog: { title: t('Show Log'), run: () => context.showLog() },
+    retry: { title: t('Try Again'), run: again },
+    acceptLoss: { title: t('Continue Anyway') },
+    chooseMaster: { title: t('Choose a Master') },
+    chooseContext: offerCommand(t('Use Docker Context…'), 'redisTopologyLab.chooseContext'),
+    chooseImage: { title: t('Choose Another Image') },
+    setRegistryPrefix: {
+      title: t('Set Registry Prefix…'),
+      async run() {
+        const isSet = await askForRegistryPrefix();
+        if (isSet) await (goOn?.('retry') ?? again)?.();
+      },
+    },
+    choosePorts: { title: t('Choose Other Ports') },
+    finishTopology: offerCommand(t('Finish Creating'), 'redisTopologyLab.finishTopology', on),
+    startTopology: offerCommand(t('Start Topology'), 'redisTopologyLab.startAll', on),
+    finishMigration: offerCommand(t('Repair…'), 'redisTopologyLab.fix', on),
+    removeTopology: offerCommand(t('Remove Topology…'), 'redisTopologyLab.removeTopology', on),
+    openDashboard: offerDashboard(on),
+    enterPassword: offerCommand(t('Enter Password…'), 'redisTopologyLab.enterPassword', on),
+    manageTrust: offerCommand(t('Manage Workspace Trust'), MANAGE_TRUST),
+  };
+  return actions.flatMap((action) => {
+    const run = goOn?.(action) ?? usual[action].run;
+    return run ? [{ title: usual[action].title, run }] : [];
+  });
 }
 
 /**

@@ -27,7 +27,7 @@ import { verifyDocument } from '../../diagnosis/reports/verify-report';
 import { fixFilesCommand, offerPatch, warnOfNextStart } from '../compose/fix-files';
 import type { Command, CommandContext } from '../core/command-context';
 import { confirmAndRun } from '../core/dialogs/confirm';
-import { inform, offerCommand } from '../core/dialogs/inform';
+import { inform, offerDashboard } from '../core/dialogs/inform';
 import { isToldInActivity } from '../core/dialogs/notices';
 import { pickShownTopology, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
@@ -121,9 +121,8 @@ export const fixCommand: Command = async (from, args) => {
     // What is left may be in the files.
     const next = await nextStartOf(context, { topology, findings: found });
     if (next?.patch) return fixFilesCommand(context, [topology.id]);
-    const dashboard = offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', topology.id);
-    inform(context.log, nothingToRepair(topology, found, wanted), ...(found.length > 0 ? [dashboard] : []));
-    return;
+    const offers = found.length > 0 ? [offerDashboard(topology.id)] : [];
+    return inform(context.log, nothingToRepair(topology, found, wanted), ...offers);
   }
   const preview =
     finding === 'all'
@@ -149,7 +148,7 @@ export const fixCommand: Command = async (from, args) => {
 };
 
 async function showResult(context: CommandContext, result: RepairResult): Promise<void> {
-  const dashboard = offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', result.examined.id);
+  const dashboard = offerDashboard(result.examined.id);
   if (!result.resolved || !isToldInActivity(context, result.examined.id, result.summary))
     context.notify(resultMessage(result), { offers: result.resolved ? [] : [dashboard] });
   for (const remark of result.remarks) context.notify(remark, { offers: [dashboard] });

@@ -18,7 +18,7 @@ import type { Command, CommandContext } from '../core/command-context';
 import { chooseFileToSave, exists, placeOf, writeChosenFile } from '../core/dialogs/chosen-files';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
-import { quickPick } from '../core/dialogs/quick-pick';
+import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
 import { showMarkdown } from '../core/report-documents';
 import { offerToOpen } from '../learn/open-report';
@@ -105,12 +105,10 @@ async function saveExercises(
 
 /** A name that is typed into the page is not saved. @throws Cancelled */
 async function askForName({ globalState }: CommandContext): Promise<string> {
-  const typed = await window.showInputBox({
+  const typed = await inputBox({
     prompt: t('Your name, for this and later reports. You can leave it empty.'),
     value: globalState.get(STUDENT, ''),
-    ignoreFocusOut: true,
   });
-  if (typed === undefined) throw new Cancelled();
   await globalState.update(STUDENT, typed.trim());
   return typed.trim();
 }

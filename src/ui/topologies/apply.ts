@@ -3,6 +3,7 @@ import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
+import { only } from '../../core/model/util/group-by';
 import { freeName } from '../../core/model/validate-spec';
 import { programsDocument } from '../../drills/drill/drill-reports';
 import { hasTrouble } from '../../drills/programs/program-impact';
@@ -25,7 +26,7 @@ import { readTopologyFile } from '../../topologies/topology-file/topology-file';
 import { FILE_GLOB, isTopologyFile } from '../../topologies/topology-file/topology-file-name';
 import type { Command, CommandContext } from '../core/command-context';
 import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm';
-import { offerCommand, offerPassword } from '../core/dialogs/inform';
+import { offerDashboard, offerPassword } from '../core/dialogs/inform';
 import { isToldInActivity } from '../core/dialogs/notices';
 import { pickTopology } from '../core/dialogs/pick';
 import { localize, t } from '../core/localize';
@@ -34,14 +35,11 @@ import { type Draft, surroundingsOf } from './wizard/draft';
 import { imageStep, nameStep } from './wizard/name-image';
 import { askInTurn, type Step } from './wizard/prompt';
 
+const WHICH = text('Select a topology to change');
+
 /** Changes the size or settings of a running topology. A second argument may name the field to begin with. */
 export const changeSettings: Command = async (from, args) => {
-  const { context, topology } = await pickTopology(
-    from,
-    args,
-    text('Select a topology to change'),
-    'replicable',
-  );
+  const { context, topology } = await pickTopology(from, args, WHICH, 'replicable');
   const current = specToRepeat(await queryTopology(context, topology.id));
   const fields = await askForChanges(await surroundingsOf(context.monitor), current, args[1]);
   await reviewAndApply(context, topology.id, changeRequest(fields));
@@ -49,12 +47,7 @@ export const changeSettings: Command = async (from, args) => {
 
 /** Moves a running topology to another image, one node at a time. */
 export const changeVersion: Command = async (from, args) => {
-  const { context, topology } = await pickTopology(
-    from,
-    args,
-    text('Select a topology to change'),
-    'replicable',
-  );
+  const { context, topology } = await pickTopology(from, args, WHICH, 'replicable');
   const running = [...new Set(topology.nodes.map(({ container }) => container?.image))].join(', ');
   const title = t('Change the version of {0} (now {1})', topology.name, running);
   const { image } = await ask(
@@ -119,7 +112,7 @@ export async function reviewAndApply(
     run: () => context.showReport(localize(cause), programsDocument(name, { at, cause, shape, programs })),
   };
   // Without a button, VS Code would show only the first line.
-  const dashboard = offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id);
+  const dashboard = offerDashboard(id);
   if (programs.length > 0) remarks.push(programsOutcome(programs));
   context.notify(summary, { offers: [...offers, programs.length > 0 ? showReport : dashboard] });
   for (const remark of remarks) context.notify(remark);
@@ -159,10 +152,7 @@ async function offerCopy(
     t('Creating {0}', name),
   );
   await context.reveal(id);
-  const offers = [
-    offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id),
-    ...(wanted.auth === 'none' ? [] : [offerPassword(id)]),
-  ];
+  const offers = [offerDashboard(id), ...(wanted.auth === 'none' ? [] : [offerPassword(id)])];
   for (const what of [summary, ...remarks]) context.notify(what, { offers });
 }
 
@@ -183,10 +173,9 @@ async function fileOf({ name, file }: TopologySnapshot): Promise<TextDocument | 
   }
   // A file that cannot be opened describes no topology.
   const documents = await Promise.allSettled(found.map(async (uri) => workspace.openTextDocument(uri)));
-  const [only, ...more] = documents.flatMap((one) =>
-    one.status === 'fulfilled' && nameIn(one.value) === name ? one.value : [],
+  return only(
+    documents.flatMap((one) => (one.status === 'fulfilled' && nameIn(one.value) === name ? one.value : [])),
   );
-  return more.length === 0 ? only : undefined;
 }
 
 function nameIn(document: TextDocument): string | undefined {

@@ -8,7 +8,7 @@ import { proposeCreation, proposeRemoval } from '../../topologies/create/propose
 import { RejectedLine } from '../../topologies/create/rejected-line';
 import type { Command, CommandContext } from '../core/command-context';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
-import { offerCommand, offerPassword } from '../core/dialogs/inform';
+import { offerDashboard, offerPassword } from '../core/dialogs/inform';
 import { chooseEngine, pickShownTopology, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { joinNames, t } from '../core/localize';
@@ -51,10 +51,7 @@ async function create(context: CommandContext, draft: Draft): Promise<void> {
     });
   });
   context.reveal(id).catch((error: unknown) => log.warn(`after creation: ${errorMessage(error)}`));
-  const offers = [
-    offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id),
-    ...(spec.auth === 'none' ? [] : [offerPassword(id)]),
-  ];
+  const offers = [offerDashboard(id), ...(spec.auth === 'none' ? [] : [offerPassword(id)])];
   context.notify(text('{0} is ready.', spec.name), { offers });
 }
 

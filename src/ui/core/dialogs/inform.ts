@@ -2,7 +2,7 @@ import { commands, window } from 'vscode';
 import { errorMessage } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { type Text, text } from '../../../core/model/text';
-import type { CommandId, SHOW_PROBLEMS } from '../../command-ids';
+import type { CommandId, MANAGE_TRUST, SHOW_PROBLEMS } from '../../command-ids';
 import { localize, t } from '../localize';
 
 /** A button of a notification. */
@@ -42,12 +42,15 @@ export function inform(log: Log, message: string, ...offers: readonly Offer[]): 
 
 export const offerCommand = (
   title: string,
-  id: CommandId | typeof SHOW_PROBLEMS,
+  id: CommandId | typeof SHOW_PROBLEMS | typeof MANAGE_TRUST,
   ...args: readonly unknown[]
 ): Offer => ({
   title,
   run: () => commands.executeCommand(id, ...args),
 });
+
+export const offerDashboard = (topologyId: unknown): Offer =>
+  offerCommand(t('Open Dashboard'), 'redisTopologyLab.openDashboard', topologyId);
 
 /** Explains why clients of a recreated topology can no longer log in. */
 export const newPasswordNote = (): Text =>

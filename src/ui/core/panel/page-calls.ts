@@ -1,10 +1,12 @@
 import { cellText, partText, type SectionPart } from '../../../core/document';
 import { Failure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
+import type { TopologySource } from '../../../core/monitor/roles';
 import { nodeDocument, readNode } from '../../../diagnosis/reports/node-report';
 import { runningDrills } from '../../../drills/drill/running-drills';
-import type { HostCall, MigrationAction, NodeDetails } from '../../../protocol';
+import type { HostCall, NodeDetails } from '../../../protocol';
 import { estimateMigration, slotHeat } from '../../../topologies/slots/estimate';
+import type { CommandId } from '../../command-ids';
 import { COMMANDS } from '../../commands';
 import { showCause } from '../../compose/fix-files';
 import { copyReport, saveReport } from '../../drills/drill';
@@ -29,68 +31,60 @@ export async function runPageCall(
     return await answer(context, topologyId, call);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    // The page itself has the button to try again.
-    const actions = error.remedies.filter((action) => action !== 'retry');
-    const attempt = { on: error.about ?? topologyId, again: async () => {} };
-    throw new PageFailure(failureSentence(error), remediesOf(context, actions, attempt));
+    // Without Try Again: the page itself has that button.
+    const remedies = remediesOf(context, error.remedies, { on: error.about ?? topologyId });
+    throw new PageFailure(failureSentence(error), remedies);
   }
 }
 
 async function answer(context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> {
+  const { monitor, timeline } = context.sessions.byAddress(topologyId) ?? context;
   if (call.name === 'console') return runConsoleCall(context, topologyId, call);
   if (call.name === 'step') return runStepCall(context, topologyId, call);
   if (call.name === 'cancelDrill') return runningDrills.cancel(topologyId);
-  if (call.name === 'dismissLosses')
-    return (context.sessions.byAddress(topologyId) ?? context).timeline.dismiss(topologyId, call.entries);
+  if (call.name === 'dismissLosses') return timeline.dismiss(topologyId, call.entries);
   if (call.name === 'slotStats') return slotHeat(context.monitor, topologyId);
-  if (call.name === 'nodeDetails') return nodeDetails(context, topologyId, call.node);
+  if (call.name === 'nodeDetails') return nodeDetails(monitor, topologyId, call.node);
   if (call.name === 'estimateMigration') return estimateMigration(context.monitor, topologyId, call.moves);
   // These are acknowledged as soon as the work has begun.
   if (call.name === 'startMigration') return startMoving(context, topologyId, call.moves, call.method);
   if (call.name === 'moveBack') return moveBack(context, topologyId, call.moves);
-  if (call.name === 'migration') return runMigrationAction(context, topologyId, call.action);
   if (call.name === 'report')
     return (call.action === 'copyReport' ? copyReport : saveReport)(context, topologyId, call.drill);
   if (call.name === 'topology' && call.place)
     return showCause(context, topologyId, call.place.file, call.place.line);
   if (call.name === 'node') {
-    const { store } = (context.sessions.byAddress(topologyId) ?? context).monitor;
-    const found = store.findNode(call.node) ?? store.findJoining(call.node);
+    const found = monitor.store.findNode(call.node) ?? monitor.store.findJoining(call.node);
     if (found?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
   }
-  const id = `redisTopologyLab.${call.action}` as const;
+  const { id, args } = commandOf(call, topologyId);
+  const over = runCommand(context, id, args, COMMANDS[id]);
+  // These take long, so they are not awaited: the notification and the page's migration view show their progress.
+  if (call.name === 'migration' && (call.action === 'finish' || call.action === 'undo')) return undefined;
+  const failure = await over;
+  if (failure) throw new PageFailure(failure.message, failure.remedies);
+  return undefined;
+}
+
+function commandOf(
+  call: Extract<HostCall, { name: 'migration' | 'node' | 'topology' }>,
+  topologyId: string,
+): { readonly id: CommandId; readonly args: readonly unknown[] } {
+  if (call.name === 'migration')
+    return { id: `redisTopologyLab.${call.action}Migration`, args: [topologyId] };
   const args =
     call.name === 'node'
       ? [call.node, call.line === undefined ? call.fault : { line: call.line }]
       : [topologyId, call.finding ?? call.setting ?? call.drill];
-  const outcome = await runCommand(context, id, args, COMMANDS[id]);
-  if (outcome.kind === 'failed') throw new PageFailure(outcome.message, outcome.remedies);
-  return undefined;
-}
-
-/**
- * Finishing and undoing take long, so they are not awaited: the notification and the page's migration view show their
- * progress.
- */
-async function runMigrationAction(
-  context: CommandContext,
-  topologyId: string,
-  action: MigrationAction,
-): Promise<void> {
-  const id = `redisTopologyLab.${action}Migration` as const;
-  const over = runCommand(context, id, [topologyId], COMMANDS[id]);
-  if (action === 'finish' || action === 'undo') return;
-  const outcome = await over;
-  if (outcome.kind === 'failed') throw new PageFailure(outcome.message, outcome.remedies);
+  return { id: `redisTopologyLab.${call.action}`, args };
 }
 
 /** Reads what the dashboard shows of a node on request. @throws Failure */
 async function nodeDetails(
-  context: CommandContext,
+  monitor: TopologySource,
   topologyId: string,
   nodeId: string,
 ): Promise<NodeDetails> {
-  const { monitor } = context.sessions.byAddress(topologyId) ?? context;
   const found = monitor.store.findNode(nodeId);
   if (found?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
   const { lead, sections } = nodeDocument(found.node, found.topology, await readNode(monitor, found.node));

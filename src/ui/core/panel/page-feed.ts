@@ -173,26 +173,16 @@ export class PageFeed {
  * The part of a topology that the page receives. Fields are listed one by one, so that a field added to the snapshot
  * later, which may be a secret, is not sent by accident. The spec is never sent.
  */
-const SENT = [
-  'id',
-  'name',
-  'origin',
-  'shape',
-  'engine',
-  'state',
-  'nodes',
-  'joining',
-  'exercise',
-  'activities',
-  'partition',
-  'revision',
-] as const;
+export function forPage(topology: TopologySnapshot): PageSnapshot {
+  const { id, origin, engine, nodes, revision } = topology;
+  return { id, origin, engine, nodes, revision, ...frameOf(topology) };
+}
 
-export const forPage = (topology: TopologySnapshot): PageSnapshot =>
-  Object.fromEntries(SENT.map((field) => [field, topology[field]])) as Pick<
-    TopologySnapshot,
-    (typeof SENT)[number]
-  >;
+/** What can change besides the nodes. Every update has all of it. */
+function frameOf(snapshot: PageSnapshot): Omit<PageUpdate, 'revision' | 'nodes' | 'order'> {
+  const { name, shape, state, joining, exercise, activities, partition } = snapshot;
+  return { name, shape, state, joining, exercise, activities, partition };
+}
 
 /**
  * The update from `before` to `after`: the nodes that are different objects now, and the order of all. Undefined if
@@ -203,17 +193,9 @@ export function diff(before: PageSnapshot, after: PageSnapshot): PageUpdate | un
   const nodes = after.nodes.filter((n) => known.get(n.id) !== n).map((n) => updated(n, known.get(n.id)));
   const order = after.nodes.map((n) => n.id);
   const sameOrder = before.nodes.length === order.length && before.nodes.every((n, i) => n.id === order[i]);
-  const sameFrame =
-    before.name === after.name &&
-    before.shape === after.shape &&
-    before.state === after.state &&
-    deepEqual(before.joining, after.joining) &&
-    deepEqual(before.exercise, after.exercise) &&
-    deepEqual(before.partition, after.partition) &&
-    deepEqual(before.activities, after.activities);
-  if (nodes.length === 0 && sameOrder && sameFrame) return undefined;
-  const { revision, name, shape, state, joining, exercise, activities, partition } = after;
-  return { revision, name, shape, state, nodes, order, joining, exercise, activities, partition };
+  const frame = frameOf(after);
+  if (nodes.length === 0 && sameOrder && deepEqual(frameOf(before), frame)) return undefined;
+  return { revision: after.revision, nodes, order, ...frame };
 }
 
 /** Polling reuses the object of a view that did not change, so comparing identities is enough. */

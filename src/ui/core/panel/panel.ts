@@ -24,8 +24,8 @@ import {
 } from '../../../protocol';
 import { ShownDrill } from '../../drills/shown-drill';
 import { stepStatuses } from '../../learn/step-statuses';
+import type { Offer } from '../dialogs/inform';
 import { t } from '../localize';
-import type { Remedy } from '../run-command';
 import { Pace } from './pace';
 import { PageFeed, type Records } from './page-feed';
 
@@ -52,7 +52,7 @@ export class PageFailure extends Error {
   override readonly name = 'PageFailure';
   constructor(
     message: string,
-    readonly remedies: readonly Remedy[],
+    readonly remedies: readonly Offer[],
   ) {
     super(message);
   }
@@ -67,12 +67,12 @@ export class Panel implements vscode.Disposable {
   readonly #programs: ProgramList;
   readonly #access: ClientAccessWatch;
   readonly #drill: ShownDrill;
-  readonly #refusals: ThrottledWarnings;
+  readonly #logRefusal: (what: string) => void;
   readonly #subscriptions: vscode.Disposable[];
   /** Calls in progress by id, each with the timer that tells the page so. */
   readonly #calls = new Map<number, NodeJS.Timeout>();
   /** The remedies offered to the page; each is identified by its position. */
-  readonly #remedies: Remedy[] = [];
+  readonly #remedies: Offer[] = [];
   #timer: NodeJS.Timeout | undefined;
   #wanted: WantedView | undefined;
   /** The node that was selected in the tree since the page was last updated. */
@@ -93,7 +93,7 @@ export class Panel implements vscode.Disposable {
     this.#programs = new ProgramList(options.monitor, () => this.#soon());
     this.#access = new ClientAccessWatch(options.monitor, () => this.#soon());
     this.#drill = new ShownDrill(options.monitor.store, topologyId);
-    this.#refusals = new ThrottledWarnings(options.log, options.monitor.now);
+    this.#logRefusal = refusalLog(options.log, options.monitor.now);
     const unsubscribe = options.monitor.store.subscribe((change) => {
       if (change.kind !== 'topology' || change.id === topologyId) this.#soon();
     });
@@ -191,19 +191,17 @@ export class Panel implements vscode.Disposable {
 
   #news(): ToPage[] {
     const { store, now } = this.#options.monitor;
-    const topology = store.get(this.#id);
-    const programs = this.#programs.current;
-    const outages = this.#options.records.history.outages(this.#id);
-    const next = this.#options.records.nextStarts?.of(this.#id);
+    const { history, findings, nextStarts } = this.#options.records;
+    const next = nextStarts?.of(this.#id);
     return this.#feed.next({
-      topology,
+      topology: store.get(this.#id),
       listed: store.listed,
       engine: store.engine,
       now: now(),
-      programs,
-      outages,
-      notChecked: this.#options.records.findings.notChecked(this.#id),
-      conditions: this.#options.records.findings.conditions(this.#id),
+      programs: this.#programs.current,
+      outages: history.outages(this.#id),
+      notChecked: findings.notChecked(this.#id),
+      conditions: findings.conditions(this.#id),
       access: this.#access.current,
       nextStart: next && shownStart(next),
       drill: this.#drill.current(),
@@ -244,9 +242,9 @@ export class Panel implements vscode.Disposable {
   #receive(raw: unknown): void {
     const message = parseToHost(raw);
     if (!message) {
-      this.#refusals.tell(`panel ${this.#id}: rejected a message that is not part of the protocol`);
+      this.#logRefusal(`panel ${this.#id}: rejected a message that is not part of the protocol`);
     } else if (message.kind === 'refused') {
-      this.#refusals.tell(`panel ${this.#id}: the page refused a message: ${message.why}`);
+      this.#logRefusal(`panel ${this.#id}: the page refused a message: ${message.why}`);
     } else if (message.kind === 'ready') {
       this.#ready = true;
       this.#pace.reset();
@@ -269,8 +267,7 @@ export class Panel implements vscode.Disposable {
   async #answer(id: number, unchecked: unknown): Promise<void> {
     const call = (await import('../../../protocol-calls')).parsePageCall(unchecked);
     if (this.#isDisposed) return;
-    if (!call)
-      return this.#refusals.tell(`panel ${this.#id}: rejected a call that is not part of the protocol`);
+    if (!call) return this.#logRefusal(`panel ${this.#id}: rejected a call that is not part of the protocol`);
     this.#hasConsole ||= call.name === 'console';
     const timer = setInterval(() => this.#post({ kind: 'working', id }), WORKING_MS);
     // A reloaded page numbers its calls from 1 again, and must not receive the reply to an earlier call with the same
@@ -288,9 +285,11 @@ export class Panel implements vscode.Disposable {
   async #run(call: PageCall): Promise<CallResult> {
     const { log, runPageCall } = this.#options;
     try {
-      const value = await (call.name === 'remedy'
-        ? this.#remedies[call.id]?.run()
-        : runPageCall(this.#id, call));
+      if (call.name === 'remedy') {
+        await this.#remedies[call.id]?.run();
+        return { ok: true };
+      }
+      const value = await runPageCall(this.#id, call);
       return value === undefined ? { ok: true } : { ok: true, value };
     } catch (error) {
       // The user canceled; there is nothing for the page to report.
@@ -330,29 +329,21 @@ const QUIET_MS = 10_000;
 const MAX_LOGGED_LENGTH = 200;
 
 /** Logs messages refused by the page or by the extension. None should be. */
-class ThrottledWarnings {
-  readonly #log: Log;
-  readonly #now: () => number;
-  #last = Number.NEGATIVE_INFINITY;
-  #unsaid = 0;
-
-  constructor(log: Log, now: () => number) {
-    this.#log = log;
-    this.#now = now;
-  }
-
-  /** @param what who refused what and why. It may quote the page, so it is shortened and kept on one line. */
-  tell(what: string): void {
-    const now = this.#now();
-    if (now - this.#last < QUIET_MS) {
-      this.#unsaid++;
+function refusalLog(log: Log, now: () => number): (what: string) => void {
+  let last = Number.NEGATIVE_INFINITY;
+  let unsaid = 0;
+  return (what) => {
+    const at = now();
+    if (at - last < QUIET_MS) {
+      unsaid++;
       return;
     }
-    const more = this.#unsaid === 0 ? '' : ` (and ${this.#unsaid} more since the last that was written)`;
-    this.#log.warn(what.replace(/\p{Cc}+/gu, ' ').slice(0, MAX_LOGGED_LENGTH) + more);
-    this.#last = now;
-    this.#unsaid = 0;
-  }
+    const more = unsaid === 0 ? '' : ` (and ${unsaid} more since the last that was written)`;
+    // It may quote the page, so it is shortened and kept on one line.
+    log.warn(what.replace(/\p{Cc}+/gu, ' ').slice(0, MAX_LOGGED_LENGTH) + more);
+    last = at;
+    unsaid = 0;
+  };
 }
 
 let read: { readonly script: string; readonly style: string } | undefined;

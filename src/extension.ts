@@ -30,7 +30,7 @@ import { explainRemoteWindow } from './ui/core/remote-window';
 import { registerReports, showReport } from './ui/core/report-documents';
 import { runCommand } from './ui/core/run-command';
 import { settings } from './ui/core/settings';
-import { StatusBar } from './ui/core/status-bar';
+import { showStatusBar } from './ui/core/status-bar';
 import { withRowIds } from './ui/core/tree/row-loader';
 import { TopologyView } from './ui/core/tree/tree-view';
 import { SavedAddresses } from './ui/diagnosis/saved-addresses';
@@ -131,7 +131,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     settings.onTimeoutScaleChange(applyTimeoutScale),
     registerCommands(commandContext, context.extension.packageJSON.contributes.commands),
     keepContextKeys(sessions, migrations, log),
-    new StatusBar(sessions, locks),
+    showStatusBar(sessions, locks),
     new TopologyCodeLenses(sessions),
     registerSpecDocuments(),
     registerTasks(commandContext),

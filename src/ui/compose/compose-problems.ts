@@ -16,10 +16,12 @@ import { saveTogether } from './save-together';
 /** The pause in typing after which the files are checked, ms. */
 const PAUSE_MS = 200;
 
+const COMMAND: CommandId = 'redisTopologyLab.checkCompose';
+
 /** Keeps Problems up to date for the Compose projects that are open or known to run, and offers their fixes. */
 export class ComposeProblems implements Disposable {
   readonly #collection = languages.createDiagnosticCollection('redisTopologyLab.compose');
-  readonly #status = new CheckStatus();
+  readonly #status = languages.createLanguageStatusItem('redisTopologyLab.lint', []);
   readonly #projects: OpenProjects;
   readonly #parts: Disposable;
   #timer: NodeJS.Timeout | undefined;
@@ -90,32 +92,26 @@ export class ComposeProblems implements Disposable {
             same.map((mark) => diagnosticOf(mark, this.manual)),
           );
       }
-      this.#status.show(projects);
+      this.#showStatus(projects);
     } catch (error) {
       this.log.error(`Compose files: ${error instanceof Error ? error.stack : errorMessage(error)}`);
     }
     for (const key of before.keys()) if (!this.#shown.has(key)) this.#collection.delete(Uri.parse(key));
   }
-}
 
-const COMMAND: CommandId = 'redisTopologyLab.checkCompose';
-
-/** Says in the language status of a project's files what was checked, and leads to what was not. */
-class CheckStatus implements Disposable {
-  readonly #item = languages.createLanguageStatusItem('redisTopologyLab.lint', []);
-
-  show(projects: readonly CheckedProject[]): void {
+  /** Says in the language status of a project's files what was checked, and leads to what was not. */
+  #showStatus(projects: readonly CheckedProject[]): void {
     const document = window.activeTextEditor?.document;
     const project = document && projects.find((one) => one.matters && one.reads(document.uri.toString()));
     const result = project?.lint?.result;
-    this.#item.selector = document && result ? { scheme: 'file', language: document.languageId } : [];
+    this.#status.selector = document && result ? { scheme: 'file', language: document.languageId } : [];
     if (!project || !result) return;
-    this.#item.name = t('Redis Topologies');
-    this.#item.text = result.notChecked.length > 0 ? t('Redis: partly checked') : t('Redis: checked');
-    this.#item.command = { title: t('Show Details'), command: COMMAND, arguments: [Uri.file(project.file)] };
-  }
-
-  dispose(): void {
-    this.#item.dispose();
+    this.#status.name = t('Redis Topologies');
+    this.#status.text = result.notChecked.length > 0 ? t('Redis: partly checked') : t('Redis: checked');
+    this.#status.command = {
+      title: t('Show Details'),
+      command: COMMAND,
+      arguments: [Uri.file(project.file)],
+    };
   }
 }

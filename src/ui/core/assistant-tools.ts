@@ -9,11 +9,10 @@ import {
 } from 'vscode';
 import type { AssistantTool } from '../../api/core/tool';
 import type { ToolName } from '../../api/core/tool-inputs';
-import { errorMessage, Failure } from '../../core/model/failure';
 import { findSession, findTopology } from '../../core/monitor/lookup';
 import type { Question } from '../../topologies/proposal';
 import type { CommandContext } from './command-context';
-import { failureSentence, localize } from './localize';
+import { errorSentence, localize } from './localize';
 import { offerMcpServer } from './mcp-server';
 import { escapeMarkdown } from './tree/topology-rows';
 
@@ -45,15 +44,12 @@ export const offerTools = (
 function registerTools(context: CommandContext, declared: readonly { name: string }[]): Disposable {
   // Editors that are derived from VS Code may lack this part of its API.
   if (typeof lm?.registerTool !== 'function') return new Disposable(() => {});
-  const names = declared.map(({ name }) => name.replace('redisTopology_', '') as ToolName);
-  return Disposable.from(
-    ...names.map((name) =>
-      lm.registerTool(
-        `redisTopology_${name}`,
-        whenInvoked(context, async () => (await import('../deferred')).TOOLS[name]),
-      ),
-    ),
-  );
+  const register = ({ name }: { name: string }): Disposable => {
+    const tool = name.replace('redisTopology_', '') as ToolName;
+    const load = async () => (await import('../deferred')).TOOLS[tool];
+    return lm.registerTool(name, whenInvoked(context, load));
+  };
+  return Disposable.from(...declared.map(register));
 }
 
 /** Wraps a tool for VS Code; its code is loaded when an assistant first calls it. */
@@ -104,8 +100,6 @@ async function inWords<T>(act: () => Promise<T>): Promise<T> {
   try {
     return await act();
   } catch (error) {
-    throw new Error(error instanceof Failure ? failureSentence(error) : errorMessage(error), {
-      cause: error,
-    });
+    throw new Error(errorSentence(error), { cause: error });
   }
 }

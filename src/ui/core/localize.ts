@@ -1,5 +1,5 @@
 import { l10n } from 'vscode';
-import { type Failure, failureSentence as sentenceOf } from '../../core/model/failure';
+import { errorMessage, Failure, failureSentence as sentenceOf } from '../../core/model/failure';
 import { withNameLists } from '../../core/model/joined-names';
 import {
   joinTexts,
@@ -26,6 +26,10 @@ export function t(template: string, ...args: TextArg[]): string {
 
 /** A failure in one line, in VS Code's display language. */
 export const failureSentence = (failure: Failure): string => sentenceOf(failure, translate);
+
+/** Like {@link failureSentence}, for whatever was thrown. */
+export const errorSentence = (error: unknown): string =>
+  error instanceof Failure ? failureSentence(error) : errorMessage(error);
 
 /** Names in a row, with the display language's separator. */
 export const joinNames = (names: readonly (string | number)[]): string => localize(nameList(names));

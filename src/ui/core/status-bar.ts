@@ -1,4 +1,4 @@
-import { Disposable, StatusBarAlignment, type StatusBarItem, ThemeColor, window } from 'vscode';
+import { Disposable, StatusBarAlignment, ThemeColor, window } from 'vscode';
 import type { TopologyLocks } from '../../core/locks/topology-locks';
 import {
   asShown,
@@ -45,77 +45,61 @@ interface Status {
  * Says what is wrong with the worst topology, or else what this window is doing; clicking it lets the user choose a
  * dashboard. Hidden while no topology is known.
  */
-export class StatusBar implements Disposable {
-  readonly #sessions: EngineSessions;
-  readonly #locks: TopologyLocks;
-  readonly #item: StatusBarItem;
-  readonly #parts: Disposable;
-  #isShown = false;
-
-  constructor(sessions: EngineSessions, locks: TopologyLocks) {
-    this.#sessions = sessions;
-    this.#locks = locks;
-    this.#item = window.createStatusBarItem('redisTopologyLab.health', StatusBarAlignment.Left);
-    this.#item.name = t('Redis Topologies');
-    this.#item.command = COMMAND;
-    const update = () => this.#update();
-    this.#parts = Disposable.from(
-      { dispose: sessions.subscribe(update) },
-      { dispose: locks.onChange(update) },
-      { dispose: runningDrills.onChange(update) },
-      sessions.eachShown(({ diagnostics }) => ({ dispose: diagnostics.onChange(update) })),
-    );
-  }
-
-  dispose(): void {
-    this.#parts.dispose();
-    this.#item.dispose();
-  }
-
-  #update(): void {
+export function showStatusBar(sessions: EngineSessions, locks: TopologyLocks): Disposable {
+  const item = window.createStatusBarItem('redisTopologyLab.health', StatusBarAlignment.Left);
+  item.name = t('Redis Topologies');
+  item.command = COMMAND;
+  let isShown = false;
+  const update = (): void => {
     // The state of topologies on an engine that is not responding is unknown.
-    const statuses = this.#sessions.shown
+    const statuses = sessions.shown
+      .filter(({ monitor }) => monitor.store.engine.kind === 'ready')
       .flatMap((session) =>
-        this.#sessions.topologiesOf(session).map((topology) => ({ session, topology: asShown(topology) })),
-      )
-      .filter(({ session }) => session.monitor.store.engine.kind === 'ready')
-      .map((one) => this.#statusOf(one));
+        sessions.topologiesOf(session).map((one) => statusOf(asShown(one), session, locks)),
+      );
     const worst = WORST_FIRST.find((level) => statuses.some((one) => one.level === level));
     if (worst === undefined) {
-      if (this.#isShown) this.#item.hide();
-      this.#isShown = false;
+      if (isShown) item.hide();
+      isShown = false;
       return;
     }
     const shown = statuses.filter(({ level }) => level === worst);
     const text = `$(${shown[0]?.icon ?? ICONS[worst]}) ${summary(shown)}`;
     // VS Code redraws the item on every assignment, which would be once a second, so unchanged values are not set.
-    if (this.#item.text !== text) this.#item.text = text;
+    if (item.text !== text) item.text = text;
     const tooltip = statuses.map((one) => one.tooltip).join('\n');
-    if (this.#item.tooltip !== tooltip) this.#item.tooltip = tooltip;
+    if (item.tooltip !== tooltip) item.tooltip = tooltip;
     const background = worst === 'error' ? new ThemeColor('statusBarItem.errorBackground') : undefined;
-    if ((this.#item.backgroundColor === undefined) !== (background === undefined))
-      this.#item.backgroundColor = background;
-    if (!this.#isShown) this.#item.show();
-    this.#isShown = true;
-  }
+    if ((item.backgroundColor === undefined) !== (background === undefined))
+      item.backgroundColor = background;
+    if (!isShown) item.show();
+    isShown = true;
+  };
+  return Disposable.from(
+    { dispose: sessions.subscribe(update) },
+    { dispose: locks.onChange(update) },
+    { dispose: runningDrills.onChange(update) },
+    sessions.eachShown(({ diagnostics }) => ({ dispose: diagnostics.onChange(update) })),
+    item,
+  );
+}
 
-  #statusOf({ topology, session }: { topology: TopologySnapshot; session: Session }): Status {
-    const state = shownState(topology, session.diagnostics.of(topology.id));
-    const { level, sentence } = state.health;
-    const tooltip = named(topology, localize(sentence));
-    // An outage that a drill causes is intended, and must not look like a real one.
-    if (runningDrills.of(topology.id))
-      return { level: 'pending', words: t('Failure drill on {0}', topology.name), tooltip };
-    const doing = this.#locks.doing(topology);
-    if (doing && !isAlarm(level))
-      return { level: 'pending', words: fitting(localize(doing), topology, 'pending'), tooltip };
-    return {
-      level,
-      words: fitting(diagnosis(topology, state), topology, level),
-      tooltip,
-      ...(!state.doing && exerciseIcon(level, topology)),
-    };
-  }
+function statusOf(topology: TopologySnapshot, { diagnostics }: Session, locks: TopologyLocks): Status {
+  const state = shownState(topology, diagnostics.of(topology.id));
+  const { level, sentence } = state.health;
+  const tooltip = named(topology, localize(sentence));
+  // An outage that a drill causes is intended, and must not look like a real one.
+  if (runningDrills.of(topology.id))
+    return { level: 'pending', words: t('Failure drill on {0}', topology.name), tooltip };
+  const doing = locks.doing(topology);
+  if (doing && !isAlarm(level))
+    return { level: 'pending', words: fitting(localize(doing), topology, 'pending'), tooltip };
+  return {
+    level,
+    words: fitting(diagnosis(topology, state), topology, level),
+    tooltip,
+    ...(!state.doing && exerciseIcon(level, topology)),
+  };
 }
 
 /**

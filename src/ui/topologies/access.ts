@@ -17,7 +17,7 @@ import { describeNode } from '../../core/model/health/describe';
 import type { Login } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { USER_NAMES, type UserName } from '../../core/model/spec';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { requiresClientCertificates } from '../../core/model/topology';
 import { enterPassword } from '../../diagnosis/discovery/enter-password';
 import { CLIENTS, type Client } from '../../topologies/connection-code/clients';
@@ -132,25 +132,19 @@ export const copyPassword: Command = async (from, args) => {
 
 async function chooseUser({ shape }: TopologySnapshot): Promise<UserName> {
   const items = USER_NAMES.filter((user) => user !== 'sentinel' || shape !== 'cluster')
-    .map((user) => ({ label: user, description: purpose(user), user }))
+    .map((user) => ({ label: user, description: localize(PURPOSES[user]), user }))
     // The applications' user first: it is wanted most often.
     .sort((a, b) => Number(b.user === 'app') - Number(a.user === 'app'));
   const picked = await quickPick(items, { placeHolder: t('Select a user') });
   return picked.user;
 }
 
-function purpose(user: UserName): string {
-  switch (user) {
-    case 'app':
-      return t('for programs');
-    case 'admin':
-      return t('full access');
-    case 'replication':
-      return t('for replicas that connect to their master');
-    case 'sentinel':
-      return t('for sentinels that connect to data nodes and each other');
-  }
-}
+const PURPOSES: Readonly<Record<UserName, Text>> = {
+  app: text('for programs'),
+  admin: text('full access'),
+  replication: text('for replicas that connect to their master'),
+  sentinel: text('for sentinels that connect to data nodes and each other'),
+};
 
 /** The user that a server assumes if a client sends only a password (ACL). */
 const DEFAULT_USER = 'default';

@@ -9,12 +9,12 @@ import {
   type WorkspaceFolder,
   workspace,
 } from 'vscode';
-import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { Cancelled } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { terminalText } from '../../core/model/quoting';
 import { FILE_GLOB } from '../../topologies/topology-file/topology-file-name';
 import type { CommandContext } from '../core/command-context';
-import { failureSentence, localize, t } from '../core/localize';
+import { errorSentence, localize, t } from '../core/localize';
 import type { TaskDefinition } from './topology-file-commands';
 
 const TYPE = 'redisTopology';
@@ -30,7 +30,7 @@ export function registerTasks(context: CommandContext): Disposable {
       new CustomExecution(
         // The definition from tasks.json with its variables resolved.
         async (resolved) =>
-          new TaskTerminal(async (operation) =>
+          taskTerminal(async (operation) =>
             (await import('../deferred')).performTask(
               context,
               resolved as unknown as TaskDefinition,
@@ -68,40 +68,29 @@ const folderOf = (scope: WorkspaceFolder | TaskScope) =>
 const TASK_ACTIONS: readonly TaskDefinition['action'][] = ['up', 'down', 'wait-ready'];
 
 /** Shows a task's steps and outcome. Closing the terminal cancels the task. */
-class TaskTerminal implements Pseudoterminal {
-  readonly #act: (operation: OperationContext) => Promise<void>;
-  readonly #abort = new AbortController();
-  readonly #write = new EventEmitter<string>();
-  readonly #close = new EventEmitter<number>();
-  readonly onDidWrite = this.#write.event;
-  readonly onDidClose = this.#close.event;
-
-  constructor(act: (operation: OperationContext) => Promise<void>) {
-    this.#act = act;
-  }
-
-  open(): void {
-    void this.#run();
-  }
-
-  close(): void {
-    this.#abort.abort();
-  }
-
-  async #run(): Promise<void> {
-    const say = (line: string) => this.#write.fire(`${terminalText(line)}\r\n`);
+function taskTerminal(act: (operation: OperationContext) => Promise<void>): Pseudoterminal {
+  const abort = new AbortController();
+  const written = new EventEmitter<string>();
+  const closed = new EventEmitter<number>();
+  const say = (line: string) => written.fire(`${terminalText(line)}\r\n`);
+  const run = async (): Promise<void> => {
     let code = 0;
     try {
-      await this.#act({ signal: this.#abort.signal, step: (what) => say(localize(what)) });
+      await act({ signal: abort.signal, step: (what) => say(localize(what)) });
       say(t('Done.'));
     } catch (error) {
       code = 1;
-      if (error instanceof Cancelled) say(t('Canceled.'));
-      else say(error instanceof Failure ? failureSentence(error) : errorMessage(error));
+      say(error instanceof Cancelled ? t('Canceled.') : errorSentence(error));
     }
-    this.#close.fire(code);
+    closed.fire(code);
     // Not disposed of in close(), because a canceled task still reports its outcome.
-    this.#write.dispose();
-    this.#close.dispose();
-  }
+    written.dispose();
+    closed.dispose();
+  };
+  return {
+    onDidWrite: written.event,
+    onDidClose: closed.event,
+    open: () => void run(),
+    close: () => abort.abort(),
+  };
 }

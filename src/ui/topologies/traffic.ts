@@ -1,5 +1,4 @@
 import { window } from 'vscode';
-import { errorMessage, Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { DEFAULT_TRAFFIC, type Traffic } from '../../core/model/sample-traffic';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -15,7 +14,7 @@ import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
-import { failureSentence, localize, t } from '../core/localize';
+import { errorSentence, localize, t } from '../core/localize';
 import { forbid } from './wizard/prompt';
 
 const WHICH = text('Select a topology for sample traffic');
@@ -84,7 +83,7 @@ async function start(context: CommandContext, topology: TopologySnapshot, traffi
   };
   ended.then(
     ({ reason, summary }) => reason === 'memory' && warn(localize(summary)),
-    (error: unknown) => warn(error instanceof Failure ? failureSentence(error) : errorMessage(error)),
+    (error: unknown) => warn(errorSentence(error)),
   );
   context.openDashboard(topology.id);
 }

@@ -12,7 +12,15 @@ import type { PodSurvey } from '../../../diagnosis/kubernetes/pod-survey';
 import { totalBytes, totalKeys } from '../../../topologies/backup/backup-layout';
 import type { CommandId } from '../../command-ids';
 import { failureSentence, localize, t } from '../localize';
-import { escapeMarkdown, groupRow, healthWord, markdownTable, type Row, topologyRow } from './topology-rows';
+import {
+  escapeMarkdown,
+  groupRow,
+  healthWord,
+  leafRow,
+  markdownTable,
+  type Row,
+  topologyRow,
+} from './topology-rows';
 
 /** The top-level rows: the topologies or, if several engines are shown, the engines with their topologies below. */
 export function topRows(sessions: EngineSessions): readonly Row[] {
@@ -84,18 +92,14 @@ const welcomeRows = (): Row[] => [
   commandRow('redisTopologyLab.startExercise', t('Start Exercise…'), 'mortar-board'),
 ];
 
-const commandRow = (command: CommandId, title: string, icon: string): Row => ({
-  id: `#${command}`,
-  view: {
+const commandRow = (command: CommandId, title: string, icon: string): Row =>
+  leafRow(`#${command}`, {
     label: title,
     icon,
     context: 'message',
     spoken: title,
-    open: false,
     click: { command, title },
-  },
-  children: [],
-});
+  });
 
 function topologyRows(sessions: EngineSessions, session: Session): readonly Row[] {
   const rows = sessions
@@ -177,19 +181,14 @@ function describe({ engine: status, listed }: Store, doubled: boolean, topologie
 /** Shown above the topologies while their engine is not responding, because their state may be stale. */
 function engineLostRow(engineName: string, failure: Failure, level: Level = 'error'): Row {
   const description = localize(failure.what);
-  return {
-    id: '#engine',
-    view: {
-      label: t('{0} is not responding', engineName),
-      description,
-      level,
-      tooltip: () => escapeMarkdown(failureSentence(failure)),
-      context: 'message',
-      spoken: description,
-      open: false,
-    },
-    children: [],
-  };
+  return leafRow('#engine', {
+    label: t('{0} is not responding', engineName),
+    description,
+    level,
+    tooltip: () => escapeMarkdown(failureSentence(failure)),
+    context: 'message',
+    spoken: description,
+  });
 }
 
 /** The backups on an engine, in a group that is initially collapsed; no row if there are none. */
@@ -205,24 +204,19 @@ function savedRow(sessionId: string, backup: Backup): Row {
   const keys = formatCount(totalKeys(backup));
   const description = backup.name === source ? t('{0} keys', keys) : t('of {0} · {1} keys', source, keys);
   const at = new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' });
-  return {
-    id: savedRowId(sessionId, backup.id),
-    view: {
-      label: backup.name,
-      description,
-      icon: 'database',
-      tooltip: () =>
-        markdownTable(backup.name, [
-          [t('Saved'), at],
-          [t('Server'), backup.server],
-          [t('Size'), formatBytes(totalBytes(backup))],
-        ]),
-      context: 'saved',
-      spoken: [backup.name, description, at].join(', '),
-      open: false,
-    },
-    children: [],
-  };
+  return leafRow(savedRowId(sessionId, backup.id), {
+    label: backup.name,
+    description,
+    icon: 'database',
+    tooltip: () =>
+      markdownTable(backup.name, [
+        [t('Saved'), at],
+        [t('Server'), backup.server],
+        [t('Size'), formatBytes(totalBytes(backup))],
+      ]),
+    context: 'saved',
+    spoken: [backup.name, description, at].join(', '),
+  });
 }
 
 export const savedRowId = (sessionId: string, savedId: string): string => `${sessionId}#saved/${savedId}`;

@@ -41,7 +41,7 @@ import type {
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
-import { joinTexts, text } from '../../../core/model/text';
+import { joinTexts, type Text, text } from '../../../core/model/text';
 import {
   addressOf,
   observedRole,
@@ -106,6 +106,13 @@ export interface Row {
   readonly children: readonly Row[];
 }
 
+/** A row that never has others below it. */
+export const leafRow = (id: string, view: Omit<RowView, 'open'>): Row => ({
+  id,
+  view: { ...view, open: false },
+  children: [],
+});
+
 /** Appends findings to a tooltip as a list, with symptoms beneath their cause. */
 function withFindings(tooltip: string, findings: readonly Finding[]): string {
   const items = findings.map(
@@ -141,21 +148,16 @@ function decorated(row: Row, findings: readonly Finding[]): Row {
   };
 }
 
+const HEALTH_WORDS: Readonly<Record<Level, Text>> = {
+  ok: text('healthy'),
+  warning: text('needs attention'),
+  error: text('has errors'),
+  off: text('stopped'),
+  pending: text('in progress'),
+};
+
 /** A health level in words, for those who cannot see the icon. */
-export function healthWord(level: Level): string {
-  switch (level) {
-    case 'ok':
-      return t('healthy');
-    case 'warning':
-      return t('needs attention');
-    case 'error':
-      return t('has errors');
-    case 'off':
-      return t('stopped');
-    case 'pending':
-      return t('in progress');
-  }
-}
+export const healthWord = (level: Level): string => localize(HEALTH_WORDS[level]);
 
 /** An exercise waits for the learner, whereas a spinner would tell the learner to wait. */
 export const exerciseIcon = (level: Level, topology: TopologySnapshot): { readonly icon?: string } =>
@@ -166,18 +168,13 @@ function joiningRow(node: JoiningNode, topology: TopologySnapshot): Row {
   const abandoned = node.state === 'abandoned';
   const level = abandoned ? 'warning' : 'pending';
   const description = abandoned ? t('not fully added') : t('being added');
-  return {
-    id: node.id,
-    view: {
-      label: nameWithin(node, topology),
-      description,
-      level,
-      context: abandoned ? 'joining abandoned leavable' : 'joining',
-      spoken: [node.name, healthWord(level), description, topology.name].join(', '),
-      open: true,
-    },
-    children: [],
-  };
+  return leafRow(node.id, {
+    label: nameWithin(node, topology),
+    description,
+    level,
+    context: abandoned ? 'joining abandoned leavable' : 'joining',
+    spoken: [node.name, healthWord(level), description, topology.name].join(', '),
+  });
 }
 
 const isUnasked = ({ answer }: NodeSnapshot): boolean => answer.kind === 'notAsked';
@@ -237,7 +234,7 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
   const { level, sentence } = shownNodeHealth(node, topology);
   return markdownTable(node.name, [
     [t('State'), level === 'ok' && role === 'master' ? healthWord(level) : localize(sentence)],
-    [t('Role'), role ? roleWord(role) : unknownRole(node, topology)],
+    [t('Role'), role ? localize(ROLE_WORDS[role]) : unknownRole(node, topology)],
     [t('Slots'), formatSlots(ownSlots(node), MAX_RANGES)],
     [t('Pod'), pod && t('{0}, restarts: {1}', pod.status, pod.restartCount)],
     [t('Container'), container?.name ?? pod?.container],
@@ -258,7 +255,7 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
 
 /** The role that a data node was created with says nothing after a failover. */
 function unknownRole({ intended, container }: NodeSnapshot, { origin }: TopologySnapshot): string {
-  if (origin === 'created' && intended === 'sentinel') return roleWord(intended);
+  if (origin === 'created' && intended === 'sentinel') return localize(ROLE_WORDS[intended]);
   return container?.state === 'exited' ? t('no role while stopped') : t('unknown');
 }
 
@@ -268,16 +265,11 @@ function replicaRows(shard: Shard, topology: TopologySnapshot): Row[] {
   return replicaChains(shard, topology).map(row);
 }
 
-function roleWord(role: IntendedRole): string {
-  switch (role) {
-    case 'master':
-      return t('master');
-    case 'replica':
-      return t('replica');
-    case 'sentinel':
-      return t('sentinel');
-  }
-}
+const ROLE_WORDS: Readonly<Record<IntendedRole, Text>> = {
+  master: text('master'),
+  replica: text('replica'),
+  sentinel: text('sentinel'),
+};
 
 /** How many sentinels agree on the master, or that it is down. */
 function agreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): string {

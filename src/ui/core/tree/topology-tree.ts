@@ -245,10 +245,7 @@ function treeItem({ view, children }: Row, itemId: string): TreeItem {
   item.contextValue = view.context;
   item.accessibilityInformation = { label: view.spoken };
   if (view.description !== undefined) item.description = view.description;
-  // Groups have an icon too: next to one without, VS Code misaligns rows that have no children.
-  item.iconPath =
-    view.level === undefined ? new ThemeIcon(view.icon ?? 'eye') : healthIcon(view.level, view.icon);
-
+  item.iconPath = iconOf(view);
   return item;
 }
 
@@ -261,17 +258,16 @@ function collapsibleState(view: Row['view'], children: number): TreeItemCollapsi
 }
 
 /** Each level has its own shape, so that nothing depends on color alone. */
-function healthIcon(level: Level, pending = 'loading~spin'): ThemeIcon {
-  switch (level) {
-    case 'ok':
-      return new ThemeIcon('pass-filled', new ThemeColor('testing.iconPassed'));
-    case 'warning':
-      return new ThemeIcon('warning', new ThemeColor('problemsWarningIcon.foreground'));
-    case 'error':
-      return new ThemeIcon('error', new ThemeColor('problemsErrorIcon.foreground'));
-    case 'off':
-      return new ThemeIcon('circle-outline', new ThemeColor('disabledForeground'));
-    case 'pending':
-      return new ThemeIcon(pending);
-  }
+const HEALTH_ICONS: Readonly<Record<Exclude<Level, 'pending'>, { id: string; color: string }>> = {
+  ok: { id: 'pass-filled', color: 'testing.iconPassed' },
+  warning: { id: 'warning', color: 'problemsWarningIcon.foreground' },
+  error: { id: 'error', color: 'problemsErrorIcon.foreground' },
+  off: { id: 'circle-outline', color: 'disabledForeground' },
+};
+
+function iconOf({ level, icon }: Row['view']): ThemeIcon {
+  // Groups have an icon too: next to one without, VS Code misaligns rows that have no children.
+  if (level === undefined) return new ThemeIcon(icon ?? 'eye');
+  if (level === 'pending') return new ThemeIcon(icon ?? 'loading~spin');
+  return new ThemeIcon(HEALTH_ICONS[level].id, new ThemeColor(HEALTH_ICONS[level].color));
 }

@@ -1,6 +1,6 @@
 import { majorityOf } from '../../../core/model/sizes';
 import type { Shape, Spec } from '../../../core/model/spec';
-import { text } from '../../../core/model/text';
+import { type Text, text } from '../../../core/model/text';
 import { specProblems } from '../../../core/model/validate-spec';
 import {
   describeCost,
@@ -89,21 +89,16 @@ function sizeItem(spec: Spec, size: TopologySize): Choice<TopologySize> {
   };
 }
 
-function otherItem(spec: Spec): Choice<typeof OTHER> {
-  return { value: OTHER, label: t('Other…'), detail: limits(spec) };
-}
+const LIMITS: Readonly<Record<Shape, Text>> = {
+  replication: text('Any number of replicas, at most 100 nodes.'),
+  sentinel: text(
+    'At least 1 replica and 1 sentinel, at most 100 nodes. The quorum cannot exceed the number of sentinels.',
+  ),
+  cluster: text('Automatic failover needs at least 3 masters. At most 100 nodes.'),
+};
 
-function limits(spec: Spec): string {
-  switch (spec.shape) {
-    case 'replication':
-      return t('Any number of replicas, at most 100 nodes.');
-    case 'sentinel':
-      return t(
-        'At least 1 replica and 1 sentinel, at most 100 nodes. The quorum cannot exceed the number of sentinels.',
-      );
-    case 'cluster':
-      return t('Automatic failover needs at least 3 masters. At most 100 nodes.');
-  }
+function otherItem({ shape }: Spec): Choice<typeof OTHER> {
+  return { value: OTHER, label: t('Other…'), detail: localize(LIMITS[shape]) };
 }
 
 /** The questions for a custom size, one number each. */

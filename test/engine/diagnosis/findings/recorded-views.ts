@@ -3,7 +3,7 @@ import type { Application } from '../../../../src/core/application';
 import { isAlarm } from '../../../../src/core/model/health/shown-state';
 import { render } from '../../../../src/core/model/text';
 import { PageFeed } from '../../../../src/ui/core/panel/page-feed';
-import { StatusBar } from '../../../../src/ui/core/status-bar';
+import { showStatusBar } from '../../../../src/ui/core/status-bar';
 import { topRows } from '../../../../src/ui/core/tree/top-rows';
 import type { Row } from '../../../../src/ui/core/tree/topology-rows';
 import type { Child } from '../../../../webview-ui/rendering/elements';
@@ -46,7 +46,7 @@ export async function recordViews(app: Application, name: string): Promise<Recor
   const own = () => store.topologies.filter((topology) => topology.name === name);
   // Other tests break their topologies on the same engine.
   const onlyOwn = vi.spyOn(sessions, 'topologiesOf').mockImplementation(own);
-  const bar = new StatusBar(sessions, locks);
+  const bar = showStatusBar(sessions, locks);
   const item = statusBarItems.at(-1);
   const feed = new PageFeed(() => ({}), {
     history: sessions.main.history,

@@ -1,22 +1,23 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import type { Disposable } from 'vscode';
 import { TopologyLocks } from '../../../../../src/core/locks/topology-locks';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { text } from '../../../../../src/core/model/text';
 import type { EngineSessions } from '../../../../../src/core/monitor/engine-sessions';
 import { runningDrills } from '../../../../../src/drills/drill/running-drills';
-import { StatusBar } from '../../../../../src/ui/core/status-bar';
+import { showStatusBar } from '../../../../../src/ui/core/status-bar';
 import { statusBarItems } from '../../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 import { put, sessionsWith } from '../../../../fixtures/offline/unreachable-sessions';
 
 let sessions: EngineSessions;
 let locks: TopologyLocks;
-let bar: StatusBar;
+let bar: Disposable;
 
 beforeEach(() => {
   sessions = sessionsWith();
   locks = new TopologyLocks(() => 'here');
-  bar = new StatusBar(sessions, locks);
+  bar = showStatusBar(sessions, locks);
   sessions.main.monitor.store.setEngine({ kind: 'ready', name: 'default', version: '1' });
 });
 afterEach(() => {

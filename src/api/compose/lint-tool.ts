@@ -7,9 +7,8 @@ import { isLintRule } from '../../compose/rules';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { type AssistantTool, readingTool } from '../core/tool';
+import { invalidInput } from '../core/unknown-arguments';
 import { maskedPatchNote, withheldPatchNote } from './masked-patch';
-
-const invalid = (why: string): Failure => new Failure(text('The input of the tool is not valid'), { why });
 
 /** The problems of Compose files and their patch, as JSON. It starts no process, and writes nothing. */
 export const lintTool: AssistantTool = readingTool(
@@ -20,9 +19,9 @@ export const lintTool: AssistantTool = readingTool(
     if (app.isTrusted?.() === false)
       throw new Failure(text('Compose files are read only in a trusted workspace'));
     // An editor's working folder is not the workspace.
-    if (!isAbsolute(path)) throw invalid('“path” must be absolute');
+    if (!isAbsolute(path)) throw invalidInput('“path” must be absolute');
     const unknown = ignore.find((id) => !isLintRule(id));
-    if (unknown !== undefined) throw invalid(unknownRule(unknown));
+    if (unknown !== undefined) throw invalidInput(unknownRule(unknown));
     const selection = {
       paths: files.length > 0 ? [] : [resolve(path)],
       files: files.map((file) => resolve(path, file)),

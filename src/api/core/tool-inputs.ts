@@ -1,13 +1,12 @@
 import * as z from 'zod/mini';
-import { Failure } from '../../core/model/failure';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import { CLIENT_PLACES } from '../../core/model/observed/client-access';
-import { type Text, text } from '../../core/model/text';
+import type { Text } from '../../core/model/text';
 import { MAX_FAULT_MS, USUAL_FAULT_MS } from '../../drills/faults/fault-duration';
 import { FAULT_MEANINGS, FAULT_NAMES } from '../../drills/faults/fault-names';
-import { MAX_PROBLEMS, normalizeFields, untilProblems } from '../../topologies/topology-file/topology-fields';
+import { normalizeFields, untilProblems } from '../../topologies/topology-file/topology-fields';
 import { SHAPES, topologySchema } from '../../topologies/topology-file/topology-schema';
-import { readUnknownArguments } from './unknown-arguments';
+import { invalidInput, quoted, readUnknownArguments } from './unknown-arguments';
 
 const described = <T extends z.ZodMiniType>(type: T, description: string): T =>
   type.check(z.describe(description));
@@ -178,9 +177,7 @@ export function readInput<Name extends ToolName>(
       : readUnknownArguments(present, Object.keys(TOOL_INPUTS[name].shape));
   const { data, error } = TOOL_INPUTS[name].safeParse(input, { reportInput: true });
   if (!error) return { input: data as ToolInput<Name>, notes };
-  throw new Failure(text('The input of the tool is not valid'), {
-    why: error.issues.map(describeIssue).join('; '),
-  });
+  throw invalidInput(error.issues.map(describeIssue).join('; '));
 }
 
 /** Like {@link readInput}, without the notes. */
@@ -193,10 +190,7 @@ function describeIssue(issue: z.core.$ZodIssue): string {
   if (issue.input === undefined) return `${field} is missing`;
   switch (issue.code) {
     case 'unrecognized_keys':
-      return `there is no field “${issue.keys
-        .slice(0, MAX_PROBLEMS)
-        .map((key) => key.slice(0, 60))
-        .join('”, “')}”`;
+      return `there is no field ${quoted(issue.keys)}`;
     case 'invalid_value':
       return `${field} is not one of ${issue.values.join(', ')}`;
     case 'invalid_type':

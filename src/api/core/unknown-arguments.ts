@@ -25,11 +25,15 @@ function standsFor(name: string, field: string): boolean {
 const namesIn = (value: unknown): string[] =>
   [value].flat().filter((one): one is string => typeof one === 'string' && one !== '');
 
-const quoted = (names: readonly string[]): string =>
+export const quoted = (names: readonly string[]): string =>
   names
     .slice(0, MAX_PROBLEMS)
     .map((name) => `“${name.slice(0, 60)}”`)
     .join(', ');
+
+/** @param why for the assistant, and so in English */
+export const invalidInput = (why: string): Failure =>
+  new Failure(text('The input of the tool is not valid'), { why });
 
 interface Reading {
   readonly input: Readonly<Record<string, unknown>>;
@@ -55,9 +59,7 @@ export function readUnknownArguments(
     if (values.length === 0) continue;
     const isList = field === 'from';
     if (!isList && values.length > 1)
-      throw new Failure(text('The input of the tool is not valid'), {
-        why: `there is no field ${quoted(names)}; use “${field}”, which takes one value`,
-      });
+      throw invalidInput(`there is no field ${quoted(names)}; use “${field}”, which takes one value`);
     input[field] = isList ? values : values[0];
     notes.push(text('The unknown argument {0} was read as {1}.', quoted(names), quoted([field])));
     unknown = unknown.filter((name) => !names.includes(name));

@@ -18,24 +18,16 @@ interface AddressOptions extends TlsOptions {
   readonly sentinelPasswordEnv?: string;
 }
 
-const OPTIONS: Readonly<Record<AccessNeeded['need'], string>> = {
-  login: `--user, and ${PASSWORD_SOURCES}`,
-  authority: '--cacert',
-  certificate: '--cert and --key',
-  serverName: '--sni',
-  masterName: 'redis://HOST:PORT#NAME',
+/** For each need, what meets it, and what an example adds. */
+const NEEDS: Readonly<Record<AccessNeeded['need'], { options: string; added: readonly string[] }>> = {
+  login: { options: `--user, and ${PASSWORD_SOURCES}`, added: ['--ask-password'] },
+  authority: { options: '--cacert', added: ['--cacert', 'FILE'] },
+  certificate: { options: '--cert and --key', added: ['--cert', 'FILE', '--key', 'FILE'] },
+  serverName: { options: '--sni', added: ['--sni', 'NAME'] },
+  masterName: { options: 'redis://HOST:PORT#NAME', added: [] },
 };
 
 const use = (option: string): Text => text('Use {0}.', option);
-
-/** What an example adds for each need. */
-const EXAMPLES: Readonly<Record<AccessNeeded['need'], readonly string[]>> = {
-  login: ['--ask-password'],
-  authority: ['--cacert', 'FILE'],
-  certificate: ['--cert', 'FILE', '--key', 'FILE'],
-  serverName: ['--sni', 'NAME'],
-  masterName: [],
-};
 
 function explainNeed(
   { need, what, why, choices: [master = 'NAME'] }: AccessNeeded,
@@ -43,10 +35,10 @@ function explainNeed(
   url: string,
   hasLogin: boolean,
 ): Failure {
-  const next = use(OPTIONS[need]);
+  const { options, added } = NEEDS[need];
+  const next = use(options);
   // Only the user knows a better login.
   if (need === 'login' && hasLogin) return new Failure(what, { why, next });
-  const added = EXAMPLES[need];
   const better = need === 'masterName' ? `${url.replace(/#.*/s, '')}#${encodeURIComponent(master)}` : url;
   const kept = partsOf(command)
     .filter(({ flag = '' }) => !added.includes(flag))

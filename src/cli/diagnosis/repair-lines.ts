@@ -15,7 +15,7 @@ import type { Patch } from '../../core/model/observed/next-start';
 import { shellWord } from '../../core/model/quoting';
 import { groupAlike, sayOnce } from '../../core/model/rules/alike';
 import type { Finding } from '../../core/model/rules/rule';
-import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { Level, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/group-by';
 import { joinedByNodes } from '../../diagnosis/repair/plans/joined-by-nodes';
@@ -52,6 +52,8 @@ const ignoring = ({ ignore = [] }: RepairCall): string[] =>
 
 const withoutSymptoms = (findings: readonly Finding[]): Finding[] =>
   findings.filter(({ causedBy }) => !findings.some(({ id }) => id === causedBy));
+
+const outcomeLines = (level: Level, words: string): string[] => sentenceLines(words, `${SIGNS[level]} `);
 
 const remarkLines = (remarks: readonly Text[]): string[] => remarks.flatMap((one) => sentenceLines(say(one)));
 
@@ -99,18 +101,18 @@ function unrepairedOutcome(
   const { patched, left } = sortOut(remaining, files);
   if (written) {
     const changed = `Changed ${fileNames(written)}`;
-    if (!isDone) return sentenceLines(`${changed}, but problems remain.`, `${SIGNS.warning} `);
+    if (!isDone) return outcomeLines('warning', `${changed}, but problems remain.`);
     if (left.length > 0)
-      return sentenceLines(
+      return outcomeLines(
+        'warning',
         `${changed}. Check again once that has taken effect: the running servers still have the problems below.`,
-        `${SIGNS.warning} `,
       );
     const effect =
       patched.length > 0
         ? ', which removes the cause. The running servers keep the problem until it takes effect'
         : '';
     const isWell = result ? hasSucceeded(result, files) : remaining.length === 0;
-    return sentenceLines(`${changed}${effect}.`, `${isWell ? SIGNS.ok : SIGNS.warning} `);
+    return outcomeLines(isWell ? 'ok' : 'warning', `${changed}${effect}.`);
   }
   if (remaining.length === 0)
     return [
@@ -118,13 +120,12 @@ function unrepairedOutcome(
         ? 'The running servers need no repair, but their files do.'
         : 'There is nothing to repair.',
     ];
-  const failed = `${SIGNS.error} `;
   if (!next?.patch || files.failure)
-    return sentenceLines(attempt ? say(attempt) : 'This cannot be repaired automatically:', failed);
+    return outcomeLines('error', attempt ? say(attempt) : 'This cannot be repaired automatically:');
   const effect = left.length > 0 ? 'solve part of this' : 'remove the cause';
   const offer = `A patch for ${fileNames(next.patch)} would ${effect}.`;
   return attempt
-    ? sentenceLines(`${say(attempt)}. ${offer}`, failed)
+    ? outcomeLines('error', `${say(attempt)}. ${offer}`)
     : sentenceLines(`${offer} Nothing has been changed.`);
 }
 
@@ -149,7 +150,7 @@ function fileLines(files: FileOutcome, { isBrief }: RepairCall): string[] {
     ...startWarningLines(next, isBrief),
     ...patchLines(patch),
     ...(failure
-      ? sentenceLines(failureSentence(failure, inCommands), `${SIGNS.error} `)
+      ? outcomeLines('error', failureSentence(failure, inCommands))
       : remarkLines([patchCaveat(patch) ?? []].flat())),
   ];
 }
@@ -192,7 +193,7 @@ function stateOf(
   if (!state || (hasFindings && state.remedies.includes('openDashboard'))) return { lines: [], next: [] };
   const [sentence = '', command] = failureLines(state, name);
   return {
-    lines: sentenceLines(command ? say(state.what) : sentence, `${SIGNS.warning} `),
+    lines: outcomeLines('warning', command ? say(state.what) : sentence),
     next: command ? ['', command] : [],
   };
 }
@@ -322,17 +323,14 @@ function repairedOutcome(result: RepairResult, files: FileOutcome, { finding }: 
   const subject = finding === undefined ? 'the running servers' : 'this finding';
   const what = `Repaired ${subject}${written ? `, and changed ${fileNames(written)}` : ''}`;
   if (!resolved && written && patched.length > 0 && left.length === 0)
-    return sentenceLines(
+    return outcomeLines(
+      'warning',
       `Repaired some problems, and changed ${fileNames(written)}, which removes the cause of the others once it takes effect.`,
-      `${SIGNS.warning} `,
     );
-  if (!resolved) return sentenceLines(`${say(summary)}.`, `${SIGNS.error} `);
+  if (!resolved) return outcomeLines('error', `${say(summary)}.`);
   const caveat = startCaveat(written && next ? { ...next, ...written.result } : next);
-  if (caveat) return sentenceLines(`${what}, but ${say(caveat)}.`, `${SIGNS.warning} `);
-  return sentenceLines(
-    `${what}.`,
-    `${hasSucceeded(result, files) && !needsEdits ? SIGNS.ok : SIGNS.warning} `,
-  );
+  if (caveat) return outcomeLines('warning', `${what}, but ${say(caveat)}.`);
+  return outcomeLines(hasSucceeded(result, files) && !needsEdits ? 'ok' : 'warning', `${what}.`);
 }
 
 /** For a repair that has run. */

@@ -59,7 +59,6 @@ import { acceptedFindings } from '../diagnosis/accepted-findings';
 import { CHECK_TITLE, plainClusterCheck } from '../drills/plain-cluster-check';
 import { plainDrill } from '../drills/plain-drill';
 import type {
-  ApplyResult,
   ChangeOptions,
   ClusterCheckOptions,
   ClusterCheckResult,
@@ -68,7 +67,6 @@ import type {
   DrillResult,
   startTopology as StartTopology,
   TestTopology,
-  TopologyChanges,
 } from '../library-types';
 import { randomName, specOf } from '../topologies/arguments/topology-fields';
 
@@ -258,7 +256,14 @@ function testTopology(
         ),
       ),
     apply: (changes, { acceptLoss } = {}) =>
-      run((topology) => applyChanges(app, topology, changes, { ...operation, acceptLoss })),
+      run((topology) => {
+        const own = { ...operation, acceptLoss };
+        return withoutBackups(app, topology, own, async () => {
+          const proposal = await proposeApply(app, topology, changeRequest(changes), own);
+          const { backup: _, ...result } = plainApplied(await proposal.run(own), inCommands);
+          return result;
+        });
+      }),
     drill: (request = {}) =>
       runLoaded('drill', (topology) => drill(app, topology, request, opened ?? forwarded, operation)),
     checkCluster: (options = {}) => run((topology) => record(app, topology, options, operation)),
@@ -317,18 +322,6 @@ async function record(
   };
   return { stop: () => (result ??= inWords(stop)) };
 }
-
-const applyChanges = (
-  app: ClosableApplication,
-  topology: TopologySnapshot,
-  changes: TopologyChanges,
-  operation: OperationContext,
-): Promise<ApplyResult> =>
-  withoutBackups(app, topology, operation, async () => {
-    const proposal = await proposeApply(app, topology, changeRequest(changes), operation);
-    const { backup: _, ...result } = plainApplied(await proposal.run(operation), inCommands);
-    return result;
-  });
 
 /** Deletes the backups that `act` takes: nothing of a test's topology may outlive it. */
 async function withoutBackups<T>(

@@ -4,7 +4,7 @@ import { nodesNamed } from '../../core/model/node-names';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { observedRole, ownSlots } from '../../core/model/topology';
+import { mastersOf, ownSlots } from '../../core/model/topology';
 import { proposeReshard } from '../../topologies/slots/migration';
 import type { NamedMigrationRequest } from '../../topologies/slots/plans/plan-migration';
 import { inCommands } from '../core/advice';
@@ -73,7 +73,7 @@ function assertUsable(
   topology: TopologySnapshot,
 ): void {
   const { parts, error } = checkMasters(command, topology, how === 'move' ? ['--to', '--from'] : ['--drain']);
-  const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
+  const masters = mastersOf(topology);
   const sources = parts.flatMap(({ flag, value = '' }) =>
     flag === '--from' ? nodesNamed(masters, value) : [],
   );

@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { observedRole } from '../../core/model/topology';
+import { mastersOf } from '../../core/model/topology';
 import { loadedTopology } from '../../topologies/loaded-topology';
 import {
   type NamedAddition,
@@ -69,8 +69,8 @@ export function addCommands(program: Command): void {
 }
 
 /** @throws UsageError */
-function assertOneMaster({ nodes }: TopologySnapshot, name: string): void {
-  const masters = nodes.filter((node) => observedRole(node) === 'master');
+function assertOneMaster(topology: TopologySnapshot, name: string): void {
+  const masters = mastersOf(topology);
   const [first, second] = masters;
   if (first && second)
     throw new UsageError(text('A new replica needs --of with its master'), {

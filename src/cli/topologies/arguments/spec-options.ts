@@ -4,6 +4,7 @@ import { Failure } from '../../../core/model/failure';
 import { DEFAULT_IMAGE } from '../../../core/model/images/official-images';
 import type { Shape, Spec } from '../../../core/model/spec';
 import { text } from '../../../core/model/text';
+import { parseJson } from '../../../core/model/util/json';
 import { changedFields } from '../../../topologies/apply/wanted-spec';
 import { seedOf } from '../../../topologies/backup/seed';
 import { type UpRequest, withChosenPassword } from '../../../topologies/create/propose-creation';
@@ -24,17 +25,10 @@ import { specOf, usualClients } from './topology-fields';
 export const field = (given: string, before: TopologyFields = {}): TopologyFields => {
   const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(given) ?? [];
   if (name === undefined) throw new InvalidArgumentError('Use field=value.');
-  return { ...before, [name]: parsed(value) };
+  const json = parseJson(value);
+  // What is not JSON is a string, so `--set shape=cluster` works without quotes around cluster.
+  return { ...before, [name]: json === undefined ? value : json };
 };
-
-function parsed(value: string): unknown {
-  try {
-    return JSON.parse(value);
-  } catch {
-    // What is not JSON is a string, so `--set shape=cluster` works without quotes around cluster.
-    return value;
-  }
-}
 
 export interface SpecOptions {
   readonly shape?: Shape;

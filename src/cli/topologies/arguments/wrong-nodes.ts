@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { isRoleName, nodesNamed, UnclearNode } from '../../../core/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { masterOf, observedRole } from '../../../core/model/topology';
+import { masterOf, mastersOf, observedRole } from '../../../core/model/topology';
 import { closestWord } from '../../../core/model/util/closest-word';
 import type { NodeInsteadOfTopology } from '../../../topologies/find-topologies';
 import { isOperand, lineOf, type Part, partsOf } from '../../core/arguments/typed-line';
@@ -74,7 +74,7 @@ export function checkMasters(
   takesRole = false,
 ): { readonly parts: readonly Part[]; readonly error: UsageError | undefined } {
   const { nodes } = topology;
-  const masters = nodes.filter((node) => observedRole(node) === 'master');
+  const masters = mastersOf(topology);
   const typed = partsOf(command);
   // Of an option that cannot be repeated, the last value counts.
   const counts = ({ flag = '', option }: Part, i: number): boolean =>

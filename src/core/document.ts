@@ -1,7 +1,6 @@
 import { maskOutput } from './known-passwords';
 import { terminalText } from './model/quoting';
-import type { Text } from './model/text';
-import { text } from './model/text';
+import { type Text, text } from './model/text';
 
 /** A report as data, before it is translated and laid out in columns. */
 export interface Document {
@@ -66,29 +65,19 @@ export function note(what: Text): SectionPart {
   return { kind: 'note', note: what };
 }
 
+/** Hangul, kana, ideographs and full-width forms: the blocks that terminals and editors draw two columns wide. */
+const WIDE =
+  /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]/u;
+
 /** How many columns a string occupies in a fixed-width font: East Asian wide characters take two. */
 export function width(words: string): number {
   let columns = 0;
-  for (const character of words) columns += isWide(character.codePointAt(0) ?? 0) ? 2 : 1;
+  for (const character of words) columns += WIDE.test(character) ? 2 : 1;
   return columns;
 }
 
 function padded(words: string, columns: number): string {
   return words + ' '.repeat(Math.max(0, columns - width(words)));
-}
-
-/** Hangul, kana, ideographs and full-width forms: the blocks that terminals and editors draw two columns wide. */
-function isWide(code: number): boolean {
-  return (
-    (code >= 0x1100 && code <= 0x115f) ||
-    (code >= 0x2e80 && code <= 0xa4cf) ||
-    (code >= 0xac00 && code <= 0xd7a3) ||
-    (code >= 0xf900 && code <= 0xfaff) ||
-    (code >= 0xfe30 && code <= 0xfe6f) ||
-    (code >= 0xff00 && code <= 0xff60) ||
-    (code >= 0xffe0 && code <= 0xffe6) ||
-    (code >= 0x20000 && code <= 0x3fffd)
-  );
 }
 
 /**

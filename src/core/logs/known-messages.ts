@@ -11,47 +11,37 @@ export interface KnownMessage {
   readonly settings?: readonly SettingName[];
 }
 
-const DISK_FULL: KnownMessage = {
-  pattern: /No space left on device|Disk quota exceeded|File too large/i,
-  cause: text('its disk is full'),
-  advice: text('Free up space on its volume. “docker system df” shows what Docker uses.'),
-};
-
-const READ_ONLY: KnownMessage = {
-  pattern: /Read-only file system/i,
-  cause: text('it has to write to a read-only file system'),
-  advice: text('Mount a writable volume at that path, without “:ro”.'),
-};
-
-const NO_PERMISSION: KnownMessage = {
-  pattern: /Permission denied|Operation not permitted/i,
-  cause: text('it has no permission to use a file or folder'),
-  advice: text(
-    'Use a named volume, or make the server’s user the owner of the file or folder. That user has uid 999 in the official images and 1001 in Bitnami’s.',
-  ),
-};
-
-const MOUNTED_FILE: KnownMessage = {
-  pattern: /resource busy/i,
-  cause: text('it cannot replace a file that is bind-mounted on its own'),
-  advice: text('Mount the folder that contains the file instead.'),
-};
-
-const NO_MEMORY: KnownMessage = {
-  pattern: /Cannot allocate memory|Out of memory|terminated by signal 9/i,
-  cause: text('it ran out of memory'),
-  advice: text(
-    'Give it more memory or lower maxmemory, and set vm.overcommit_memory=1 on the engine’s host.',
-  ),
-};
-
 /** Why a server cannot write a file. */
 export const DISK_MESSAGES: readonly KnownMessage[] = [
-  DISK_FULL,
-  READ_ONLY,
-  NO_PERMISSION,
-  MOUNTED_FILE,
-  NO_MEMORY,
+  {
+    pattern: /No space left on device|Disk quota exceeded|File too large/i,
+    cause: text('its disk is full'),
+    advice: text('Free up space on its volume. “docker system df” shows what Docker uses.'),
+  },
+  {
+    pattern: /Read-only file system/i,
+    cause: text('it has to write to a read-only file system'),
+    advice: text('Mount a writable volume at that path, without “:ro”.'),
+  },
+  {
+    pattern: /Permission denied|Operation not permitted/i,
+    cause: text('it has no permission to use a file or folder'),
+    advice: text(
+      'Use a named volume, or make the server’s user the owner of the file or folder. That user has uid 999 in the official images and 1001 in Bitnami’s.',
+    ),
+  },
+  {
+    pattern: /resource busy/i,
+    cause: text('it cannot replace a file that is bind-mounted on its own'),
+    advice: text('Mount the folder that contains the file instead.'),
+  },
+  {
+    pattern: /Cannot allocate memory|Out of memory|terminated by signal 9/i,
+    cause: text('it ran out of memory'),
+    advice: text(
+      'Give it more memory or lower maxmemory, and set vm.overcommit_memory=1 on the engine’s host.',
+    ),
+  },
 ];
 
 /** Why a server cannot load a snapshot, whether from its disk or from its master. */

@@ -1,29 +1,26 @@
 import { hidesFindings, offersSolution, openStep } from './exercise-steps';
 import { openSlots } from './slots/slot-owners';
-import type { NodeSnapshot, TopologySnapshot } from './snapshot';
+import type { ContainerState, NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';
+import type { Shape } from './spec';
 import { isLocked, observedRole, ownSlots, usesTls } from './topology';
 
 /** What the container's state allows. Becomes the tree's context value and the dashboard's buttons. */
 export type Capability = 'startable' | 'stoppable' | 'pausable' | 'unpausable' | 'reachable' | 'logs';
 
-export function capabilities(node: NodeSnapshot): readonly Capability[] {
-  if (node.pod) return ['logs'];
-  switch (node.container?.state) {
-    case 'running':
-      return ['stoppable', 'pausable', 'reachable', 'logs'];
-    case 'paused':
-      return ['unpausable', 'logs'];
-    case 'restarting':
-      return ['stoppable', 'logs'];
-    case 'created':
-    case 'exited':
-      return ['startable', 'logs'];
-    case 'dead':
-    case 'removing':
-    case undefined:
-      return [];
-  }
+const BY_STATE: Readonly<Record<ContainerState, readonly Capability[]>> = {
+  running: ['stoppable', 'pausable', 'reachable', 'logs'],
+  paused: ['unpausable', 'logs'],
+  restarting: ['stoppable', 'logs'],
+  created: ['startable', 'logs'],
+  exited: ['startable', 'logs'],
+  dead: [],
+  removing: [],
+};
+
+export function capabilities({ pod, container }: NodeSnapshot): readonly Capability[] {
+  if (pod) return ['logs'];
+  return container ? BY_STATE[container.state] : [];
 }
 
 /** Whether all that is missing is a start: no node runs, and each can. */
@@ -96,25 +93,18 @@ export const canPartition = (node: NodeSnapshot, topology: TopologySnapshot): bo
 /** How a topology can grow: by a shard, a replica, another sentinel, or its first sentinels. */
 export type Growth = 'shard' | 'replica' | 'sentinel' | 'sentinels';
 
+const GROWTH: Readonly<Record<Shape, readonly Growth[]>> = {
+  cluster: ['shard', 'replica'],
+  sentinel: ['replica', 'sentinel'],
+  replication: ['replica', 'sentinels'],
+};
+
 /**
  * What can in principle be added to a topology created here. Whether it is possible right now, and if not why, is up to
  * the plan.
  */
-export function possibleAdditions({
-  origin,
-  state,
-  shape,
-}: Pick<TopologySnapshot, 'origin' | 'state' | 'shape'>): readonly Growth[] {
-  if (origin !== 'created' || state !== 'complete') return [];
-  switch (shape) {
-    case 'cluster':
-      return ['shard', 'replica'];
-    case 'sentinel':
-      return ['replica', 'sentinel'];
-    case 'replication':
-      return ['replica', 'sentinels'];
-  }
-}
+export const possibleAdditions = ({ origin, state, shape }: TopologySnapshot): readonly Growth[] =>
+  origin === 'created' && state === 'complete' ? GROWTH[shape] : [];
 
 /** Whether nodes can in principle be removed. Whether it is possible right now, and if not why, is up to the plan. */
 export const canRemoveNodes = ({ origin, state }: TopologySnapshot): boolean =>

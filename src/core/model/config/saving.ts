@@ -1,4 +1,5 @@
 import { type Text, text } from '../text';
+import { groupBy } from '../util/group-by';
 import { directivesIn, lastOf, linesOf } from './directives';
 import type { SettingChange } from './edit';
 
@@ -47,39 +48,28 @@ export function saveObstacle(
   return start.isScripted || mayBeIncluded ? 'uncertain' : undefined;
 }
 
+const REMARKS: Readonly<Record<SaveObstacle, Text>> = {
+  noFile: text(
+    'On {0}, this change lasts only until the next restart, because there is no configuration file.',
+  ),
+  readOnly: text(
+    'On {0}, this change lasts only until the next restart, because the configuration file cannot be written.',
+  ),
+  shared: text(
+    'On {0}, this change lasts only until the next restart, because other nodes use the same configuration file.',
+  ),
+  overridden: text(
+    'On {0}, this change lasts only until the next restart, because the container’s command sets another value.',
+  ),
+  uncertain: text('On {0}, a start script or an included file may undo this at the next restart.'),
+};
+
 /** One sentence for each obstacle. */
 export function unsavedRemarks(unsaved: readonly Unsaved[]): Text[] {
-  return [...new Set(unsaved.map(({ obstacle }) => obstacle))].map((obstacle) => {
-    const names = new Set(unsaved.filter((one) => one.obstacle === obstacle).map(({ node }) => node));
-    return remarkOn(obstacle, [...names].join(', '));
+  return groupBy(unsaved, ({ obstacle }) => obstacle).map((group) => {
+    const names = new Set(group.map(({ node }) => node));
+    return { ...REMARKS[group[0].obstacle], args: [[...names].join(', ')] };
   });
-}
-
-function remarkOn(obstacle: SaveObstacle, names: string): Text {
-  switch (obstacle) {
-    case 'noFile':
-      return text(
-        'On {0}, this change lasts only until the next restart, because there is no configuration file.',
-        names,
-      );
-    case 'readOnly':
-      return text(
-        'On {0}, this change lasts only until the next restart, because the configuration file cannot be written.',
-        names,
-      );
-    case 'shared':
-      return text(
-        'On {0}, this change lasts only until the next restart, because other nodes use the same configuration file.',
-        names,
-      );
-    case 'overridden':
-      return text(
-        'On {0}, this change lasts only until the next restart, because the container’s command sets another value.',
-        names,
-      );
-    case 'uncertain':
-      return text('On {0}, a start script or an included file may undo this at the next restart.', names);
-  }
 }
 
 export const unsavedPassword = (names: string): Text =>
@@ -90,9 +80,8 @@ export const unsavedPassword = (names: string): Text =>
 
 /** Whether a remark says that a change could not be saved. A patch for the files makes up for that. */
 export const isAboutSaving = ({ key }: Text): boolean =>
-  key === unsavedPassword('').key ||
-  (['noFile', 'readOnly', 'shared', 'overridden'] as const).some(
-    (obstacle) => remarkOn(obstacle, '').key === key,
+  [unsavedPassword(''), REMARKS.noFile, REMARKS.readOnly, REMARKS.shared, REMARKS.overridden].some(
+    (remark) => remark.key === key,
   );
 
 /** Whether a server's error only says that it could not write its file. The command itself has taken effect. */

@@ -2,6 +2,12 @@ import type { ApplyRequest } from '../observed/unfinished-change';
 import type { SlotRange } from '../slot-ranges';
 import type { Text } from '../text';
 
+/** Some sentinels, and the name under which they monitor a master. */
+interface Monitoring {
+  readonly sentinels: readonly string[];
+  readonly masterName: string;
+}
+
 /**
  * A repair for a finding, with everything needed to plan it from a snapshot. Nodes are given by snapshot id, except
  * `clusterIds`, which are ids from CLUSTER NODES.
@@ -41,27 +47,15 @@ export type Repair =
   | { readonly kind: 'spreadReplicas' }
   | { readonly kind: 'spreadMasters' }
   | { readonly kind: 'allowPartialCoverage'; readonly nodes: readonly string[] }
-  | { readonly kind: 'monitorMaster'; readonly sentinels: readonly string[]; readonly masterName: string }
-  | { readonly kind: 'resetSentinels'; readonly sentinels: readonly string[]; readonly masterName: string }
-  | {
-      readonly kind: 'setQuorum';
-      readonly sentinels: readonly string[];
-      readonly masterName: string;
-      readonly quorum: number;
-    }
-  | {
+  | (Monitoring & { readonly kind: 'monitorMaster' })
+  | (Monitoring & { readonly kind: 'resetSentinels' })
+  | (Monitoring & { readonly kind: 'setQuorum'; readonly quorum: number })
+  | (Monitoring & {
       readonly kind: 'setSentinelTimes';
-      readonly sentinels: readonly string[];
-      readonly masterName: string;
-      /** ms. */
       readonly downAfterMs: number;
       readonly failoverTimeoutMs: number;
-    }
-  | {
-      readonly kind: 'setSentinelPassword';
-      readonly sentinels: readonly string[];
-      readonly masterName: string;
-    }
+    })
+  | (Monitoring & { readonly kind: 'setSentinelPassword' })
   | { readonly kind: 'moveSentinelFile'; readonly sentinels: readonly string[]; readonly path: string }
   | { readonly kind: 'repoint'; readonly replicas: readonly string[]; readonly master: string }
   | { readonly kind: 'setMasterPassword'; readonly nodes: readonly string[] }

@@ -5,7 +5,7 @@ import { timeLimits } from '../time-limits';
 import type { Target } from './dial';
 import { MonitorParser } from './monitor-parser';
 import { openClient } from './open-client';
-import { ConnectionLost, type ServerError, within } from './reply';
+import { ConnectionLost, within } from './reply';
 
 export interface FeedListener {
   /** @param command with its time by our clock @param sent the start of its line, which must not be kept */
@@ -23,16 +23,10 @@ const MAX_COMMAND_BYTES = 512;
  */
 export class CommandFeed {
   readonly #stream: Duplex;
-  readonly #listener: FeedListener;
-  /** How far the server's clock is ahead of ours, ms. */
-  readonly #aheadMs: number;
   readonly #parser = new MonitorParser(MAX_COMMAND_BYTES);
-  #onStart: ((refusal?: ServerError) => void) | undefined;
 
-  private constructor(stream: Duplex, listener: FeedListener, aheadMs: number) {
+  private constructor(stream: Duplex) {
     this.#stream = stream;
-    this.#listener = listener;
-    this.#aheadMs = aheadMs;
   }
 
   /** @throws NoRoute, NoReply; ServerError if the user may not use MONITOR */
@@ -40,12 +34,9 @@ export class CommandFeed {
     const { redis, stream } = await openClient(target, timeLimits.reply);
     try {
       const [seconds, micros] = await within(timeLimits.reply, redis.time());
-      const feed = new CommandFeed(
-        stream,
-        listener,
-        Number(seconds) * 1000 + Number(micros) / 1000 - Date.now(),
-      );
-      await within(timeLimits.reply, feed.#start());
+      const aheadMs = Number(seconds) * 1000 + Number(micros) / 1000 - Date.now();
+      const feed = new CommandFeed(stream);
+      await within(timeLimits.reply, feed.#start(listener, aheadMs));
       return feed;
     } catch (error) {
       stream.destroy();
@@ -71,29 +62,23 @@ export class CommandFeed {
     this.#stream.destroy();
   }
 
-  #start(): Promise<void> {
+  /** @param aheadMs how far the server's clock is ahead of ours */
+  #start(listener: FeedListener, aheadMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#onStart = (refusal) => (refusal ? reject(refusal) : resolve());
       const clientListeners = this.#stream.listeners('data') as ((chunk: Buffer) => void)[];
-      this.#stream.on('data', (chunk: Buffer) => this.#read(chunk));
-      for (const listener of clientListeners) this.#stream.off('data', listener);
+      this.#stream.on('data', (chunk: Buffer) => {
+        for (const event of this.#parser.push(chunk)) {
+          if (event.kind === 'command') {
+            const sent = event.command;
+            listener.onCommand({ ...withoutArguments(sent), at: sent.at - aheadMs }, sent);
+          } else if (event.kind === 'clients') listener.onClients(event.clients);
+          else if (event.kind === 'reply' && event.refusal) reject(event.refusal);
+          else if (event.kind === 'reply') resolve();
+        }
+      });
+      for (const ofClient of clientListeners) this.#stream.off('data', ofClient);
       this.#stream.once('close', () => reject(new ConnectionLost('connection lost')));
       this.#stream.write('CLIENT LIST\r\nMONITOR\r\n');
     });
-  }
-
-  #read(chunk: Buffer): void {
-    for (const event of this.#parser.push(chunk)) {
-      if (event.kind === 'clients') this.#listener.onClients(event.clients);
-      else if (event.kind === 'reply') this.#onStart?.(event.refusal);
-      else if (event.kind === 'command')
-        this.#listener.onCommand(
-          {
-            ...withoutArguments(event.command),
-            at: event.command.at - this.#aheadMs,
-          },
-          event.command,
-        );
-    }
   }
 }

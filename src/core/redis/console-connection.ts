@@ -1,8 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { Cancelled, Failure, throwIfCancelled } from '../model/failure';
 import { OWN_CLIENT_NAME } from '../model/parse/client-list';
-import type { TypedReply } from '../model/parse/typed-command';
-import { decode, hasOption, isCommand } from '../model/parse/typed-command';
+import { decode, hasOption, isCommand, type TypedReply } from '../model/parse/typed-command';
 import { text } from '../model/text';
 import { timeLimits } from '../time-limits';
 import type { Target } from './dial';

@@ -1,3 +1,5 @@
+import { type Info, namedValues } from './info';
+
 /** How all connections of this extension introduce themselves to servers (`CLIENT SETNAME`). */
 export const OWN_CLIENT_NAME = 'redis-topology-lab';
 
@@ -45,12 +47,7 @@ export const plainClientName = (name: string): string => name.replace(/^ioredis-
 
 export function parseClientList(reply: string): ListedClient[] {
   return reply.split('\n').flatMap((line) => {
-    const fields = new Map(
-      line
-        .trim()
-        .split(' ')
-        .map((field) => [field.slice(0, field.indexOf('=')), field.slice(field.indexOf('=') + 1)]),
-    );
+    const fields = namedValues(line.trim(), ' ');
     const of = (field: string) => fields.get(field) ?? '';
     const address = of('addr');
     if (of('id') === '') return [];
@@ -110,7 +107,7 @@ export interface CommandCount {
 }
 
 /** Counts by command, as in `CLIENT LIST`, from `INFO commandstats`. */
-export function commandCounts(info: ReadonlyMap<string, string>): ReadonlyMap<string, CommandCount> {
+export function commandCounts(info: Info): ReadonlyMap<string, CommandCount> {
   const counts = new Map<string, CommandCount>();
   for (const [field, value] of info) {
     if (!field.startsWith('cmdstat_')) continue;
@@ -146,7 +143,7 @@ const REFUSALS = [
 ];
 
 /** How often a server refused commands, by code, from `INFO errorstats`. */
-export function refusalCounts(info: ReadonlyMap<string, string>): ReadonlyMap<string, number> {
+export function refusalCounts(info: Info): ReadonlyMap<string, number> {
   return new Map(
     REFUSALS.flatMap((code) => {
       const value = info.get(`errorstat_${code}`);
@@ -156,7 +153,7 @@ export function refusalCounts(info: ReadonlyMap<string, string>): ReadonlyMap<st
 }
 
 /** The same for all other errors. Scripts can return any text as an error, so only a word in capitals counts as a code. */
-export function errorCounts(info: ReadonlyMap<string, string>): ReadonlyMap<string, number> {
+export function errorCounts(info: Info): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const [field, value] of info) {
     if (!field.startsWith('errorstat_')) continue;

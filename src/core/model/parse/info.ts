@@ -25,15 +25,19 @@ export function parseInfo(reply: string): Info {
   return fields;
 }
 
-function given(info: ReadonlyMap<string, string>, field: string): number | undefined {
+/** The fields of a line such as `ip=10.0.0.2,port=6379`. */
+export const namedValues = (line: string, separator: string): ReadonlyMap<string, string> =>
+  new Map(line.split(separator).map((p) => [p.slice(0, p.indexOf('=')), p.slice(p.indexOf('=') + 1)]));
+
+function given(info: Info, field: string): number | undefined {
   const value = Number.parseFloat(info.get(field) ?? '');
   return Number.isNaN(value) ? undefined : value;
 }
 
 /** For counters and limits, which servers leave out if they do not apply. */
-const number = (info: ReadonlyMap<string, string>, field: string) => given(info, field) ?? 0;
+const number = (info: Info, field: string) => given(info, field) ?? 0;
 
-export function serverFacts(info: ReadonlyMap<string, string>): ServerFacts {
+export function serverFacts(info: Info): ServerFacts {
   const valkey = info.get('valkey_version');
   const provider = /^Amazon (ElastiCache|MemoryDB)/.exec(info.get('os') ?? '')?.[0];
   let keys = 0;
@@ -84,7 +88,7 @@ export function writeCounters(info: Info, keys: number, commands: number | undef
 }
 
 function limitsIn(
-  info: ReadonlyMap<string, string>,
+  info: Info,
   keys: number,
 ): Pick<ServerFacts, 'connections' | 'unevictableMemory' | 'failedSave'> {
   const limit = number(info, 'maxclients');
@@ -108,7 +112,7 @@ function limitsIn(
   };
 }
 
-function canEvict(info: ReadonlyMap<string, string>, keys: number): boolean {
+function canEvict(info: Info, keys: number): boolean {
   const policy = info.get('maxmemory_policy') ?? '';
   if (policy.startsWith('allkeys')) return keys > 0;
   return (
@@ -117,14 +121,12 @@ function canEvict(info: ReadonlyMap<string, string>, keys: number): boolean {
   );
 }
 
-function replicasSeen(info: ReadonlyMap<string, string>): ReplicaSeen[] {
+function replicasSeen(info: Info): ReplicaSeen[] {
   const seen: ReplicaSeen[] = [];
   for (let i = 0; ; i++) {
     const line = info.get(`slave${i}`);
     if (line === undefined) return seen;
-    const parts = new Map(
-      line.split(',').map((p) => [p.slice(0, p.indexOf('=')), p.slice(p.indexOf('=') + 1)]),
-    );
+    const parts = namedValues(line, ',');
     seen.push({
       ip: parts.get('ip') ?? '',
       port: Number(parts.get('port') ?? 0),
@@ -136,7 +138,7 @@ function replicasSeen(info: ReadonlyMap<string, string>): ReplicaSeen[] {
 }
 
 /** Without a former history, servers report an id of zeros and the offset -1. */
-function formerHistory(info: ReadonlyMap<string, string>): FormerHistory | undefined {
+function formerHistory(info: Info): FormerHistory | undefined {
   const id = info.get('master_replid2') ?? '';
   const until = Number(info.get('second_repl_offset') ?? -1);
   if (/^0*$/.test(id) || !(until >= 0)) return undefined;
@@ -157,11 +159,10 @@ function formerHistory(info: ReadonlyMap<string, string>): FormerHistory | undef
 }
 
 /** Whether a server's statistics are those since its start. */
-export const countsFromStart = (info: ReadonlyMap<string, string>): boolean =>
-  !info.has('cmdstat_config|resetstat');
+export const countsFromStart = (info: Info): boolean => !info.has('cmdstat_config|resetstat');
 
 /** Whether a server has received nothing from a master since it started. */
-export function hasCopiedNobody(info: ReadonlyMap<string, string>): boolean {
+export function hasCopiedNobody(info: Info): boolean {
   const received = info.get('total_net_repl_input_bytes');
   if (received !== undefined) return received === '0' && countsFromStart(info);
   // Before Redis 7: a master that was never promoted, or a replica that never had a link.
@@ -172,7 +173,7 @@ export function hasCopiedNobody(info: ReadonlyMap<string, string>): boolean {
 /**
  * `master_sync_total_bytes` is -1 before the transfer starts, and 0 if the size is unknown (redis, genRedisInfoString).
  */
-function syncProgress(info: ReadonlyMap<string, string>): SyncProgress | undefined {
+function syncProgress(info: Info): SyncProgress | undefined {
   if (info.get('master_sync_in_progress') !== '1') return undefined;
   const total = Number(info.get('master_sync_total_bytes') ?? 0);
   return {
@@ -182,7 +183,7 @@ function syncProgress(info: ReadonlyMap<string, string>): SyncProgress | undefin
 }
 
 /** Facts about replication, from the node's own point of view. Undefined if it tells no role, as proxies do. */
-export function replicationFacts(info: ReadonlyMap<string, string>): MasterFacts | ReplicaFacts | undefined {
+export function replicationFacts(info: Info): MasterFacts | ReplicaFacts | undefined {
   if (info.get('role') === 'master') {
     return {
       role: 'master',

@@ -10,9 +10,8 @@ import {
 } from '../../model/observed/evidence';
 import { needsClusterRefresh, timeSeriesUse } from '../../model/observed/time-series';
 import { commandCounts } from '../../model/parse/client-list';
-import { parseInfo } from '../../model/parse/info';
-import { fieldsOf } from '../../model/parse/sentinel';
-import { itemsIn } from '../../model/util/json';
+import { type Info, parseInfo } from '../../model/parse/info';
+import { fieldsOf, records } from '../../model/parse/sentinel';
 import { timeLimits } from '../../time-limits';
 import type { NodeConnection } from '../connection';
 import { ServerError } from '../reply';
@@ -24,24 +23,28 @@ type AccessEvidence = Pick<
   'access' | 'deniedCommands' | 'sentinelUsers' | 'aclLog' | 'errors' | 'isCertificateForServersOnly'
 >;
 
-/** @param acl the lines of ACL LIST */
-async function askPermissions(
+/** @param replies those to ACL LIST and ACL LOG */
+async function askAccess(
   connection: NodeConnection,
   kind: 'data' | 'sentinel',
-  acl: readonly string[] | undefined,
-  info: ReadonlyMap<string, string>,
-): Promise<Pick<NodeEvidence, 'deniedCommands' | 'sentinelUsers'>> {
+  info: Info,
+  replies: { readonly acl: unknown; readonly aclLog: unknown },
+): Promise<AccessEvidence> {
+  const acl = Array.isArray(replies.acl) ? replies.acl.map(String) : undefined;
   const version = info.get('redis_version') ?? '';
   // Before 6.0 there are no users, and sentinels have none before 6.2.
-  if (!acl)
-    return (kind === 'data' ? /^[2-5]\./ : /^([2-5]\.|6\.0\.)/).test(version) ? { deniedCommands: [] } : {};
+  const withoutAcl = (kind === 'data' ? /^[2-5]\./ : /^([2-5]\.|6\.0\.)/).test(version) ? [] : undefined;
   const commands = kind === 'sentinel' ? PEER_COMMANDS : undefined;
-  const deniedCommands = await askDeniedCommands(connection, acl, commands, version);
+  const deniedCommands = acl ? await askDeniedCommands(connection, acl, commands, version) : withoutAcl;
   const isRestricted = deniedCommands?.some(({ commands }) => commands.length > 0);
   const isMonitored = isRestricted && info.get('cluster_enabled') !== '1';
   return {
+    access: acl && accessIn(acl),
     deniedCommands,
     sentinelUsers: isMonitored ? await askSentinelUsers(connection, kind) : undefined,
+    aclLog: aclLogIn(replies.aclLog),
+    errors: errorCountsIn(info),
+    isCertificateForServersOnly: await connection.isCertificateForServersOnly(),
   };
 }
 
@@ -78,25 +81,20 @@ export async function askDataEvidence(connection: NodeConnection, now: () => num
   const told = fieldsOf(reply);
   // Managed services may show only a few settings. The rest would read as not set.
   const config = told?.has('repl-timeout') ? told : undefined;
-  const users = Array.isArray(acl) ? acl.map(String) : undefined;
-  const access = users && accessIn(users);
+  const stats = commands instanceof ServerError ? undefined : parseInfo(String(commands));
+  const ofAccess = await askAccess(connection, 'data', fields, { acl, aclLog });
   // The output includes the snapshots of full syncs, and the input includes reads.
   const kbps = Math.min(
     number('instantaneous_input_kbps'),
     number('instantaneous_output_repl_kbps') / Math.max(1, number('connected_slaves')),
   );
   return {
-    config: config && configEvidence(config, access ?? accessWithoutAcl(config)),
+    config: config && configEvidence(config, ofAccess.access ?? accessWithoutAcl(config)),
     settings: config && settingsIn(config),
     configFile: fields.get('config_file'),
-    changedSinceStart: commands instanceof ServerError ? undefined : changesIn(String(commands)),
-    wrongClients:
-      commands instanceof ServerError ? undefined : wrongClientsIn(fields, parseInfo(String(commands))),
-    access,
-    ...(await askPermissions(connection, 'data', users, fields)),
-    aclLog: aclLogIn(aclLog),
-    errors: errorCountsIn(fields),
-    isCertificateForServersOnly: await connection.isCertificateForServersOnly(),
+    changedSinceStart: stats && changesIn(stats),
+    wrongClients: stats && wrongClientsIn(fields, stats),
+    ...ofAccess,
     counters: {
       at: now(),
       fullSyncs: number('sync_full'),
@@ -107,9 +105,8 @@ export async function askDataEvidence(connection: NodeConnection, now: () => num
     },
     // Modules that are part of the server have an empty path. Before Redis 7.0 there are none, and no path is reported.
     loadedModules: Array.isArray(modules)
-      ? modules
-          .map(fieldsOf)
-          .flatMap((module) => (module?.get('path') === '' ? [] : (module?.get('name') ?? [])))
+      ? records(modules)
+          .flatMap((module) => (module.get('path') === '' ? [] : (module.get('name') ?? [])))
           .sort()
       : undefined,
     searchVersion: searchVersionIn(modules),
@@ -119,8 +116,8 @@ export async function askDataEvidence(connection: NodeConnection, now: () => num
 }
 
 /** Before Redis 7.0, all subcommands of CONFIG count as one, so our own CONFIG GET looks like a change. */
-function changesIn(commandStats: string): NodeEvidence['changedSinceStart'] {
-  const counts = commandCounts(parseInfo(commandStats));
+function changesIn(commandStats: Info): NodeEvidence['changedSinceStart'] {
+  const counts = commandCounts(commandStats);
   const hasRun = (...commands: string[]) =>
     ['config', 'config|resetstat', ...commands].some((command) => (counts.get(command)?.done ?? 0) > 0);
   return { settings: hasRun('config|set'), role: hasRun('replicaof', 'slaveof', 'failover') };
@@ -128,9 +125,7 @@ function changesIn(commandStats: string): NodeEvidence['changedSinceStart'] {
 
 /** The version of the search module in a reply to MODULE LIST; undefined if it is not listed. */
 export function searchVersionIn(reply: unknown): number | undefined {
-  const module = itemsIn(reply)
-    .map(fieldsOf)
-    .find((one) => one?.get('name') === 'search');
+  const module = records(reply).find((one) => one.get('name') === 'search');
   return module && Number(module.get('ver'));
 }
 
@@ -184,29 +179,21 @@ export async function askSentinelEvidence(connection: NodeConnection): Promise<S
     ACL_LOG,
   ]);
   if (info instanceof ServerError) throw info;
-  const monitored = itemsIn(masters).flatMap((reply): MonitoredEvidence[] => {
-    const fields = fieldsOf(reply);
-    const number = (name: string) => Number(fields?.get(name) ?? 0);
-    const name = fields?.get('name');
+  const monitored = records(masters).flatMap((master): MonitoredEvidence | [] => {
+    const number = (field: string) => Number(master.get(field) ?? 0);
+    const name = master.get('name');
     if (name === undefined) return [];
-    return [
-      {
-        name,
-        quorum: number('quorum'),
-        downAfterMs: number('down-after-milliseconds'),
-        failoverTimeoutMs: number('failover-timeout'),
-      },
-    ];
+    return {
+      name,
+      quorum: number('quorum'),
+      downAfterMs: number('down-after-milliseconds'),
+      failoverTimeoutMs: number('failover-timeout'),
+    };
   });
-  const users = Array.isArray(acl) ? acl.map(String) : undefined;
   const fields = parseInfo(String(info));
   return {
     monitored,
-    access: users && accessIn(users),
-    ...(await askPermissions(connection, 'sentinel', users, fields)),
-    aclLog: aclLogIn(aclLog),
-    errors: errorCountsIn(fields),
-    isCertificateForServersOnly: await connection.isCertificateForServersOnly(),
+    ...(await askAccess(connection, 'sentinel', fields, { acl, aclLog })),
     configFile: fields.get('config_file') ?? '',
   };
 }

@@ -1,7 +1,7 @@
 import { errorMessage, Failure } from '../../model/failure';
 import { clusterView } from '../../model/parse/cluster-nodes';
 import { parseInfo, replicationFacts, serverFacts } from '../../model/parse/info';
-import { fieldsOf, sentinelView } from '../../model/parse/sentinel';
+import { fieldsOf, records, sentinelView } from '../../model/parse/sentinel';
 import type { Answer, UnreachableReason } from '../../model/snapshot';
 import type { NodeConnection } from '../connection';
 import { NoRoute } from '../dial';
@@ -41,6 +41,8 @@ export async function queryNode(
   timeoutMs: number,
 ): Promise<Answer> {
   const began = now();
+  const unreachable = (reason: UnreachableReason, cause: string) =>
+    ({ kind: 'unreachable', since: began, reason, cause }) as const;
   try {
     const kind =
       asked.kind === 'unknown'
@@ -64,17 +66,9 @@ export async function queryNode(
         ...sentinelFacts(fields, replies, kind.masters),
       };
     }
-    if (server.loading) {
-      return { kind: 'unreachable', since: began, reason: 'loading', cause: loadingCause(fields) };
-    }
+    if (server.loading) return unreachable('loading', loadingCause(fields));
     const replication = replicationFacts(fields);
-    if (!replication)
-      return {
-        kind: 'unreachable',
-        since: began,
-        reason: 'protocol',
-        cause: 'its reply to INFO names no role',
-      };
+    if (!replication) return unreachable('protocol', 'its reply to INFO names no role');
     connection.stalls.observe(replication);
     const [, stats, nodes, clusterInfo] = replies;
     const cluster =
@@ -92,10 +86,7 @@ export async function queryNode(
     };
   } catch (error) {
     return {
-      kind: 'unreachable',
-      since: began,
-      reason: reasonFor(error),
-      cause: errorMessage(error),
+      ...unreachable(reasonFor(error), errorMessage(error)),
       ...(isUnanswered(error) && { unanswered: { forMs: now() - began } }),
       ...(error instanceof Failure && { failure: { what: error.what, why: error.why, next: error.next } }),
     };
@@ -134,8 +125,7 @@ async function findKind(connection: NodeConnection, timeoutMs: number): Promise<
   const mode = fields.get('redis_mode') ?? fields.get('server_mode');
   if (mode !== 'sentinel') return { kind: 'data', cluster: mode === 'cluster' };
   const masters = await connection.run(['SENTINEL', 'MASTERS'], timeoutMs);
-  const names = (Array.isArray(masters) ? masters : []).flatMap((m) => fieldsOf(m)?.get('name') ?? []);
-  return { kind: 'sentinel', masters: names };
+  return { kind: 'sentinel', masters: records(masters).flatMap((master) => master.get('name') ?? []) };
 }
 
 /** The SENTINEL subcommands to send for each monitored master. */

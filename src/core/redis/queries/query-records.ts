@@ -1,6 +1,7 @@
 import type { AclLogEntry, ErrorCounts, WrongClients } from '../../model/observed/evidence';
 import { commandCounts, parseClientList } from '../../model/parse/client-list';
-import { fieldsOf } from '../../model/parse/sentinel';
+import type { Info } from '../../model/parse/info';
+import { records } from '../../model/parse/sentinel';
 import type { NodeConnection } from '../connection';
 
 // What a server has recorded about those who connect to it.
@@ -10,29 +11,25 @@ export const ACL_LOG = ['ACL', 'LOG', '20'];
 /** Undefined if the server refused the command. */
 export function aclLogIn(reply: unknown): AclLogEntry[] | undefined {
   if (!Array.isArray(reply)) return undefined;
-  return reply.flatMap((entry): AclLogEntry[] => {
-    const fields = fieldsOf(entry);
-    const reason = fields?.get('reason');
+  return records(reply).flatMap((fields): AclLogEntry | [] => {
+    const reason = fields.get('reason');
     // Keys are the user's data, and no failover depends on them.
-    if (!fields || (reason !== 'auth' && reason !== 'command' && reason !== 'channel')) return [];
-    return [
-      {
-        reason,
-        object: (fields.get('object') ?? '').toLowerCase(),
-        // The name in a failed login may be a password that was put in its place.
-        user: reason === 'auth' ? undefined : fields.get('username'),
-        host: parseClientList(fields.get('client-info') ?? '')[0]?.host ?? '',
-        count: Number(fields.get('count')),
-        ageSeconds: Number(fields.get('age-seconds')),
-      },
-    ];
+    if (reason !== 'auth' && reason !== 'command' && reason !== 'channel') return [];
+    return {
+      reason,
+      object: (fields.get('object') ?? '').toLowerCase(),
+      // The name in a failed login may be a password that was put in its place.
+      user: reason === 'auth' ? undefined : fields.get('username'),
+      host: parseClientList(fields.get('client-info') ?? '')[0]?.host ?? '',
+      count: Number(fields.get('count')),
+      ageSeconds: Number(fields.get('age-seconds')),
+    };
   });
 }
 
 const COUNTED = /^(rejected_connections|errorstat_(NOAUTH|WRONGPASS|NOPERM|EXECABORT))$/;
 
-/** @param info the fields of INFO */
-export const errorCountsIn = (info: ReadonlyMap<string, string>): ErrorCounts =>
+export const errorCountsIn = (info: Info): ErrorCounts =>
   Object.fromEntries(
     [...info].flatMap(([name, value]) =>
       COUNTED.test(name) ? [[name, Number(/\d+/.exec(value)?.[0])]] : [],
@@ -42,10 +39,7 @@ export const errorCountsIn = (info: ReadonlyMap<string, string>): ErrorCounts =>
 /** Before Redis 7.0, all subcommands count as one. */
 const MAP_COMMANDS = ['cluster', 'cluster|slots', 'cluster|shards', 'cluster|nodes', 'cluster|info'];
 
-export function wrongClientsIn(
-  info: ReadonlyMap<string, string>,
-  commandStats: ReadonlyMap<string, string>,
-): WrongClients {
+export function wrongClientsIn(info: Info, commandStats: Info): WrongClients {
   const counts = commandCounts(commandStats);
   const errors = (code: string): number => Number(/\d+/.exec(info.get(`errorstat_${code}`) ?? '')?.[0] ?? 0);
   const maps = info.get('cluster_enabled') === '1' ? [] : MAP_COMMANDS;

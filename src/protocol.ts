@@ -4,8 +4,18 @@ import type { ShownStart } from './core/model/observed/next-start';
 import type { FailoverCondition } from './core/model/rules/examination';
 import type { Finding } from './core/model/rules/rule';
 import type { MigrationEnd, MigrationProgress } from './core/model/slots/migration-progress';
-import type { Answer, ClusterView, NodeSnapshot, TopologySnapshot } from './core/model/snapshot';
+import type { Answer, ClusterView, DataAnswer, NodeSnapshot, TopologySnapshot } from './core/model/snapshot';
 import type { Text } from './core/model/text';
+import {
+  type Guard,
+  isNumber,
+  isString,
+  listOf,
+  objectWith,
+  oneOf,
+  optional,
+  recordOf,
+} from './core/model/util/guards';
 import { isRecord, isStrings } from './core/model/util/json';
 import type { OutagePeriod } from './core/monitor/history/outage-log';
 import type { HistoryData } from './core/monitor/history/replication-history';
@@ -71,8 +81,6 @@ export function parseToHost(v: unknown): ToHost<unknown> | undefined {
 /** The part of a topology the page receives. It leaves out the spec, and with it everything the user typed. */
 export type PageSnapshot = Omit<TopologySnapshot, 'spec'>;
 
-type DataAnswer = Extract<Answer, { kind: 'data' }>;
-
 /**
  * A node in an update. A cluster node's view of all the other nodes makes up most of its answer and seldom changes:
  * `same` stands for the view in the previous message.
@@ -84,18 +92,13 @@ export interface UpdatedNode extends Omit<NodeSnapshot, 'answer'> {
 }
 
 /** Changes since the previous revision: only nodes that differ are sent; `order` lists every node that exists. */
-export interface PageUpdate {
-  readonly revision: number;
-  readonly name: string;
-  readonly shape: TopologySnapshot['shape'];
-  readonly state: TopologySnapshot['state'];
+export interface PageUpdate
+  extends Pick<
+    TopologySnapshot,
+    'revision' | 'name' | 'shape' | 'state' | 'joining' | 'exercise' | 'activities' | 'partition'
+  > {
   readonly nodes: readonly UpdatedNode[];
   readonly order: readonly string[];
-  /** Nodes whose addition is not finished; omitted if there are none. */
-  readonly joining?: TopologySnapshot['joining'];
-  readonly exercise?: TopologySnapshot['exercise'];
-  readonly activities?: TopologySnapshot['activities'];
-  readonly partition?: TopologySnapshot['partition'];
 }
 
 /** Messages from the extension to the page. */
@@ -201,22 +204,52 @@ export interface OfferedRemedy {
   readonly title: string;
 }
 
-const isUpdated = (v: unknown): boolean =>
-  isRecord(v) &&
-  typeof v.id === 'string' &&
-  isRecord(v.answer) &&
-  (v.answer.cluster === undefined || v.answer.cluster === 'same' || isRecord(v.answer.cluster));
+const isUpdated = objectWith({
+  id: isString,
+  answer: objectWith({ cluster: optional((view) => view === 'same' || isRecord(view)) }),
+});
 
-const isTimeline = (v: unknown): v is TimelineEntry[] => Array.isArray(v) && v.every(isTimelineEntry);
+const isFinding = objectWith({ id: isString, what: isRecord, evidence: Array.isArray, remedy: isRecord });
 
-const isFinding = (v: unknown): boolean =>
-  isRecord(v) &&
-  typeof v.id === 'string' &&
-  isRecord(v.what) &&
-  Array.isArray(v.evidence) &&
-  isRecord(v.remedy);
+const WANTED_VIEWS: readonly Guard[] = [
+  objectWith({ form: oneOf(MOVE_FORMS), node: optional(isString) }),
+  objectWith({ drill: isNumber }),
+  objectWith({ console: isString }),
+  objectWith({ inspect: isString }),
+];
 
-const isHistory = (v: unknown): v is HistoryData => isRecord(v) && Object.values(v).every(isRecord);
+const IS_VALID: Readonly<Record<ToPage['kind'], Guard>> = {
+  hydrate: objectWith({
+    snapshot: objectWith({ nodes: Array.isArray }),
+    translations: isRecord,
+    history: recordOf(isRecord),
+    timeline: listOf(isTimelineEntry),
+  }),
+  update: objectWith({
+    update: objectWith({ nodes: listOf(isUpdated), order: isStrings }),
+    history: recordOf(isRecord),
+  }),
+  timeline: objectWith({ changed: listOf(isTimelineEntry), removed: isStrings }),
+  migration: objectWith({ progress: optional(isRecord), ended: optional(isRecord) }),
+  console: objectWith({ modes: isRecord, entries: listOf(isConsoleEntry) }),
+  open: (view) => WANTED_VIEWS.some((is) => is(view)),
+  selected: objectWith({ node: isString }),
+  findings: objectWith({ findings: listOf(isFinding) }),
+  notChecked: isRecord,
+  conditions: objectWith({ conditions: listOf(isRecord) }),
+  access: objectWith({ access: optional(isRecord) }),
+  nextStart: objectWith({ next: optional(objectWith({ problems: Array.isArray })) }),
+  step: objectWith({ status: optional(isRecord) }),
+  programs: objectWith({ programs: areConnectedPrograms }),
+  drill: objectWith({ drill: optional(isRunningDrill) }),
+  outages: objectWith({ outages: listOf(Array.isArray) }),
+  gone: isRecord,
+  engine: isRecord,
+  working: objectWith({ id: Number.isSafeInteger }),
+  reply: objectWith({ id: Number.isSafeInteger, result: isRecord }),
+};
+
+const hasKind = objectWith<ToPage>({ kind: oneOf(Object.keys(IS_VALID)) });
 
 /** Defaults for fields that are omitted from a message when they are empty. */
 const NONE_MEANS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
@@ -227,49 +260,7 @@ const NONE_MEANS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = 
 
 /** Validates the outer structure of a message from the extension; undefined if it is malformed or not one of ours. */
 export function parseToPage(raw: unknown): ToPage | undefined {
-  if (!isRecord(raw) || typeof raw.kind !== 'string') return undefined;
-  const v: Record<string, unknown> = { ...NONE_MEANS[raw.kind], ...raw };
-  const shaped =
-    (v.kind === 'hydrate' &&
-      isRecord(v.snapshot) &&
-      Array.isArray(v.snapshot.nodes) &&
-      isRecord(v.translations) &&
-      isHistory(v.history) &&
-      isTimeline(v.timeline)) ||
-    (v.kind === 'update' &&
-      isRecord(v.update) &&
-      Array.isArray(v.update.nodes) &&
-      v.update.nodes.every(isUpdated) &&
-      isStrings(v.update.order) &&
-      isHistory(v.history)) ||
-    (v.kind === 'timeline' && isTimeline(v.changed) && isStrings(v.removed)) ||
-    (v.kind === 'migration' &&
-      (v.progress === undefined || isRecord(v.progress)) &&
-      (v.ended === undefined || isRecord(v.ended))) ||
-    (v.kind === 'open' &&
-      (typeof v.drill === 'number' ||
-        typeof v.console === 'string' ||
-        typeof v.inspect === 'string' ||
-        (MOVE_FORMS.some((form) => form === v.form) &&
-          (v.node === undefined || typeof v.node === 'string')))) ||
-    (v.kind === 'selected' && typeof v.node === 'string') ||
-    (v.kind === 'findings' && Array.isArray(v.findings) && v.findings.every(isFinding)) ||
-    (v.kind === 'programs' && areConnectedPrograms(v.programs)) ||
-    (v.kind === 'drill' && (v.drill === undefined || isRunningDrill(v.drill))) ||
-    (v.kind === 'outages' && Array.isArray(v.outages) && v.outages.every(Array.isArray)) ||
-    (v.kind === 'console' &&
-      isRecord(v.modes) &&
-      Array.isArray(v.entries) &&
-      v.entries.every(isConsoleEntry)) ||
-    (v.kind === 'conditions' && Array.isArray(v.conditions) && v.conditions.every(isRecord)) ||
-    (v.kind === 'access' && (v.access === undefined || isRecord(v.access))) ||
-    (v.kind === 'nextStart' &&
-      (v.next === undefined || (isRecord(v.next) && Array.isArray(v.next.problems)))) ||
-    (v.kind === 'step' && (v.status === undefined || isRecord(v.status))) ||
-    v.kind === 'notChecked' ||
-    v.kind === 'gone' ||
-    v.kind === 'engine' ||
-    (v.kind === 'working' && Number.isSafeInteger(v.id)) ||
-    (v.kind === 'reply' && Number.isSafeInteger(v.id) && isRecord(v.result));
-  return shaped ? (v as unknown as ToPage) : undefined;
+  if (!hasKind(raw)) return undefined;
+  const message = { ...NONE_MEANS[raw.kind], ...raw };
+  return IS_VALID[raw.kind](message) ? message : undefined;
 }

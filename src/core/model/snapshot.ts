@@ -243,6 +243,8 @@ export type Answer =
   /** Not asked yet. */
   | { readonly kind: 'pending' };
 
+export type DataAnswer = Extract<Answer, { kind: 'data' }>;
+
 /**
  * `elsewhere`: no container of this engine has its address. `outOfReach`: this machine cannot connect to it, as behind a
  * port forward. `noConsent`: it requires a password, and the user has not allowed sending it there. `noLogin`: it does

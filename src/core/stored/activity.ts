@@ -1,10 +1,78 @@
 import { SEVERITIES, TIMELINE_KINDS, type TimelineEntry } from '../activity/entry';
 import type { KeptEntry } from '../activity/kept-entry';
+import {
+  type ClientImpact,
+  type DrillReport,
+  type ProgramRun,
+  SCRIPT_ENDINGS,
+  type ScriptRun,
+  STORED_FAULTS,
+} from '../model/observed/drill-report';
 import { areMoves } from '../model/slots/move';
 import { isText } from '../model/text';
-import { isBoolean, isNumber, isString, listOf, objectWith, oneOf, optional } from '../model/util/guards';
-import { isDrillReport } from './drill-reports';
-import { isProgramsReport } from './program-reports';
+import {
+  each,
+  type Guard,
+  isBoolean,
+  isNumber,
+  isString,
+  listOf,
+  objectWith,
+  oneOf,
+  optional,
+  recordOf,
+} from '../model/util/guards';
+import { isRecord } from '../model/util/json';
+import { isProgramImpact, isProgramsReport } from './program-reports';
+
+const isCount: Guard = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
+
+const isClientImpact = objectWith<ClientImpact>({
+  master: isString,
+  waits: listOf(objectWith({ fromMs: isNumber, forMs: isNumber })),
+  acknowledged: isCount,
+  lost: optional(isCount),
+  refusals: listOf(objectWith({ words: isString, times: isCount })),
+  writes: objectWith({ acknowledged: listOf(isCount), failed: listOf(isCount) }),
+});
+
+const isRequestSummary = objectWith({
+  ...each(isNumber, 'sent', 'failed', 'slow', 'longestOutageMs'),
+  recovered: isBoolean,
+});
+
+const isProgramRun = objectWith<ProgramRun>({
+  command: isString,
+  exitCode: optional(isNumber),
+  requests: optional(objectWith({ url: isString, summary: isRequestSummary })),
+});
+
+const isScriptRun = objectWith<ScriptRun>({
+  name: isString,
+  ...each(isNumber, 'fromMs', 'tookMs'),
+  ending: oneOf(SCRIPT_ENDINGS),
+  exitCode: optional(isNumber),
+});
+
+/** Whether a value read from storage or a message is a drill report. */
+export const isDrillReport = objectWith<DrillReport>({
+  fault: oneOf(STORED_FAULTS),
+  shape: isString,
+  victim: objectWith({ id: isString, name: isString }),
+  rescue: (v) => isRecord(v) && (v.kind !== 'failover' || isNumber(v.silenceMs)),
+  at: isNumber,
+  lastedMs: isNumber,
+  felt: listOf(isClientImpact),
+  masterAfter: optional(isString),
+  trouble: optional(isText),
+  programs: optional(listOf(isProgramImpact)),
+  run: optional(isProgramRun),
+  script: optional(isScriptRun),
+  health: optional(isText),
+  settings: optional(recordOf(isString)),
+  remarks: optional(listOf(isText)),
+  events: listOf(objectWith({ afterMs: isNumber, what: isText })),
+});
 
 const EVENT = {
   id: isString,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import { render } from '../../../../src/core/model/text';
-import { isDrillReport } from '../../../../src/core/stored/drill-reports';
+import { isDrillReport } from '../../../../src/core/stored/activity';
 import { baselineFor, compareDrills } from '../../../../src/drills/drill/compare-drills';
 import { sentinelDrill } from '../../../page/snapshots/drill';
 

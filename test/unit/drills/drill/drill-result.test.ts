@@ -3,7 +3,7 @@ import { eventsSince } from '../../../../src/core/activity/timeline';
 import { markdownText } from '../../../../src/core/document';
 import type { ClientImpact, DrillReport, Fault } from '../../../../src/core/model/observed/drill-report';
 import { render, text } from '../../../../src/core/model/text';
-import { isDrillReport } from '../../../../src/core/stored/drill-reports';
+import { isDrillReport } from '../../../../src/core/stored/activity';
 import { drillDocument } from '../../../../src/drills/drill/drill-reports';
 import { countMoments, drillOutcome, drillVerdict, lessons } from '../../../../src/drills/drill/drill-result';
 

@@ -7,7 +7,7 @@ import { plainDrill } from '../../../../src/cli/drills/plain-drill';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { isText, render, text } from '../../../../src/core/model/text';
-import { isDrillReport } from '../../../../src/core/stored/drill-reports';
+import { isDrillReport } from '../../../../src/core/stored/activity';
 import { baselineFor, compareDrills } from '../../../../src/drills/drill/compare-drills';
 import { programPhases } from '../../../../src/drills/drill/drill-phases';
 import { drillOutcome } from '../../../../src/drills/drill/drill-result';

@@ -30,8 +30,7 @@ export class LeaseWatch {
   observe(volumes: readonly VolumeRow[], now: number): void {
     const leases = new Map<string, Observed>();
     this.#ended.clear();
-    for (const name of new Set(volumes.map(({ labels }) => labels[LABEL.lease] ?? ''))) {
-      const rows = volumes.filter(({ labels }) => labels[LABEL.lease] === name);
+    for (const [name, rows] of Map.groupBy(volumes, ({ labels }) => labels[LABEL.lease] ?? '')) {
       if (rows.every(hasMakerEnded)) this.#ended.add(name);
       const before = this.#leases.get(name);
       const isRenewed = rows.some((row) => !before?.volumes.includes(row.name));

@@ -77,7 +77,7 @@ export class TopologyLocks {
       const holder = JSON.stringify({
         ...running,
         place: this.#place(),
-        containers: containerNames(topology),
+        containers: topology.origin === 'discovered' ? namesOf(topology.nodes) : undefined,
         announcement,
       });
       const take = (name: string, signal: AbortSignal): Promise<Lease> =>
@@ -210,11 +210,6 @@ function readHolder(json: string): Running {
 function lockName({ id, origin, nodes }: TopologySnapshot): string {
   const [first] = nodes.flatMap(({ container }) => container?.id || []).sort();
   return origin === 'discovered' && first ? first : id;
-}
-
-/** The containers that the lease of a discovered topology covers; undefined for other topologies. */
-function containerNames({ origin, nodes }: TopologySnapshot): string[] | undefined {
-  return origin === 'discovered' ? namesOf(nodes) : undefined;
 }
 
 /** A container that is being replaced has a temporary name. It counts under the name that its replacement gets. */

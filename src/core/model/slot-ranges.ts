@@ -65,17 +65,13 @@ export type SlotRange = readonly [first: number, last: number];
  * 16383.
  */
 export function parseRanges(words: string): SlotRange[] | undefined {
-  const pieces = words.split(/[\s,;，；]+/).filter((piece) => piece !== '');
-  const ranges = pieces.map((piece): SlotRange | undefined => {
-    const found = /^(\d{1,5})(?:[-–](\d{1,5}))?$/.exec(piece);
-    if (!found) return undefined;
-    const first = Number(found[1]);
-    const last = Number(found[2] ?? found[1]);
-    return first <= last && last <= 16383 ? [first, last] : undefined;
-  });
-  if (ranges.length === 0) return undefined;
-  const read = ranges.filter((range) => range !== undefined);
-  return read.length < ranges.length ? undefined : rangesOf(eachSlot(read));
+  const ranges: SlotRange[] = [];
+  for (const piece of words.match(/[^\s,;，；]+/g) ?? []) {
+    const [, first, last = first] = /^(\d{1,5})(?:[-–](\d{1,5}))?$/.exec(piece) ?? [];
+    if (first === undefined || Number(first) > Number(last) || Number(last) >= SLOT_COUNT) return undefined;
+    ranges.push([Number(first), Number(last)]);
+  }
+  return ranges.length > 0 ? uniteSlots(ranges, []) : undefined;
 }
 
 export function* eachSlot(ranges: readonly SlotRange[]): Generator<number> {

@@ -65,19 +65,16 @@ export interface ClusterSpec extends CommonSpec {
 /** What a user asks for. Never holds a password: those travel separately (`Secrets` in secrets.ts). */
 export type Spec = ReplicationSpec | SentinelSpec | ClusterSpec;
 
-// AOF by default: a master that restarts empty would wipe its replicas.
-const common = { auth: 'none', persistence: 'aof', extraConfig: [] } as const;
-
 /** The spec you get by pressing Enter all the way through the wizard: 1+2, 1+2+3 or 3+3 nodes. */
 export function defaultSpec(shape: Shape, name: string, image: string): Spec {
+  // AOF by default: a master that restarts empty would wipe its replicas.
+  const common = { name, image, auth: 'none', persistence: 'aof', extraConfig: [] } as const;
   switch (shape) {
     case 'replication':
-      return { shape, name, image, ...common, firstPort: 6379, replicas: 2 };
+      return { shape, ...common, firstPort: 6379, replicas: 2 };
     case 'sentinel':
       return {
         shape,
-        name,
-        image,
         ...common,
         firstPort: 6379,
         replicas: 2,
@@ -89,16 +86,7 @@ export function defaultSpec(shape: Shape, name: string, image: string): Spec {
         parallelSyncs: 1,
       };
     case 'cluster':
-      return {
-        shape,
-        name,
-        image,
-        ...common,
-        firstPort: 7000,
-        masters: 3,
-        replicasPerMaster: 1,
-        nodeTimeoutMs: 5000,
-      };
+      return { shape, ...common, firstPort: 7000, masters: 3, replicasPerMaster: 1, nodeTimeoutMs: 5000 };
   }
 }
 

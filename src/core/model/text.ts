@@ -83,6 +83,8 @@ function withUnit(arg: string): TextArg {
 }
 
 /** Joins texts with a separator; undefined if there are none. */
+export function joinTexts(texts: readonly [TextArg, ...TextArg[]], separator: string): Text;
+export function joinTexts(texts: readonly TextArg[], separator: string): Text | undefined;
 export function joinTexts(texts: readonly TextArg[], separator: string): Text | undefined {
   if (texts.length === 0) return undefined;
   return { key: texts.map((_, i) => `{${i}}`).join(separator), args: texts };

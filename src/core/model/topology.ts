@@ -1,6 +1,6 @@
 import { isLocalhost } from './addresses/addresses';
 import { hostOf, isAt } from './addresses/node-address';
-import { isReached, peerReportOn } from './answers/peer-reports';
+import { isReached, peerReportOn, serversIn } from './answers/peer-reports';
 import { Failure } from './failure';
 import { nodesNamed, UnclearNode } from './node-names';
 import type { SlotRange } from './slot-ranges';
@@ -9,7 +9,9 @@ import type {
   ClusterView,
   ContainerFacts,
   ContainerNode,
+  MasterFacts,
   NodeSnapshot,
+  ReplicaFacts,
   ReplicaSeen,
   SentinelView,
   TopologySnapshot,
@@ -39,16 +41,24 @@ export interface TopologyStructure {
  * current.
  */
 export function observedRole(node: NodeSnapshot): 'master' | 'replica' | 'sentinel' | undefined {
-  if (node.answer.kind === 'sentinel') return 'sentinel';
-  return node.answer.kind === 'data' ? node.answer.replication.role : undefined;
+  return node.answer.kind === 'sentinel' ? 'sentinel' : replicationOf(node)?.role;
 }
+
+/** What a data node reported about its replication in the last round. */
+export const replicationOf = ({ answer }: NodeSnapshot): MasterFacts | ReplicaFacts | undefined =>
+  answer.kind === 'data' ? answer.replication : undefined;
+
+/** What a cluster node reported about its cluster in the last round. */
+export const clusterOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
+  answer.kind === 'data' ? answer.cluster : undefined;
+
+export const reportsClusterDown = (node: NodeSnapshot): boolean => clusterOf(node)?.state === 'fail';
 
 /** How many keys a node reported in the last round; 0 if it did not answer. */
 export const keysOf = ({ answer }: NodeSnapshot): number => (answer.kind === 'data' ? answer.server.keys : 0);
 
 /** Bytes of the replication stream that a node has applied; 0 if it did not answer. */
-export const offsetOf = ({ answer }: NodeSnapshot): number =>
-  answer.kind === 'data' ? answer.replication.offset : 0;
+export const offsetOf = (node: NodeSnapshot): number => replicationOf(node)?.offset ?? 0;
 
 export const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ intended }) => intended !== 'sentinel');
@@ -139,7 +149,7 @@ export function masterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSn
 const byClusterId = oncePer(({ nodes }: TopologySnapshot): ReadonlyMap<string, NodeSnapshot> => {
   const found = new Map<string, NodeSnapshot>();
   for (const node of nodes) {
-    const id = node.answer.kind === 'data' ? node.answer.cluster?.myId : undefined;
+    const id = clusterOf(node)?.myId;
     if (id !== undefined && !found.has(id)) found.set(id, node);
   }
   return found;
@@ -177,11 +187,7 @@ export function seenByMaster(node: NodeSnapshot, snapshot: TopologySnapshot): Re
 export function lagBytes(node: NodeSnapshot, snapshot: TopologySnapshot): number | undefined {
   const master = masterOf(node, snapshot);
   const seen = seenByMaster(node, snapshot);
-  if (!seen || master?.answer.kind !== 'data' || node.answer.kind !== 'data') return undefined;
-  return Math.max(
-    0,
-    master.answer.replication.offset - Math.max(seen.offset, node.answer.replication.offset),
-  );
+  return master && seen && Math.max(0, offsetOf(master) - Math.max(seen.offset, offsetOf(node)));
 }
 
 /** The responding master at the top of a node's chain of replicas, or the node itself if it is one. */
@@ -203,10 +209,7 @@ function reportedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSna
   if (node.answer.kind === 'data') return undefined;
   const listing =
     node.answer.kind === 'notAsked' &&
-    nodes.find(
-      ({ answer }) =>
-        answer.kind === 'data' && answer.replication.replicas?.some(({ ip, port }) => isAt(node, ip, port)),
-    );
+    nodes.find((other) => replicationOf(other)?.replicas?.some(({ ip, port }) => isAt(node, ip, port)));
   if (listing) return rootMaster(listing, snapshot);
   for (const other of nodes) {
     const masterId = peersOf(other).find((p) =>
@@ -243,12 +246,7 @@ export function rightfulMaster(snapshot: TopologySnapshot): NodeSnapshot | undef
   if (snapshot.shape === 'cluster') return undefined;
   const masters = mastersOf(snapshot);
   if (masters.length < 2) return masters[0];
-  const followed = masters.filter(
-    ({ answer }) =>
-      answer.kind === 'data' &&
-      answer.replication.role === 'master' &&
-      answer.replication.replicas.length > 0,
-  );
+  const followed = masters.filter((master) => replicationOf(master)?.replicas?.length);
   return sentinelsMaster(snapshot) ?? only(followed);
 }
 
@@ -304,7 +302,7 @@ export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure
 
 /** The responding masters that serve slots. A majority of them elects the replica that replaces one. */
 export const votingMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
-  snapshot.nodes.filter((node) => observedRole(node) === 'master' && ownSlots(node).length > 0);
+  mastersOf(snapshot).filter((node) => ownSlots(node).length > 0);
 
 /** A cluster node's view by node id. Cached, so that 100 views of 100 nodes are not indexed again every second. */
 export const peersById = oncePer(
@@ -354,8 +352,8 @@ export const isAloneByChoice = (master: NodeSnapshot, snapshot: TopologySnapshot
 export const onlyMaster = (snapshot: TopologySnapshot): NodeSnapshot | undefined => only(mastersOf(snapshot));
 
 /** Whether a cluster node has completed its handshake with another. */
-export const knows = ({ answer }: NodeSnapshot, other: NodeSnapshot): boolean =>
-  answer.kind === 'data' && (answer.cluster?.peers.some(({ id }) => id === selfPeer(other)?.id) ?? false);
+export const knows = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
+  peersOf(node).some(({ id }) => id === selfPeer(other)?.id);
 
 /** The nodes that respond as masters. */
 export const mastersOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
@@ -365,8 +363,7 @@ export const mastersOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
 export const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ intended }) => intended === 'sentinel');
 
-export const peersOf = ({ answer }: NodeSnapshot): readonly ClusterPeer[] =>
-  answer.kind === 'data' ? (answer.cluster?.peers ?? []) : [];
+export const peersOf = (node: NodeSnapshot): readonly ClusterPeer[] => clusterOf(node)?.peers ?? [];
 
 export const epochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;
 
@@ -381,12 +378,7 @@ export const isLocked = ({ answer }: Pick<NodeSnapshot, 'answer'>): boolean =>
 export function othersKnownTo({
   answer,
 }: NodeSnapshot): readonly { readonly ip: string; readonly port: number }[] {
-  if (answer.kind === 'sentinel')
-    return answer.views.flatMap((view) => [
-      { ip: view.masterIp, port: view.masterPort },
-      ...view.replicas,
-      ...view.otherSentinels,
-    ]);
+  if (answer.kind === 'sentinel') return answer.views.flatMap(serversIn);
   if (answer.kind !== 'data') return [];
   const { cluster, replication } = answer;
   if (cluster) return cluster.peers.filter(({ id }) => id !== cluster.myId);

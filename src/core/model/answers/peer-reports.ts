@@ -16,7 +16,6 @@ import { changedSecretOf, turnsUsAway } from './refusals';
 export interface PeerReport {
   readonly ip: string;
   readonly port: number;
-  readonly hostname?: string | undefined;
   readonly role: IntendedRole;
   /** Whether the speaker is connected to it, and does not consider it down. */
   readonly isUp: boolean;
@@ -47,6 +46,20 @@ const SILENT_SECONDS = 10;
 
 type Listed = Omit<SentinelEntry, 'runId'> & { readonly runId: string | undefined };
 
+const masterIn = ({ masterIp, masterPort, flags, masterRunId }: SentinelView): Listed => ({
+  ip: masterIp,
+  port: masterPort,
+  flags,
+  runId: masterRunId,
+});
+
+/** The master, the replicas and the other sentinels that a sentinel lists. */
+export const serversIn = (view: SentinelView): Listed[] => [
+  masterIn(view),
+  ...view.replicas,
+  ...view.otherSentinels,
+];
+
 function reportOn(role: IntendedRole, { ip, port, flags, runId }: Listed): PeerReport {
   return { ip, port, role, isUp: !isDown(flags), id: runId };
 }
@@ -55,12 +68,7 @@ function reportOn(role: IntendedRole, { ip, port, flags, runId }: Listed): PeerR
 export function peerReportsIn(answer: Answer): PeerReport[] {
   if (answer.kind === 'sentinel')
     return answer.views.flatMap((view): PeerReport[] => [
-      reportOn('master', {
-        ip: view.masterIp,
-        port: view.masterPort,
-        flags: view.flags,
-        runId: view.masterRunId,
-      }),
+      reportOn('master', masterIn(view)),
       ...view.replicas.map((replica) => ({ ...reportOn('replica', replica), isLinked: replica.linkOk })),
       ...view.otherSentinels.map((sentinel) => reportOn('sentinel', sentinel)),
     ]);

@@ -127,7 +127,9 @@ const passwordRule = (password: string): string =>
 /** Whether a server supports all the rules used here: `%R~` and individually allowed subcommands. */
 export const knowsRules = (server: ServerVersion): boolean => atLeast(server, 7, 0);
 
-const WRITES = ['~*', '&*', '+@all', '-@admin', '-@dangerous'];
+const SUBSCRIPTIONS = ['+subscribe', '+psubscribe', '+unsubscribe', '+punsubscribe'];
+
+const WRITES = [...EVERYTHING, '-@admin', '-@dangerous'];
 
 const READS = [
   '%R~*',
@@ -137,10 +139,7 @@ const READS = [
   '+@connection',
   '+@transaction',
   '+@scripting',
-  '+subscribe',
-  '+psubscribe',
-  '+unsubscribe',
-  '+punsubscribe',
+  ...SUBSCRIPTIONS,
   '+wait',
   '-@admin',
   '-@dangerous',
@@ -151,7 +150,7 @@ const WAY_THROUGH_CLUSTER = ['slots', 'shards', 'nodes', 'myid', 'info', 'keyslo
 
 /** What the user `app` may do on data nodes. */
 function appRules(rights: AppRights, server: ServerVersion): string[] {
-  if (rights === 'full') return ['~*', '&*', '+@all'];
+  if (rights === 'full') return EVERYTHING;
   return [
     ...(rights === 'readWrite' ? WRITES : READS),
     // Read-only, but in @dangerous because they reveal information about others.
@@ -176,13 +175,13 @@ function replicationRules(shape: Shape, server: ServerVersion): string[] {
   return ['~*', ...fetch, ...take, '-flushall', '-flushdb', '-swapdb'];
 }
 
+const HELLO_ONLY = ['resetchannels', '&__sentinel__:hello', '-@all'];
+
 /** What sentinels do on data nodes (https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/). */
 function sentinelRules(server: ServerVersion): string[] {
   const coordinates = server.product === 'valkey' && atLeast(server, 9, 0);
   return [
-    'resetchannels',
-    '&__sentinel__:hello',
-    '-@all',
+    ...HELLO_ONLY,
     '+multi',
     '+exec',
     '+slaveof',
@@ -201,9 +200,7 @@ function sentinelRules(server: ServerVersion): string[] {
 
 /** What sentinels do on each other. */
 const PEER_RULES = [
-  'resetchannels',
-  '&__sentinel__:hello',
-  '-@all',
+  ...HELLO_ONLY,
   '+ping',
   '+publish',
   '+sentinel|is-master-down-by-addr',
@@ -219,10 +216,7 @@ function appAtSentinelRules(server: ServerVersion): string[] {
     '+ping',
     '+info',
     '+role',
-    '+subscribe',
-    '+psubscribe',
-    '+unsubscribe',
-    '+punsubscribe',
+    ...SUBSCRIPTIONS,
     ...introduction(server),
     ...asked.map((command) => `+sentinel|${command}`),
   ];

@@ -1,7 +1,7 @@
 import { shortNameList } from '../node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { nameList, type Text, text } from '../text';
-import { masterOf, mastersOf, ownSlots } from '../topology';
+import { masterOf, mastersOf, ownSlots, reportsClusterDown } from '../topology';
 import { isCutOff, type Split } from './sides';
 
 /** A partition in a few words. */
@@ -39,7 +39,7 @@ export const describeSplit = (split: Split): Text =>
     : text('Network partition: {0}', describeSides(split));
 
 const refusingMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
-  mastersOf(snapshot).filter(({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'fail');
+  mastersOf(snapshot).filter(reportsClusterDown);
 
 /** Whether clients fail or lose writes, rather than just read old data. */
 export const hurtsClients = (split: Split, snapshot: TopologySnapshot): boolean =>

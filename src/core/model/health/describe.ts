@@ -2,17 +2,14 @@ import { type PeerReport, peerReportOn } from '../answers/peer-reports';
 import { clientRefusal } from '../answers/refusals';
 import { describeProgress } from '../exercise-steps';
 import { formatBytes, formatCount } from '../format';
-import { shortStatus } from '../observed/pod-facts';
 import type { Finding } from '../rules/rule';
 import { type Sizes, sizesOf } from '../sizes';
-import type { SlotRange } from '../slot-ranges';
-import { countSlots, formatSlots } from '../slot-ranges';
-import type { Answer, Level, NodeSnapshot, TopologySnapshot } from '../snapshot';
-import type { Shape } from '../spec';
-import { dataNodeCount, nodeCount } from '../spec';
+import { countSlots, formatSlots, type SlotRange } from '../slot-ranges';
+import type { Answer, ContainerState, Level, NodeSnapshot, TopologySnapshot } from '../snapshot';
+import { dataNodeCount, nodeCount, type Shape } from '../spec';
 import { type Text, text } from '../text';
-import { lagBytes, masterOf, observedRole, ownSlots } from '../topology';
-import { containerHealth, nodeHealth, wasStopped, whyNotAsked, withoutClock } from './node-health';
+import { clusterOf, lagBytes, masterOf, observedRole, ownSlots, replicationOf } from '../topology';
+import { containerHealth, nodeHealth, whyNotAsked, withoutClock } from './node-health';
 import { shownOutage } from './shown-state';
 import { splitOf } from './sides';
 import { seriousIn } from './topology-health';
@@ -46,38 +43,30 @@ function describeReported({ role, slots = [] }: PeerReport): Text {
 }
 
 function describeMaster(node: NodeSnapshot, withSlots: (slots: readonly SlotRange[]) => Text): Text {
-  if (node.answer.kind !== 'data' || !node.answer.cluster) return text('master');
+  if (!clusterOf(node)) return text('master');
   const slots = ownSlots(node);
   return slots.length > 0 ? withSlots(slots) : text('master · no slots');
 }
 
 function masterAddress(node: NodeSnapshot): string {
-  const r = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const r = replicationOf(node);
   return r?.role === 'replica' ? `${r.masterHost}:${r.masterPort}` : '?';
 }
 
+/** The states of a container that are errors, without the details that its health gives. */
+const FAILED_STATES: Readonly<Partial<Record<ContainerState, Text>>> = {
+  restarting: text('keeps restarting'),
+  exited: text('exited'),
+  dead: text('dead'),
+};
+
 /** A node's state in very few words, if it is unusual; undefined if all is well or the node has not been asked yet. */
 export function unusualState(node: NodeSnapshot): Text | undefined {
-  const { container, answer, pod } = node;
   if (node.isSlow) return text('slow to reply');
-  if (pod && pod.state !== 'running') return text('{0}', shortStatus(pod));
-  switch (container?.state) {
-    case 'paused':
-      return text('paused');
-    case 'created':
-      return text('never started');
-    case 'restarting':
-      return text('keeps restarting');
-    case 'exited':
-      return wasStopped(container.status) ? text('stopped') : text('exited');
-    case 'removing':
-      return text('being removed');
-    case 'dead':
-      return text('dead');
-    case undefined:
-    case 'running':
-      return clientRefusal(node) ? text('rejects clients') : (whyNotAsked(node) ?? unusualAnswer(answer));
-  }
+  const health = containerHealth(node);
+  if (health?.level === 'error' && node.container) return FAILED_STATES[node.container.state];
+  if (health) return health.sentence;
+  return clientRefusal(node) ? text('rejects clients') : (whyNotAsked(node) ?? unusualAnswer(node.answer));
 }
 
 function unusualAnswer(answer: Answer): Text | undefined {

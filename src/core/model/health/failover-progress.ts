@@ -2,7 +2,7 @@ import { hasLostEveryone, isFailing, isDown as isOutOfReach, isUnchecked } from 
 import { isMajority } from '../sizes';
 import type { ClusterPeer, ClusterView, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { mastersOf, nodeAt, observedRole, peersById, viewsOf } from '../topology';
+import { clusterOf, mastersOf, nodeAt, observedRole, peersById, viewsOf } from '../topology';
 import { oncePer } from '../util/cache';
 import { sentinelViews } from './node-health';
 
@@ -18,27 +18,18 @@ export function failoverCourses(snapshot: TopologySnapshot): readonly FailoverCo
   }
 }
 
-interface Speaker {
-  readonly isMaster: boolean;
-  readonly view: ClusterView;
-}
-
 /**
  * Failovers of a cluster's shards: one for every master that some nodes consider down while others still list it as the
  * owner of its slots. A majority of masters must agree that it failed. Then its replicas request votes in a new epoch,
  * and the winner takes over its slots.
  */
 function clusterCourses(snapshot: TopologySnapshot): readonly FailoverCourse[] {
-  const speakers = snapshot.nodes.flatMap((n): Speaker[] =>
-    n.answer.kind === 'data' && n.answer.cluster
-      ? [{ isMaster: observedRole(n) === 'master', view: n.answer.cluster }]
-      : [],
-  );
+  const views = snapshot.nodes.flatMap((node) => clusterOf(node) ?? []);
   const failing = new Map<string, ClusterPeer>();
-  for (const { view } of speakers) for (const peer of failingOf(view)) failing.set(peer.id, peer);
+  for (const view of views) for (const peer of failingOf(view)) failing.set(peer.id, peer);
   return [...failing.values()]
-    .filter((peer) => !isServing(snapshot, peer.ip, peer.port) || hasCandidate(peer, speakers))
-    .map((peer) => courseOf(peer, speakers, snapshot));
+    .filter((peer) => !isServing(snapshot, peer.ip, peer.port) || hasCandidate(peer, views))
+    .map((peer) => courseOf(peer, snapshot));
 }
 
 /** Whether a master is running. Those who suspect it may then be the ones that are cut off, and able to do nothing. */
@@ -48,8 +39,8 @@ function isServing(snapshot: TopologySnapshot, ip: string, port: number): boolea
 }
 
 /** Whether one of its own replicas has learned that a majority considers a master failed. Only then does it seek votes. */
-const hasCandidate = ({ id }: ClusterPeer, speakers: readonly Speaker[]): boolean =>
-  speakers.some(({ view }) => {
+const hasCandidate = ({ id }: ClusterPeer, views: readonly ClusterView[]): boolean =>
+  views.some((view) => {
     const peers = peersById(view);
     return peers.get(view.myId)?.masterId === id && peers.get(id)?.flags.includes('fail');
   });
@@ -59,14 +50,11 @@ const failingOf = oncePer((view: ClusterView): readonly ClusterPeer[] =>
   view.peers.filter((p) => p.slots.length > 0 && p.flags.includes('master') && isFailing(p)),
 );
 
-function courseOf(
-  { id, ip, port }: ClusterPeer,
-  speakers: readonly Speaker[],
-  snapshot: TopologySnapshot,
-): FailoverCourse {
-  const seen = speakers.flatMap(({ isMaster, view }) => {
-    const peer = view.peers.find((p) => p.id === id);
-    return peer ? [{ isMaster, peer, view }] : [];
+function courseOf({ id, ip, port }: ClusterPeer, snapshot: TopologySnapshot): FailoverCourse {
+  const seen = snapshot.nodes.flatMap((node) => {
+    const view = clusterOf(node);
+    const peer = view?.peers.find((p) => p.id === id);
+    return view && peer ? [{ isMaster: observedRole(node) === 'master', peer, view }] : [];
   });
   const masters = seen.filter((s) => s.isMaster);
   const suspect = masters.filter(({ peer }) => isFailing(peer));

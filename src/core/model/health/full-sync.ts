@@ -1,5 +1,5 @@
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { masterOf, nodeAt } from '../topology';
+import { masterOf, nodeAt, replicationOf } from '../topology';
 
 /**
  * How far a replica's full synchronization has got. It reports `master_sync_in_progress:1` as soon as it has asked, so
@@ -11,7 +11,7 @@ export function fullSyncOf(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
 ): 'accepted' | 'unlisted' | 'asked' | undefined {
-  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const facts = replicationOf(node);
   if (facts?.role !== 'replica' || !facts.syncInProgress) return undefined;
   if (facts.sync?.totalBytes !== 'preparing') return 'accepted';
   const master = masterOf(node, snapshot)?.answer;

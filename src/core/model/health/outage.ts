@@ -4,12 +4,13 @@ import { isBeingWired } from '../exercise-steps';
 import { formatDuration } from '../format';
 import { shortStatus } from '../observed/pod-facts';
 import { isMajority } from '../sizes';
-import { formatSlots, type SlotRange } from '../slot-ranges';
+import { formatSlots } from '../slot-ranges';
 import { lostSlots } from '../slots/slot-owners';
 import type { ContainerFacts, Health, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { isReadOnly } from '../sources';
 import { nameList, type Text, text } from '../text';
 import {
+  clusterOf,
   dataNodes,
   isAt,
   isMasterElsewhere,
@@ -17,6 +18,7 @@ import {
   masterOf,
   nodeAt,
   observedRole,
+  reportsClusterDown,
   type Shard,
   selfPeer,
   sentinelNodes,
@@ -44,8 +46,6 @@ export interface Outage {
   readonly cause: Text;
   readonly clientsSee: Text;
   readonly whatToDo: Text;
-  /** Slots that no node serves; empty outside clusters. */
-  readonly slots: readonly SlotRange[];
 }
 
 /** Undefined while clients can read and write everything, as far as the nodes report. */
@@ -71,7 +71,6 @@ export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
     cause: causeOf(lost),
     clientsSee: text('Writes fail; replicas can still be read'),
     whatToDo: canFailOver ? underSentinels(lost, snapshot, course) : promoteOrStart(lost, snapshot),
-    slots: [],
   };
 }
 
@@ -89,9 +88,6 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
   const course = courses.find(({ of }) => of === lost?.name);
   const down = headless.flatMap(({ replicas }) => downAmong(replicas, snapshot));
   const heir = course && heirs.length === 1 ? heirs[0] : undefined;
-  const isDown = snapshot.nodes.some(
-    ({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'fail',
-  );
   return {
     sentence:
       headless.length > 1
@@ -110,11 +106,10 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
         : shard
           ? causeOf(lost)
           : text('No node owns these slots'),
-    clientsSee: isDown
+    clientsSee: snapshot.nodes.some(reportsClusterDown)
       ? text('All commands fail: {0}', 'CLUSTERDOWN')
       : text('Commands for slots {0} fail', formatSlots(unserved, 3)),
     whatToDo: inCluster(lost, heirs, canElect, course),
-    slots: unserved,
   };
 }
 
@@ -180,7 +175,8 @@ function followed(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): N
   const silent = downAmong(nodes, snapshot);
   const named = nodes.map((n) => masterOf(n, snapshot)).find((m) => m && silent.includes(m));
   const owners = snapshot.nodes
-    .flatMap(({ answer }) => (answer.kind === 'data' ? (answer.cluster ?? []) : []))[0]
+    .map(clusterOf)
+    .find(Boolean)
     ?.peers.filter(({ slots }) => slots.length > 0);
   const owner = silent.find((n) => owners?.some(({ ip, port }) => isAt(n, ip, port)));
   return named ?? owner ?? silent.find((n) => n.intended === 'master') ?? only(silent);

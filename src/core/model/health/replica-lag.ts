@@ -1,10 +1,8 @@
-import type { Answer, NodeSnapshot, ReplicaSeen, TopologySnapshot } from '../snapshot';
+import type { DataAnswer, NodeSnapshot, ReplicaSeen, TopologySnapshot } from '../snapshot';
 import { lagBytes, seenByMaster } from '../topology';
 
 /** Replicas acknowledge once a second. One that takes this long is no longer in sync. */
 export const FAR_BEHIND_MS = 5000;
-
-type DataAnswer = Extract<Answer, { kind: 'data' }>;
 
 /**
  * Measures how long a master's replicas take to acknowledge its writes. Bytes alone say little: a busy master is always

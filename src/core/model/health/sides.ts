@@ -1,4 +1,4 @@
-import { isFailing, peerReportsIn } from '../answers/peer-reports';
+import { isFailing, peerReportsIn, serversIn } from '../answers/peer-reports';
 import { isStopped } from '../capabilities';
 import { slotsInBoth } from '../slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -105,12 +105,7 @@ function masterNamedBy(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnap
 /** Sentinels and cluster nodes lose a connection at once, but consider a node down only after their timeout. */
 function suspectsOf(node: NodeSnapshot): readonly Address[] {
   const [view] = viewsOf(node);
-  if (view)
-    return [
-      { ip: view.masterIp, port: view.masterPort, flags: view.flags },
-      ...view.replicas,
-      ...view.otherSentinels,
-    ].filter(({ flags }) => flags.includes('s_down'));
+  if (view) return serversIn(view).filter(({ flags }) => flags.includes('s_down'));
   const peers = peersOf(node);
   return peers.length > 0 ? peers.filter(isFailing) : peerReportsIn(node.answer).filter(({ isUp }) => !isUp);
 }

@@ -14,8 +14,10 @@ import {
   isAloneByChoice,
   isMasterElsewhere,
   masterOf,
+  mastersOf,
   observedRole,
   ownSlots,
+  reportsClusterDown,
   rootMaster,
   sentinelNodes,
   slotsElsewhere,
@@ -64,7 +66,7 @@ function replicationHealth(snapshot: TopologySnapshot): Health {
         ? text('{0} is master', master.name)
         : text('{0} is master; {1} of {2} replicas in sync', master.name, replicas.length, asked.length);
   if (trouble.texts.length === 0 && replicas.length < asked.length) return health('warning', sentence);
-  return health(trouble.level, joinTexts([sentence, ...trouble.texts], '; ') ?? sentence);
+  return health(trouble.level, joinTexts([sentence, ...trouble.texts], '; '));
 }
 
 function sentinelHealth(snapshot: TopologySnapshot): Health {
@@ -77,7 +79,7 @@ function sentinelHealth(snapshot: TopologySnapshot): Health {
     ? text('{0} of {1} sentinels can act', well.length, sentinels.length)
     : text('{0} of {1} sentinels agree', well.length, sentinels.length);
   if (well.length === sentinels.length) return health('ok', agree);
-  const sentence = joinTexts([agree, ...troubles(sentinels, snapshot).texts], '; ') ?? agree;
+  const sentence = joinTexts([agree, ...troubles(sentinels, snapshot).texts], '; ');
   return { level: (sentinels.length - well.length) * 2 < all.length ? 'warning' : 'error', sentence };
 }
 
@@ -98,18 +100,16 @@ export function topologyHealth(snapshot: TopologySnapshot): Health {
 function healthOfAsked(snapshot: TopologySnapshot): Health {
   const split = splitOf(snapshot);
   if (split) {
-    const sentence = describeSplit(split);
     const { texts } = troubles(snapshot.nodes.filter(isSilent), snapshot);
     const level = !isBeingChecked(snapshot) && hurtsClients(split, snapshot) ? 'error' : 'warning';
-    return health(level, joinTexts([sentence, ...texts], '; ') ?? sentence);
+    return health(level, joinTexts([describeSplit(split), ...texts], '; '));
   }
   const found = healthSoFar(snapshot);
   const progress = describeProgress(snapshot);
   if (progress && (found.level === 'ok' || (isBeingWired(snapshot) && found.level !== 'off')))
     return exerciseHealth(snapshot, progress);
-  const rejectsWrites = snapshot.nodes.some(
-    ({ answer }) =>
-      answer.kind === 'data' && answer.replication.role === 'master' && writeRefusal(answer.server),
+  const rejectsWrites = mastersOf(snapshot).some(
+    ({ answer }) => 'server' in answer && writeRefusal(answer.server),
   );
   if (found.level === 'warning' && rejectsWrites) return health('error', found.sentence);
   // An error may be premature: a master that seems to be missing may be the node that has not answered yet.
@@ -121,7 +121,7 @@ function healthOfAsked(snapshot: TopologySnapshot): Health {
 /** An unfinished exercise is neither healthy nor broken. Mistakes in it are left to the findings. */
 function exerciseHealth(snapshot: TopologySnapshot, progress: Text): Health {
   const { level, texts } = troubles(snapshot.nodes.filter(isSilent), snapshot);
-  return health(worse('pending', level), joinTexts([progress, ...texts], '; ') ?? progress);
+  return health(worse('pending', level), joinTexts([progress, ...texts], '; '));
 }
 
 function healthSoFar(snapshot: TopologySnapshot): Health {
@@ -147,10 +147,7 @@ function healthSoFar(snapshot: TopologySnapshot): Health {
     case 'sentinel': {
       const data = replicationHealth(snapshot);
       const watch = sentinelHealth(snapshot);
-      return health(
-        worse(data.level, watch.level),
-        joinTexts([data.sentence, watch.sentence], '; ') ?? data.sentence,
-      );
+      return health(worse(data.level, watch.level), joinTexts([data.sentence, watch.sentence], '; '));
     }
     case 'cluster':
       return clusterHealth(snapshot);
@@ -165,12 +162,12 @@ function clusterHealth(snapshot: TopologySnapshot): Health {
   const trouble = troubles(snapshot.nodes, snapshot);
   if (lost.length > 0) {
     const what = text('{0} of 16384 slots are not served: {1}', countSlots(lost), formatSlots(lost));
-    return health('error', joinTexts([what, ...trouble.texts], '; ') ?? what);
+    return health('error', joinTexts([what, ...trouble.texts], '; '));
   }
   if (disputed.length > 0) {
     return health('error', text('Nodes disagree about the owner of slots {0}', formatSlots(disputed)));
   }
-  const down = snapshot.nodes.filter((n) => n.answer.kind === 'data' && n.answer.cluster?.state === 'fail');
+  const down = snapshot.nodes.filter(reportsClusterDown);
   if (down.length > 0) {
     return health('error', text('{0} reports that the cluster is down', shortNameList(down)));
   }
@@ -190,10 +187,10 @@ function clusterHealth(snapshot: TopologySnapshot): Health {
   if (meantToHave && lacking.length > 0) {
     const names = shortNameList(lacking.flatMap((s) => s.master ?? []));
     const what = text('no replica in sync for {0}', names);
-    return health('warning', joinTexts([served, what, ...trouble.texts], '; ') ?? served);
+    return health('warning', joinTexts([served, what, ...trouble.texts], '; '));
   }
   if (trouble.texts.length > 0) {
-    return health(trouble.level, joinTexts([served, ...trouble.texts], '; ') ?? served);
+    return health(trouble.level, joinTexts([served, ...trouble.texts], '; '));
   }
   const areAllBacked = meantToHave && bare.length === 0 && masters === serving.length;
   return health('ok', areAllBacked ? text('{0}; every master has a replica in sync', served) : served);
@@ -264,7 +261,7 @@ export function diagnosedHealth(snapshot: TopologySnapshot, findings: readonly F
   const counted = lesser.length > 0 ? andMore(said, lesser.length) : said;
   // Readers look for what is counted among the findings. No finding names a node that is merely stopped, for example.
   const sentence = joinTexts([counted, ...troubles(untold, snapshot).texts], '; ');
-  return health(worse(plain.level, level), sentence ?? said);
+  return health(worse(plain.level, level), sentence);
 }
 
 const andMore = (sentence: Text, count: number): Text =>

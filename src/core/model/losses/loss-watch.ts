@@ -1,13 +1,11 @@
 import type { Backup } from '../backup';
 import type { Position } from '../copies/copy';
 import { forkOf } from '../copies/running-copy';
-import type { Answer, NodeSnapshot, TopologySnapshot, WriteCounters } from '../snapshot';
+import type { DataAnswer, NodeSnapshot, TopologySnapshot, WriteCounters } from '../snapshot';
 import { dataNodes, isUp, sentinelsMaster } from '../topology';
 import type { WriteCount } from '../write-count';
 import type { DataLoss } from './data-loss';
 import { WriteHistory, writesBetween } from './write-history';
-
-type Reply = Extract<Answer, { kind: 'data' }>;
 
 /** One server process under one replication id. Times are in ms since 1970. */
 interface Stream {
@@ -18,7 +16,7 @@ interface Stream {
   readonly history: WriteHistory;
   /** What it had received as a replica, before it was promoted. */
   readonly followed: WriteHistory | undefined;
-  reply: Reply;
+  reply: DataAnswer;
   counters: WriteCounters;
   hadReplicas: boolean;
   /** The two replies between which it last wrote. */

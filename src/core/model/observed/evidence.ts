@@ -202,12 +202,16 @@ export type SettingName = (typeof SETTING_NAMES)[number];
 
 export type Settings = Readonly<Partial<Record<SettingName, string>>>;
 
-/** What a data node's command and configuration file say about the settings that may be its owner's choice. */
-export type StartsWith = Readonly<
-  Partial<
-    Record<'cluster-replica-no-failover' | 'repl-backlog-size' | 'replica-read-only' | 'replicaof', string>
-  >
->;
+/** The settings of a data node that may be its owner's choice. */
+export const CHOICES = [
+  'cluster-replica-no-failover',
+  'repl-backlog-size',
+  'replica-read-only',
+  'replicaof',
+] as const;
+
+/** What its command and configuration file say about them. */
+export type StartsWith = Readonly<Partial<Record<(typeof CHOICES)[number], string>>>;
 
 /** Picks the settings from the lines of a configuration, each split into words. The last of several counts. */
 export function settingsIn(directives: Iterable<readonly string[]>): Settings {

@@ -3,18 +3,11 @@
  * files, so it is made only if the finding is named. What cannot work or loses all data is no choice, whoever wrote it.
  */
 import { usualName } from '../config/directives';
-import type { StartsWith } from '../observed/evidence';
+import { CHOICES, type StartsWith } from '../observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Finding, Match } from './rule';
 
 export const isOwnersChoice = ({ isChoice }: Finding): boolean => isChoice === true;
-
-const CHOICES: readonly (keyof StartsWith)[] = [
-  'cluster-replica-no-failover',
-  'repl-backlog-size',
-  'replica-read-only',
-  'replicaof',
-];
 
 /** Picks those settings from the lines of a configuration. Undefined if an included file may set them too. */
 export function startsWithIn(directives: readonly (readonly string[])[]): StartsWith | undefined {

@@ -74,7 +74,7 @@ export interface MigrationResult {
 export function migrationLine(progress: MigrationProgress): Text {
   const { slotsDone, slotsTotal } = progress;
   const done = text('{0} of {1} slots', formatCount(slotsDone), formatCount(slotsTotal));
-  return joinTexts([done, ...pace(progress)], ', ') ?? done;
+  return joinTexts([done, ...pace(progress)], ', ');
 }
 
 function pace({ state, keysPerSecond, remainingMs }: MigrationProgress): Text[] {
@@ -120,5 +120,5 @@ export function migrationEnd(
     longestCallMs === undefined || keysMoved === 0
       ? []
       : [text('No command blocked a master for longer than {0}.', formatDuration(longestCallMs))];
-  return joinTexts([moved, ...where, ...blocked], ' ') ?? moved;
+  return joinTexts([moved, ...where, ...blocked], ' ');
 }

@@ -7,7 +7,7 @@ import {
   uniteSlots,
 } from '../slot-ranges';
 import type { TopologySnapshot } from '../snapshot';
-import { observedRole, ownSlots, slotsElsewhere } from '../topology';
+import { clusterOf, mastersOf, observedRole, ownSlots, peersOf, slotsElsewhere } from '../topology';
 import { deepEqual } from '../util/deep-equal';
 
 interface SlotOwners {
@@ -53,8 +53,7 @@ export function lostSlots(snapshot: TopologySnapshot): readonly SlotRange[] {
 function find(snapshot: TopologySnapshot): SlotOwners {
   const owner = new Array<string | undefined>(SLOT_COUNT).fill(undefined);
   const disputed = new Uint8Array(SLOT_COUNT);
-  for (const n of snapshot.nodes) {
-    if (observedRole(n) !== 'master') continue;
+  for (const n of mastersOf(snapshot)) {
     for (const [first, last] of ownSlots(n)) {
       for (let s = first; s <= last; s++) {
         if (owner[s] !== undefined) disputed[s] = 1;
@@ -79,8 +78,7 @@ function markDisagreements(
 ) {
   const claims = claimsByClusterId(snapshot);
   for (const n of snapshot.nodes) {
-    if (n.answer.kind !== 'data' || !n.answer.cluster) continue;
-    for (const peer of n.answer.cluster.peers) {
+    for (const peer of peersOf(n)) {
       const claim = peer.slots.length > 0 ? claims.get(peer.id) : undefined;
       // The node lists the same slots as that master itself, so there can be no disagreement.
       if (!claim || deepEqual(claim.own, peer.slots)) continue;
@@ -109,6 +107,6 @@ function claimsByClusterId(snapshot: TopologySnapshot) {
  * topologies/slots/plans/open-migration.ts.
  */
 export function openSlots({ nodes }: TopologySnapshot): number[] {
-  const open = nodes.flatMap((n) => (n.answer.kind === 'data' ? (n.answer.cluster?.open ?? []) : []));
+  const open = nodes.flatMap((n) => clusterOf(n)?.open ?? []);
   return [...new Set(open.map(({ slot }) => slot))].sort((a, b) => a - b);
 }

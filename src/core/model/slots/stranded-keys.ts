@@ -1,7 +1,7 @@
 import type { FoundKeys } from '../observed/evidence';
 import { includesSlot } from '../slot-ranges';
 import type { NodeSnapshot } from '../snapshot';
-import { observedRole } from '../topology';
+import { clusterOf, observedRole } from '../topology';
 
 /**
  * The keys that a master has in slots of other masters; undefined if none are known. They were counted up to a minute
@@ -9,7 +9,7 @@ import { observedRole } from '../topology';
  */
 export function strandedOn(node: NodeSnapshot): FoundKeys | undefined {
   const found = node.evidence?.strandedKeys;
-  const view = node.answer.kind === 'data' ? node.answer.cluster : undefined;
+  const view = clusterOf(node);
   if (found?.kind !== 'found' || !view || observedRole(node) !== 'master') return undefined;
   if (!found.slots) return found;
   const foreign = view.peers.flatMap(({ id, slots }) => (id === view.myId ? [] : slots));

@@ -1,7 +1,6 @@
 /** Tells the user's own changes, which the containers have not seen yet, from faults. */
 
 import { plainWord, spansOf } from '../core/startup/traced';
-import type { Change } from './change';
 import type { Problem } from './checks/check-context';
 import type { Service } from './read/model';
 import {
@@ -64,10 +63,7 @@ export function differenceIn(
   setup: Setup,
   modifiedAt: (file: string) => number,
 ): Difference | undefined {
-  const settings = problem.changes.filter(
-    (one): one is Change & { kind: 'setting' } => one.kind === 'setting',
-  );
-  for (const { service, name } of settings) {
+  for (const { service, name } of problem.changes.filter((one) => one.kind === 'setting')) {
     const member = memberOf(setup, service);
     if (member?.start.kind !== 'server') continue;
     const created = createdStart(member, setup);

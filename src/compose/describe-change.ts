@@ -1,7 +1,9 @@
 import { isSecretName } from '../core/model/mask';
 import { type Text, text } from '../core/model/text';
+import { groupBy } from '../core/model/util/group-by';
 import { placeOf, type Span, spanOf, spansOf, textOf, type Word } from '../core/startup/traced';
 import { type Change, plainValue, type Value } from './change';
+import { stepsFor } from './edit/apply-changes';
 import { writableFilePath } from './edit/edit-candidates';
 import { imageVariablesFor } from './edit/image-variables';
 import { inFlow, nested } from './edit/yaml-edit';
@@ -12,7 +14,7 @@ import { isSame, type Member, memberOf, membersBy, type Setup } from './setup';
 
 const HIDDEN = '<password>';
 
-export const shown = (value: Value): string =>
+const shown = (value: Value): string =>
   typeof value === 'string' ? value : value.variable ? `\${${value.variable}}` : HIDDEN;
 
 const shownArgument = (value: Value): string => shown(value) || '""';
@@ -118,14 +120,13 @@ export function describeChange(
       ? text('in {0}, add “{1}”', at(span), after)
       : text('in {0}, remove “{1}”', at(span), before ?? '');
   };
+  const addToService = (written: string): Text => edit(undefined, undefined, written);
   switch (change.kind) {
     case 'setting': {
       const server = start?.kind === 'server' ? start : undefined;
       const variables = member ? imageVariablesFor(member, change, setup.machine) : [];
       if (variables.length > 0)
-        return edit(
-          undefined,
-          undefined,
+        return addToService(
           `environment: [${variables.map(([name, value]) => `${name}=${shown(value)}`).join(', ')}]`,
         );
       const span = server && placeFor(server, change.name);
@@ -162,10 +163,10 @@ export function describeChange(
         : inFlow(nested(path, value)).slice(1, -1);
       return isTop
         ? text('at the top level of {0}, add “{1}”', nameOf(service.span.file), added)
-        : edit(undefined, undefined, added);
+        : addToService(added);
     }
     case 'item':
-      return edit(undefined, undefined, `${change.key}: [${change.value}]`);
+      return addToService(`${change.key}: [${change.value}]`);
     case 'localPort':
       return text(
         'in {0}, publish port {1} on 127.0.0.1 only',
@@ -188,5 +189,51 @@ export function describeChange(
         at(undefined),
         writableFilePath(change.service),
       );
+  }
+}
+
+/** Names the change of a fix that matters most. An address and its subnet only serve the setting that uses them. */
+export function fixTitle(changes: readonly Change[], setup: Setup): Text {
+  const isFixedAddress = (one: Change) => one.kind === 'key' && one.path.at(-1) === 'ipv4_address';
+  const main = changes.find((one) => one.kind !== 'key') ?? changes.find(isFixedAddress) ?? changes[0];
+  const steps = main ? stepsFor(main, setup) : [];
+  const step = steps.find((one) => one.kind === 'variable' && /_HOST$/.test(one.name)) ?? steps[0] ?? main;
+  if (!step) return text('Fix this problem');
+  const addressed = groupBy(changes.filter(isFixedAddress), ({ service }) => service.name).map(
+    ([one]) => one.service.name,
+  );
+  return addressed.length > 0 && !isFixedAddress(step)
+    ? text('{0}, and give {1} a fixed address', titleOf(step), addressed.join(', '))
+    : titleOf(step);
+}
+
+function titleOf(change: Change): Text {
+  switch (change.kind) {
+    case 'setting':
+      return change.values
+        ? text('Set “{0}”', [change.name, ...change.values.map(shownArgument)].join(' '))
+        : text('Remove “{0}”', change.name);
+    case 'variable':
+      return change.value === undefined
+        ? text('Remove “{0}”', change.name)
+        : text('Set “{0}”', `${change.name}=${shown(change.value)}`);
+    case 'key':
+      if (change.path[0] === 'services') return text('Add the service {0}', change.path[1] ?? '');
+      if (change.replacesStart) return text('Replace the command of {0}', change.service.name);
+      return text('Set “{0}”', `${change.path.join('.')}: ${inFlow(change.value)}`);
+    case 'item':
+      return text('Add “{0}” to {1}', change.value, change.key);
+    case 'localPort':
+      return text('Publish port {0} on 127.0.0.1 only', change.port.target);
+    case 'argument':
+      return change.replaces
+        ? text('Change “{0}” to “{1}”', change.replaces, change.value)
+        : text('Add “{0}”', change.value);
+    case 'image':
+      return text('Change “{0}” to “{1}”', change.service.image, change.value);
+    case 'copyFile':
+      return text('Run the sentinel on a copy of its file');
+    case 'rewrite':
+      return text('Fix {0}: {1}', change.service.name, change.said);
   }
 }

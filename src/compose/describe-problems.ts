@@ -41,17 +41,6 @@ export function byHand(
   return [describeAll(changes, setup, facts), (changes.length > 0 ? caveat : alike[0].advice) ?? []].flat();
 }
 
-/** Says once what holds for several services. */
-export const joinedByService = (texts: readonly Text[]): Text[] =>
-  groupBy(texts, (one) =>
-    render(typeof one.args[0] === 'string' ? { ...one, args: one.args.with(0, '') } : one),
-  ).map((same) => {
-    const [first] = same;
-    if (typeof first.args[0] !== 'string') return first;
-    const names = new Set(same.flatMap(({ args }) => String(args[0]).split(', ')));
-    return { ...first, args: first.args.with(0, [...names].join(', ')) };
-  });
-
 export function describeAll(changes: readonly Change[], setup: Setup, { nameOf }: FileFacts): Text[] {
   const steps = changes.flatMap((change) => stepsFor(change, setup));
   const edits = steps.map((change) => {

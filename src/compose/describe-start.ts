@@ -1,7 +1,8 @@
 /** The next start in words, for every front end. */
 import { namesOf } from '../core/model/node-names';
 import type { NextStart, NextStep, Patch, StartProblem } from '../core/model/observed/next-start';
-import { joinTexts, type Text, text } from '../core/model/text';
+import { joinTexts, render, type Text, text } from '../core/model/text';
+import { groupBy } from '../core/model/util/group-by';
 
 export const BACKED_UP_FIRST = text('Topology Lab backs that data up before it changes the files.');
 
@@ -21,6 +22,17 @@ export const fileNames = ({ files }: Patch): string => namesOf(files);
 export const WITHOUT_COMPOSE: Text = text(
   'whether Compose reads the files the same way (it is not installed)',
 );
+
+/** Says once what holds for several services. */
+export const joinedByService = (texts: readonly Text[]): Text[] =>
+  groupBy(texts, (one) =>
+    render(typeof one.args[0] === 'string' ? { ...one, args: one.args.with(0, '') } : one),
+  ).map((same) => {
+    const [first] = same;
+    if (typeof first.args[0] !== 'string') return first;
+    const names = new Set(same.flatMap(({ args }) => String(args[0]).split(', ')));
+    return { ...first, args: first.args.with(0, [...names].join(', ')) };
+  });
 
 export function startGaps({ notChecked }: Pick<NextStart, 'notChecked'>): Text | undefined {
   const joined = joinTexts(notChecked, '; ');

@@ -2,10 +2,12 @@
 
 import { getOrCreate, oncePer } from '../core/model/util/cache';
 import type { Span } from '../core/startup/traced';
+import type { Problem } from './checks/check-context';
 import { lineEnd, lineStart } from './edit/text-edit';
+import { allServices } from './read/compare-readings';
 import type { Service } from './read/model';
 import type { LintRule } from './rules';
-import type { Member, Setup } from './setup';
+import type { Setup } from './setup';
 
 export const IGNORE_COMMENT = 'topology-lab-ignore';
 
@@ -28,7 +30,7 @@ const knownComments = oncePer((_: Setup) => new Map<string, Comment[]>());
 function commentsIn(file: string, setup: Setup): Comment[] {
   return getOrCreate(knownComments(setup), file, () => {
     const content = setup.machine.read(file) ?? '';
-    const services = setup.projects.flatMap(({ services, inactive }) => [...services, ...inactive]);
+    const services = setup.projects.flatMap(allServices);
     return [...content.matchAll(COMMENT)].map(({ 1: rules = '', index }) => {
       const isAlone = content.slice(lineStart(content, index), index).trim() === '';
       const below = /^(?:[ \t]*#.*\r?\n)*[ \t]*/.exec(content.slice(index))?.[0].length ?? 0;
@@ -45,11 +47,7 @@ function commentsIn(file: string, setup: Setup): Comment[] {
 
 /** A comment counts in the project's Compose files, and in the file in which the problem is. */
 export function isIgnored(
-  {
-    rule,
-    member,
-    span,
-  }: { readonly rule: LintRule; readonly member: Member; readonly span?: Span | undefined },
+  { rule, member, span }: Pick<Problem, 'rule' | 'member' | 'span'>,
   setup: Setup,
   everywhere: readonly LintRule[] = [],
 ): boolean {

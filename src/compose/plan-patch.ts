@@ -8,14 +8,8 @@ import { isOneOf, keyOf, type LiveState, namesOf, type Problem } from './checks/
 import { checkStart, type StartCheck } from './checks/check-start';
 import { findMisread } from './checks/misread';
 import { canBePatched, cure } from './cure';
-import {
-  byHand,
-  describeAll,
-  type FileFacts,
-  joinedByService,
-  patchOf,
-  shownSpan,
-} from './describe-problems';
+import { byHand, describeAll, type FileFacts, patchOf, shownSpan } from './describe-problems';
+import { joinedByService } from './describe-start';
 import { type Draft, Editor } from './edit/apply-changes';
 import { maskedText, passwordMask } from './passwords';
 import { isServer, readSetup, type Setup, type SetupSources } from './setup';

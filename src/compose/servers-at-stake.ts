@@ -10,7 +10,7 @@ import { changedMembers } from './edit/edit-effects';
 import { mountAt } from './read/container-files';
 import type { Project } from './read/model';
 import { directivesNamed, settingOf } from './read/service-start';
-import { isSame, isServer, type Member, memberOf, type Setup } from './setup';
+import { isSame, isServer, type Member, memberOf, projectOf, type Setup } from './setup';
 
 /**
  * A server is at stake if it may get a new container, or may replicate afterwards: whatever lets a master start, or a
@@ -62,7 +62,7 @@ function withDependents(changed: readonly Member[], { members }: Setup): Member[
 
 function describe(member: Member, before: Setup, after: Setup): ServerAtStake {
   const { service, baseImage } = member;
-  const { name, folder } = before.projects.find((one) => one.name === service.project) as Project;
+  const { name, folder } = projectOf(before, service) as Project;
   const folders = [member, memberOf(after, service) ?? member].flatMap(foldersOf);
   const modules = isServer(member) ? directivesNamed(member.start, 'loadmodule') : [];
   return {

@@ -9,7 +9,7 @@ import type { ImageDefaults } from '../core/startup/images';
 import { mountAt } from './read/container-files';
 import { imageInFiles } from './read/dockerfile';
 import { hasGap } from './read/interpolate';
-import type { Machine, Project, ProjectLabels, Service } from './read/model';
+import type { Machine, Network, Project, ProjectLabels, Service } from './read/model';
 import { readProject } from './read/project';
 import { readServiceStart, type ServerStart, type ServiceStart, settingName } from './read/service-start';
 
@@ -103,6 +103,11 @@ function ownVolumes({ name, services, inactive }: Project): string[] {
 }
 
 export const isSame = (a: Service, b: Service): boolean => a.project === b.project && a.name === b.name;
+
+export const networksIn = ({ projects }: Setup): Network[] => projects.flatMap(({ networks }) => networks);
+
+export const projectOf = ({ projects }: Setup, service: Service): Project | undefined =>
+  projects.find(({ name }) => name === service.project);
 
 export const isServer = (member: Member): member is ServerMember => member.start.kind === 'server';
 

@@ -2,12 +2,11 @@
 import { isInSubnet } from '../../core/model/addresses/subnets';
 import { text } from '../../core/model/text';
 import { oncePer } from '../../core/model/util/cache';
-import { groupBy } from '../../core/model/util/group-by';
 import type { Span } from '../../core/startup/traced';
 import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';
 import { valueAt } from '../read/yaml-tree';
-import { isServer, type Member } from '../setup';
+import { isServer, type Member, networksIn } from '../setup';
 import { type CheckContext, nameOf, type Problem } from './check-context';
 import { isOnHost, networkOwner, portsOf } from './reach';
 
@@ -50,7 +49,7 @@ const claimsByKey = oncePer((setup: CheckContext['setup']) => {
   const claims = setup.members
     .filter(({ service }) => service.scale > 0)
     .flatMap((member) => claimsOf({ setup }, member).map((claim) => ({ ...claim, member })));
-  return new Map(groupBy(claims, ({ key }) => key).map((same) => [same[0].key, same]));
+  return Map.groupBy(claims, ({ key }) => key);
 });
 
 /** All addresses include each IPv4 address. Whether they include those of IPv6 depends on the engine. */
@@ -94,24 +93,22 @@ function conflict(
 }
 
 function outsideSubnet({ setup }: CheckContext, member: Member): Problem[] {
-  return member.service.networks.flatMap(({ key, name, address }): Problem[] => {
-    const network = setup.projects.flatMap(({ networks }) => networks).find((one) => one.name === name);
+  return member.service.networks.flatMap(({ key, name, address }): Problem | [] => {
+    const network = networksIn(setup).find((one) => one.name === name);
     if (hasGap(address) || hasGap(network?.subnet)) return [];
     if (!address || !network || network.isExternal || (network.subnet && isInSubnet(address, network.subnet)))
       return [];
-    return [
-      {
-        rule: 'address-conflict',
-        setting: address,
-        // The network may have further subnets. One with a name of its own may exist already.
-        isUncertain: !network.subnet || !network.hasOnePool || name !== `${member.service.project}_${key}`,
-        what: (names) =>
-          text('{0} would not start, because {1} is not in the subnet of its network', names, address),
-        member,
-        span: spanOfAddress(member, key),
-        changes: [],
-        advice: text('Give the network a subnet that contains the address, under “ipam”.'),
-      },
-    ];
+    return {
+      rule: 'address-conflict',
+      setting: address,
+      // The network may have further subnets. One with a name of its own may exist already.
+      isUncertain: !network.subnet || !network.hasOnePool || name !== `${member.service.project}_${key}`,
+      what: (names) =>
+        text('{0} would not start, because {1} is not in the subnet of its network', names, address),
+      member,
+      span: spanOfAddress(member, key),
+      changes: [],
+      advice: text('Give the network a subnet that contains the address, under “ipam”.'),
+    };
   });
 }

@@ -11,7 +11,7 @@ import { hasGap } from '../read/interpolate';
 import type { Machine, Network, Project, Service } from '../read/model';
 import { settingName, settingOf } from '../read/service-start';
 import { valueAt } from '../read/yaml-tree';
-import type { Member, Setup } from '../setup';
+import { type Member, networksIn, projectOf, type Setup } from '../setup';
 import { type CheckContext, isScaled } from './check-context';
 import { areApart, isOnHost, networkOwner, portOf, reach, sharedNetworks, workingAddresses } from './reach';
 
@@ -96,7 +96,7 @@ export class Addressing {
     if (!areApart(this.context, from, to)) return [];
     const service = networkOwner(this.context, from.service);
     const name = networkOwner(this.context, to.service).networks[0]?.name;
-    const key = this.#projectOf(service)?.networks.find((one) => one.name === name)?.key;
+    const key = projectOf(this.context.setup, service)?.networks.find((one) => one.name === name)?.key;
     const written = service.definitions.map((map) => valueAt(map, 'networks')).findLast(Boolean);
     if (key === undefined) return undefined;
     if (written?.kind === 'map') return [{ kind: 'key', service, path: ['networks', key], value: null }];
@@ -147,7 +147,7 @@ export class Addressing {
     if (present && isReliedOn(this.context, present.subnet, present.gateway)) return undefined;
     const taken = [
       ...live.hostInterfaces.map(({ subnet }) => subnet),
-      ...setup.projects.flatMap(({ networks }) => networks.flatMap(({ subnet }) => subnet ?? [])),
+      ...networksIn(setup).flatMap(({ subnet }) => subnet ?? []),
     ];
     const first = [...name].reduce((hash, char) => (hash * 31 + (char.codePointAt(0) ?? 0)) % SUBNETS, 0);
     for (let i = 0; i < SUBNETS; i++) {
@@ -160,10 +160,6 @@ export class Addressing {
 
   #isLoose({ networks }: Service, networkName: string): boolean {
     return networks.some(({ name, address }) => name === networkName && address === undefined);
-  }
-
-  #projectOf(service: Service): Project | undefined {
-    return this.context.setup.projects.find(({ name }) => name === service.project);
   }
 
   /** The engine assigns addresses from the bottom of a subnet, and does not spare those of services that start later. */

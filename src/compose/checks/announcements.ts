@@ -10,10 +10,10 @@ import { only } from '../../core/model/util/group-by';
 import { isKnown } from '../../core/startup/traced';
 import type { Change } from '../change';
 import { type Setting, settingOf } from '../read/service-start';
-import type { Member, ServerMember } from '../setup';
+import { type Member, networksIn, type ServerMember } from '../setup';
 import { type CheckContext, changeSetting, definitionOf, type Problem, settingText } from './check-context';
 import { linksIn } from './links';
-import { isDecidedByFiles, networkOwner, portOf, portsOf, reach } from './reach';
+import { busPortOf, isDecidedByFiles, mappedPorts, networkOwner, portOf, portsOf, reach } from './reach';
 
 /** A setting whose first value is a host, with the port that goes with it and the node that both are to lead to. */
 export interface AddressUse {
@@ -50,9 +50,7 @@ export const announcedHost = (member: ServerMember, context: CheckContext): stri
 const hostOf = ({ written }: AddressUse): string => written.values[0]?.value ?? '';
 
 const publishedPorts = (context: CheckContext, member: Member): number[] =>
-  networkOwner(context, member.service).ports.flatMap(({ published, target }) =>
-    published !== undefined && portsOf(member).includes(target) ? published : [],
-  );
+  mappedPorts(context, member).flatMap(({ published }) => published ?? []);
 
 /** Whether an address is meant to be that of the machine, where the node's port is published. */
 function isForHost(context: CheckContext, use: AddressUse): boolean {
@@ -68,7 +66,7 @@ function isForHost(context: CheckContext, use: AddressUse): boolean {
   // Containers cannot share an address of their network.
   const isShared = new Set(announcers.map(({ service }) => networkOwner(context, service))).size > 1;
   const subnets = [
-    ...context.setup.projects.flatMap(({ networks }) => networks.flatMap(({ subnet }) => subnet ?? [])),
+    ...networksIn(context.setup).flatMap(({ subnet }) => subnet ?? []),
     ...[...context.live.networks.values()].map(({ subnet }) => subnet),
   ];
   return (
@@ -155,7 +153,9 @@ export function wrongHostProblem(context: CheckContext, use: AddressUse): Proble
 }
 
 export function announcementProblems(context: CheckContext): Problem[] {
-  const problems = wrongAnnouncements(context);
+  // Without sentinels, nobody connects to the address that a replica announces.
+  if (context.shape === 'replication') return [];
+  const problems = context.nodes.flatMap((member) => wrongAnnouncement(context, member) ?? []);
   if (context.shape !== 'sentinel') return problems;
   // Say one of two replicas announces a wrong address: the other can still be promoted.
   // So the problem is certain only if all replicas, or all sentinels, announce an address
@@ -175,55 +175,40 @@ export function announcementProblems(context: CheckContext): Problem[] {
   return problems.map((one) => ({ ...one, isUncertain: !lost.has(one.member) }));
 }
 
-function wrongAnnouncements(context: CheckContext): Problem[] {
-  return context.nodes.flatMap((member) => {
-    const use = announcementOf(member, context);
-    // Without sentinels, nobody connects to the address that a replica announces.
-    if (context.shape === 'replication') return [];
-    if (use && isForHost(context, use))
-      return isWrongHost(context, use) ? wrongHostProblem(context, use) : unpublishedBus(context, use);
-    return (
-      (context.shape === 'cluster'
-        ? unknownToCluster(context, use)
-        : unknownToSentinels(context, member, use)) ?? []
-    );
-  });
+function wrongAnnouncement(context: CheckContext, member: ServerMember): Problem | undefined {
+  const use = announcementOf(member, context);
+  if (use && isForHost(context, use))
+    return isWrongHost(context, use) ? wrongHostProblem(context, use) : unpublishedBus(context, use);
+  if (context.shape === 'cluster') return use && unknownToCluster(context, use);
+  return unknownToSentinels(context, member, use);
 }
 
 /** Cluster nodes that announce the machine's address reach each other's bus through it too. */
-function unpublishedBus(context: CheckContext, { member, written }: AddressUse): Problem[] {
-  if (context.shape !== 'cluster' || context.isLive || context.data.length < 2) return [];
-  const own = Number(settingText(member, 'cluster-port')) || portOf(member) + 10_000;
+function unpublishedBus(context: CheckContext, { member, written }: AddressUse): Problem | undefined {
+  if (context.shape !== 'cluster' || context.isLive || context.data.length < 2) return undefined;
+  const own = busPortOf(member);
   const announced = Number(settingText(member, 'cluster-announce-bus-port')) || own;
   const { ports } = networkOwner(context, member.service);
-  if (ports.some(({ published, target }) => published === announced && target === own)) return [];
-  return [
-    {
-      rule: 'announce-address',
-      isUncertain: true,
-      what: (names) => text('{0} would announce a port for the cluster bus that is not published', names),
-      member,
-      span: written.span,
-      changes: [],
-      advice: text('Add “{0}” to its ports. Other machines must not reach that port.', `${announced}:${own}`),
-    },
-  ];
+  if (ports.some(({ published, target }) => published === announced && target === own)) return undefined;
+  return {
+    rule: 'announce-address',
+    isUncertain: true,
+    what: (names) => text('{0} would announce a port for the cluster bus that is not published', names),
+    member,
+    span: written.span,
+    changes: [],
+    advice: text('Add “{0}” to its ports. Other machines must not reach that port.', `${announced}:${own}`),
+  };
 }
 
 /** The change that keeps an announced host and corrects its port; undefined if no port there leads to the node. */
-function correctPort(
-  context: CheckContext,
-  member: ServerMember,
-  use: AddressUse | undefined,
-): Change[] | undefined {
-  const viewer = use && viewerOf(use, context);
-  if (!use || !viewer) return undefined;
+function correctPort(context: CheckContext, use: AddressUse): Change[] | undefined {
+  const { member } = use;
+  const viewer = viewerOf(use, context);
+  if (!viewer) return undefined;
   const port = [...publishedPorts(context, member), portOf(member)].find((one) => {
-    const destination = reach(context, viewer, hostOf(use), one);
-    return (
-      destination.member?.service === member.service &&
-      (destination.kind === 'fixed' || destination.kind === 'name')
-    );
+    const { kind, member: found } = reach(context, viewer, hostOf(use), one);
+    return found?.service === member.service && (kind === 'fixed' || kind === 'name');
   });
   const name = `${announcePrefix(member, context)}-port`;
   return port === undefined ? undefined : [changeSetting(member, name, [String(port)])];
@@ -260,24 +245,20 @@ function unknownToSentinels(
       text('{0} would announce the wrong address {1} to the sentinels', names, `${host}:${announced}`),
     member,
     span: written.span,
-    changes: correctPort(context, member, use) ?? (isUncertain && !context.isLive ? [] : removal),
+    changes: (use && correctPort(context, use)) ?? (isUncertain && !context.isLive ? [] : removal),
     advice: reachableAddress(),
     causes: ANNOUNCE_FINDINGS,
   };
 }
 
 /** Before the nodes have met, no finding can show this. */
-function unknownToCluster(context: CheckContext, use: AddressUse | undefined): Problem | undefined {
-  const viewer = use && viewerOf(use, context);
-  if (!use || !viewer || (context.isLive && isFormed(use.member))) return undefined;
+function unknownToCluster(context: CheckContext, use: AddressUse): Problem | undefined {
+  const viewer = viewerOf(use, context);
+  if (!viewer || (context.isLive && isFormed(use.member))) return undefined;
   const { member, written, port } = use;
-  const destination = reach(context, viewer, written.text, port);
+  const { kind, member: found } = reach(context, viewer, written.text, port);
   // At 127.0.0.1, another node finds itself.
-  if (
-    destination.kind !== 'nowhere' &&
-    (!destination.member || destination.member.service === member.service)
-  )
-    return undefined;
+  if (kind !== 'nowhere' && (!found || found.service === member.service)) return undefined;
   const names = port === portOf(member) ? ['ip'] : ['ip', 'port', 'bus-port'];
   const isUncertain = !isDecidedByFiles(context, viewer, written.text);
   return {

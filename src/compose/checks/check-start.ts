@@ -1,9 +1,10 @@
 import { mountAt as presentMountAt } from '../../core/model/config/data-files';
+import { isAnonymous } from '../../core/model/config/file-in-volume';
 import type { DataKeeping } from '../../core/model/observed/next-start';
-import { render, type Text, text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { keysOf, observedRole } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/group-by';
-import { WITHOUT_COMPOSE } from '../describe-start';
+import { joinedByService, WITHOUT_COMPOSE } from '../describe-start';
 import { isIgnored } from '../ignored';
 import { isKept, mountAt } from '../read/container-files';
 import { directivesNamed, settingOf } from '../read/service-start';
@@ -195,8 +196,8 @@ function keptBy(member: Member, context: CheckContext): DataKeeping['keptBy'] {
   if (keepsData(member)) return 'mount';
   const folder = dataFolder(member);
   const present = presentMountAt(folder, member.node?.evidence?.container?.mounts ?? []);
-  const isAnonymous = present?.type === 'volume' && /^[0-9a-f]{64}$/.test(present.source);
-  if (isAnonymous && !isKept(member.service, folder)) return 'anonymousVolume';
+  if (present?.type === 'volume' && isAnonymous(present) && !isKept(member.service, folder))
+    return 'anonymousVolume';
   const isInMemory =
     present?.type === 'tmpfs' || (!present && mountAt(member.service, folder)?.kind === 'fresh');
   return isInMemory ? 'nothing' : 'container';
@@ -275,43 +276,34 @@ function unreadNodes(
 ): Text[] {
   const own = group.members;
   const isExplained = (member: Member) => problems.some((one) => one.member === member);
-  const contradicted = own.flatMap((member) => {
-    const name = misread.get(member.node?.id ?? '')?.join(', ');
-    return name === undefined ? [] : { member, name };
-  });
   const scripted = own.flatMap((member) => {
     const { start, node } = member;
-    if (
-      start.kind === 'server' ||
-      start.kind === 'unreadable' ||
-      misread.has(node?.id ?? '') ||
-      isExplained(member)
-    )
-      return [];
-    return { member, why: start.kind === 'script' ? start.why : text('it starts no server') };
+    const isUnread = start.kind === 'script' || start.kind === 'creator';
+    if (!isUnread || misread.has(node?.id ?? '') || isExplained(member)) return [];
+    const why = start.kind === 'script' ? start.why : text('it starts no server');
+    return text('the settings of {0} ({1})', nameOf(member), why);
   });
-  const unreadable = own.flatMap((member) =>
-    member.start.kind === 'unreadable' && !isExplained(member) ? { member, path: member.start.path } : [],
-  );
+  const contradicted = own.flatMap((member) => {
+    const names = misread.get(member.node?.id ?? '');
+    if (!names) return [];
+    return text(
+      'the settings of {0} (the running server has another “{1}” than its files seem to set)',
+      nameOf(member),
+      names.join(', '),
+    );
+  });
+  const unreadable = own.flatMap((member) => {
+    const { start } = member;
+    if (start.kind !== 'unreadable' || isExplained(member)) return [];
+    return text(
+      'the settings of {0} ({1} is in an image or a volume, or cannot be read)',
+      nameOf(member),
+      start.path,
+    );
+  });
   const others = running.filter((node) => node.container && !own.some((one) => one.node?.id === node.id));
   return [
-    ...groupBy(scripted, ({ why }) => render(why)).map((same) =>
-      text('the settings of {0} ({1})', namesOf(same.map(({ member }) => member)), same[0].why),
-    ),
-    ...groupBy(contradicted, ({ name }) => name).map((same) =>
-      text(
-        'the settings of {0} (the running server has another “{1}” than its files seem to set)',
-        namesOf(same.map(({ member }) => member)),
-        same[0].name,
-      ),
-    ),
-    ...groupBy(unreadable, ({ path }) => path).map((same) =>
-      text(
-        'the settings of {0} ({1} is in an image or a volume, or cannot be read)',
-        namesOf(same.map(({ member }) => member)),
-        same[0].path,
-      ),
-    ),
+    ...joinedByService([...scripted, ...contradicted, ...unreadable]),
     ...(others.length > 0
       ? [text('{0} (not defined in these files)', others.map(({ name }) => name).join(', '))]
       : []),

@@ -26,7 +26,7 @@ import {
   settingText,
 } from './check-context';
 import { clusterCreation } from './creators';
-import { areApart, isOnHost, networkOwner, portOf, reach, sharedNetworks } from './reach';
+import { areApart, busPortOf, isOnHost, networkOwner, reach, sharedNetworks } from './reach';
 import { sharedState, statePath } from './shared-files';
 
 /** Whether its nodes.conf outlasts its container. */
@@ -79,7 +79,7 @@ function busProblem(context: CheckContext, member: ServerMember): Problem | unde
     hasRefused ||
     version?.isFloating === false ||
     (NEWEST_TAG.test(version?.full ?? '') && imageNamed(member.baseImage)?.family === 'official');
-  const busPort = Number(settingText(member, 'cluster-port')) || portOf(member) + 10_000;
+  const busPort = busPortOf(member);
   const isReachable =
     isOnHost(context, member) ||
     member.service.ports.some(({ target, hostIp }) => target === busPort && !isBoundLocally([hostIp]));
@@ -113,17 +113,16 @@ function networkProblems(context: CheckContext, addressing: Addressing): Problem
     alike.reduce((sum, others) => sum + (areApart(context, one, others[0]) ? 0 : others.length), 0),
   );
   const center = alike[counts.indexOf(Math.max(...counts))]?.[0];
-  return context.data.flatMap((member) =>
-    center && areApart(context, member, center)
-      ? {
-          rule: 'no-shared-network' as const,
-          what: (names: string) => text('{0} would share no network with {1}', names, nameOf(center)),
-          member,
-          changes: addressing.joinNetwork(member, center) ?? [],
-          causes: ['joinNetwork'] as const,
-        }
-      : [],
-  );
+  if (!center) return [];
+  return context.data
+    .filter((member) => areApart(context, member, center))
+    .map((member) => ({
+      rule: 'no-shared-network',
+      what: (names) => text('{0} would share no network with {1}', names, nameOf(center)),
+      member,
+      changes: addressing.joinNetwork(member, center) ?? [],
+      causes: ['joinNetwork'],
+    }));
 }
 
 /** Nodes save each other's addresses, and never look for a node that has moved. */

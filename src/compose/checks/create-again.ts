@@ -10,34 +10,29 @@ import { type CheckContext, namesOf, type Problem, rewrite } from './check-conte
 import { addressIn, type Creator, isInScript, nodeWords, spanOfCommand, WITH_VALUE } from './create-command';
 
 /** A failure at a later start does no harm, unless something waits for its success or it is restarted without end. */
-export function secondStart(context: CheckContext, member: Creator): Problem[] {
+export function secondStart(context: CheckContext, member: Creator): Problem | undefined {
   const { service, start } = member;
   const waiting = context.setup.members.filter(
     (one) => one.service.dependsOn.get(service.name)?.condition === 'service_completed_successfully',
   );
   const loops = /^"(?:always|unless-stopped|on-failure)"$/.test(service.meaning.get('restart') ?? '');
-  if (!start.failsIfCreated || (waiting.length === 0 && !loops)) return [];
-  return [
-    {
-      rule: 'cluster-create-again',
-      isUncertain: waiting.length === 0,
-      what: (names) =>
-        waiting.length > 0
-          ? text(
-              '{0} would fail once the nodes have saved their cluster, so {1} would not start',
-              names,
-              namesOf(waiting),
-            )
-          : text(
-              '{0} would fail once the nodes have saved their cluster, and be restarted without end',
-              names,
-            ),
-      member,
-      span: spanOfCommand(member),
-      changes: acceptExistingCluster(context, member),
-      advice: text('Let it succeed if “redis-cli cluster info” shows that the cluster exists.'),
-    },
-  ];
+  if (!start.failsIfCreated || (waiting.length === 0 && !loops)) return undefined;
+  return {
+    rule: 'cluster-create-again',
+    isUncertain: waiting.length === 0,
+    what: (names) =>
+      waiting.length > 0
+        ? text(
+            '{0} would fail once the nodes have saved their cluster, so {1} would not start',
+            names,
+            namesOf(waiting),
+          )
+        : text('{0} would fail once the nodes have saved their cluster, and be restarted without end', names),
+    member,
+    span: spanOfCommand(member),
+    changes: acceptExistingCluster(context, member),
+    advice: text('Let it succeed if “redis-cli cluster info” shows that the cluster exists.'),
+  };
 }
 
 /** Lets the command succeed if it has failed only because the cluster exists. */

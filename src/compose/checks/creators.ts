@@ -22,7 +22,7 @@ import {
   tooFewNodes,
 } from './create-command';
 import { isClusterNode, isHelper, isRedis } from './groups';
-import { isDecidedByFiles, portOf, reach, serviceAt } from './reach';
+import { busPortOf, isDecidedByFiles, portOf, reach, serviceAt } from './reach';
 import { whyUnknown } from './unset-variables';
 
 /** @param isSaved whether the nodes would find a cluster in their files at the next start */
@@ -37,10 +37,9 @@ export function clusterCreation(
   const isUnread = members.some((one) => !isServer(one));
   const creator = isUnread && context.isLive ? undefined : helpers.find(isCreator);
   if (creator) {
-    const problems = [
-      ...creatorProblems(context, addressing, creator, isSaved),
-      ...(isSaved ? secondStart(context, creator) : []),
-    ];
+    const problems = creatorProblems(context, addressing, creator, isSaved);
+    const again = isSaved ? secondStart(context, creator) : undefined;
+    if (again) problems.push(again);
     const isDoubtful = !exists && hasFailedLikeThis(creator, creator.start.launch);
     if (isDoubtful)
       context.unchecked.push(text('whether {0} would succeed (it failed the last time)', nameOf(creator)));
@@ -84,28 +83,26 @@ export function clusterCreation(
   }
   if (!isScripted) return { outlook: [], problems: missingCreator(context, addressing) };
   context.unchecked.push(text('whether the cluster would be created ({0})', text('a script decides')));
-  return { outlook: [], problems: isUnread ? [] : scripts.flatMap(failedScript) };
+  return { outlook: [], problems: isUnread ? [] : scripts.flatMap((one) => failedScript(one) ?? []) };
 }
 
 /** A repair forms the cluster in its place, but the nodes forget that with their containers. */
-function failedScript(member: Member): Problem[] {
+function failedScript(member: Member): Problem | undefined {
   const { container, baseImage } = member;
-  if (!container?.exitCode || !(imageNamed(baseImage) || /cluster/i.test(nameOf(member)))) return [];
-  return [
-    {
-      rule: 'cluster-create-failed',
-      what: (names) =>
-        text(
-          '{0} has failed with exit code {1}, so a cluster that is formed in another way lasts only until “down”',
-          names,
-          container.exitCode ?? 0,
-        ),
-      member,
-      changes: [],
-      advice: text('“docker compose logs {0}” shows its error. Correct its script.', nameOf(member)),
-      causes: CAUSES,
-    },
-  ];
+  if (!container?.exitCode || !(imageNamed(baseImage) || /cluster/i.test(nameOf(member)))) return undefined;
+  return {
+    rule: 'cluster-create-failed',
+    what: (names) =>
+      text(
+        '{0} has failed with exit code {1}, so a cluster that is formed in another way lasts only until “down”',
+        names,
+        container.exitCode ?? 0,
+      ),
+    member,
+    changes: [],
+    advice: text('“docker compose logs {0}” shows its error. Correct its script.', nameOf(member)),
+    causes: CAUSES,
+  };
 }
 
 /** Whether the service that creates the cluster has already failed with the arguments that it has now. */
@@ -124,10 +121,8 @@ function creatorProblems(
   member: Creator,
   isSaved: boolean,
 ): Problem[] {
-  const {
-    service,
-    start: { launch },
-  } = member;
+  const { service } = member;
+  const { launch } = member.start;
   const { words, input } = launch;
   const common = { member, span: spanOfCommand(member), causes: CAUSES };
   const has = (...options: string[]) => words.some(({ value }) => options.includes(value));
@@ -182,18 +177,9 @@ function creatorProblems(
       what: (names) => text('{0} would wait for somebody to type “yes”', names),
       changes: [{ kind: 'argument', service, value: '--cluster-yes' }],
     });
+  const noLogin = has('-a', '--pass', '-u', '--askpass') ? undefined : missingLogin(context, member);
+  if (noLogin) problems.push({ ...noLogin, ...common, isUncertain: isInScript(member) });
   const login = passwordOf(context);
-  const hasLogin =
-    has('-a', '--pass', '-u', '--askpass') ||
-    ['REDISCLI_AUTH', 'VALKEYCLI_AUTH'].some((name) => service.environment.has(name));
-  if (login !== undefined && isKnown(login) && !hasLogin)
-    problems.push({
-      ...common,
-      rule: 'cluster-create-login',
-      isUncertain: isInScript(member),
-      what: (names) => text('{0} would be unable to log in to {1}', names, namesOf(context.data)),
-      changes: [{ kind: 'variable', service, name: 'REDISCLI_AUTH', value: context.secretFor(login) }],
-    });
   const given = words.find((_, i) => /^(?:-a|--pass)$/.test(words[i - 1]?.value ?? ''));
   if (given && login && isKnown(login) && given.value !== login.value && !has('--user'))
     problems.push({
@@ -204,7 +190,23 @@ function creatorProblems(
       changes: [],
       advice: text('Give it the password that the nodes require.'),
     });
-  return [...problems, ...earlyStart(context, member, isSaved, problems.length > 0)];
+  const early = earlyStart(context, member, isSaved, problems.length > 0);
+  return early ? [...problems, early] : problems;
+}
+
+/** The nodes require a password, and no variable gives it to the client. */
+function missingLogin(context: CheckContext, member: Member): Problem | undefined {
+  const { service } = member;
+  const password = passwordOf(context);
+  const hasVariable = ['REDISCLI_AUTH', 'VALKEYCLI_AUTH'].some((name) => service.environment.has(name));
+  if (!password || !isKnown(password) || hasVariable) return undefined;
+  return {
+    rule: 'cluster-create-login',
+    what: (names) => text('{0} would be unable to log in to {1}', names, namesOf(context.data)),
+    member,
+    changes: [{ kind: 'variable', service, name: 'REDISCLI_AUTH', value: context.secretFor(password) }],
+    causes: CAUSES,
+  };
 }
 
 /** @param position among the nodes that it is given */
@@ -216,7 +218,7 @@ function wrongNode(
   position: number,
 ): Problem | undefined {
   const { host, port } = addressIn(word);
-  const destination = reach(context, member, host, port);
+  const { kind, member: found } = reach(context, member, host, port);
   const common = {
     rule: 'cluster-create-nodes',
     setting: `node ${position + 1}`,
@@ -224,8 +226,7 @@ function wrongNode(
     span: spansOf(word.chars)[0],
     causes: CAUSES,
   } as const;
-  const { member: found } = destination;
-  if (found && isServer(found) && settingText(found, 'cluster-enabled')?.toLowerCase() !== 'yes')
+  if (found && isServer(found) && !isClusterNode(found))
     return {
       ...common,
       what: (names) => text('{0} would find {1} without “cluster-enabled yes”', names, nameOf(found)),
@@ -236,12 +237,7 @@ function wrongNode(
   if (crossed) return { ...common, ...crossed };
   // Before Redis 7, redis-cli passes a name on to CLUSTER MEET, which rejects it.
   const needsIp = !context.isAtLeast(member, 7, 0);
-  if (
-    destination.kind === 'fixed' ||
-    destination.kind === 'unknown' ||
-    (destination.kind === 'name' && !needsIp)
-  )
-    return undefined;
+  if (kind === 'fixed' || kind === 'unknown' || (kind === 'name' && !needsIp)) return undefined;
   const isUncertain = !isDecidedByFiles(context, member, host);
   const meant = found ?? serviceAt(context, member, host) ?? context.data[position];
   // Say the command lists six addresses, but the file has three nodes.
@@ -254,7 +250,7 @@ function wrongNode(
     ...common,
     isUncertain,
     what: (names) =>
-      destination.kind === 'name'
+      kind === 'name'
         ? text(
             '{0} would fail, because before Redis 7 a cluster can be created only with IP addresses',
             names,
@@ -278,7 +274,7 @@ function crossedBus(
   const [host, port, busPort] = ['ip', 'port', 'bus-port'].map((name) =>
     settingText(first, `cluster-announce-${name}`),
   );
-  const own = Number(settingText(first, 'cluster-port')) || portOf(first) + 10_000;
+  const own = busPortOf(first);
   const isDirect = serviceAt(context, member, addressIn(word).host) === first;
   if (!isDirect || !(Number(busPort) > 0) || Number(busPort) === own || !context.isAtLeast(member, 7, 0))
     return undefined;
@@ -303,9 +299,9 @@ function earlyStart(
   member: Creator,
   isSaved: boolean,
   hasOtherCause: boolean,
-): Problem[] {
+): Problem | undefined {
   const { service, container, start } = member;
-  if (service.meaning.has('restart') && service.meaning.get('restart') !== '"no"') return [];
+  if (service.meaning.has('restart') && service.meaning.get('restart') !== '"no"') return undefined;
   const common = {
     rule: 'cluster-create-early',
     member,
@@ -314,23 +310,19 @@ function earlyStart(
   } as const;
   if (context.isLive) {
     const hasFailed = (container?.exitCode ?? 0) !== 0 && !isSaved;
-    if (!hasFailed || (hasOtherCause && service.meaning.has('depends_on'))) return [];
-    return [
-      {
-        ...common,
-        what: (names) => text('{0} has failed, and would not try again once the nodes are up', names),
-        changes: [{ kind: 'key', service, path: ['restart'], value: RETRIES }],
-      },
-    ];
-  }
-  if (start.launch.isAfterWait || service.dependsOn.size > 0 || service.profiles.length > 0) return [];
-  return [
-    {
+    if (!hasFailed || (hasOtherCause && service.meaning.has('depends_on'))) return undefined;
+    return {
       ...common,
-      what: (names) => text('{0} may start before the nodes, and would not try again', names),
-      changes: [{ kind: 'key', service, path: ['depends_on'], value: context.data.map(nameOf) }],
-    },
-  ];
+      what: (names) => text('{0} has failed, and would not try again once the nodes are up', names),
+      changes: [{ kind: 'key', service, path: ['restart'], value: RETRIES }],
+    };
+  }
+  if (start.launch.isAfterWait || service.dependsOn.size > 0 || service.profiles.length > 0) return undefined;
+  return {
+    ...common,
+    what: (names) => text('{0} may start before the nodes, and would not try again', names),
+    changes: [{ kind: 'key', service, path: ['depends_on'], value: context.data.map(nameOf) }],
+  };
 }
 
 /** One node of Bitnami's cluster image creates the cluster from its variables (run.sh, librediscluster.sh). */
@@ -338,10 +330,8 @@ const createsByVariables = ({ start }: ServerMember): boolean =>
   /^(yes|true|1)$/i.test(start.variables?.value('CLUSTER_CREATOR') ?? '');
 
 function bitnamiCreation(context: CheckContext, member: ServerMember): Problem[] {
-  const {
-    service,
-    start: { variables },
-  } = member;
+  const { service } = member;
+  const { variables } = member.start;
   if (!variables) return [];
   const named = (name: string): string => variableName(variables.image, name);
   const nodes = variables
@@ -349,42 +339,28 @@ function bitnamiCreation(context: CheckContext, member: ServerMember): Problem[]
     .split(/[\s,;]+/)
     .filter(Boolean);
   const span = spanOf(variables.chars('NODES'));
-  const problems = nodes.flatMap((node): Problem[] => {
+  const problems = nodes.flatMap((node): Problem | [] => {
     const [host = '', port = portOf(member)] = node.split(':');
     if (reach(context, member, host, Number(port)).kind !== 'nowhere') return [];
-    return [
-      {
-        rule: 'cluster-create-nodes',
-        isUncertain: !isDecidedByFiles(context, member, host),
-        what: (names) => text('{0} would not find all nodes at the addresses that it is given', names),
-        member,
-        span,
-        changes: [],
-        advice: text('In {0}, name each service, with its port if that is another one.', named('NODES')),
-        causes: CAUSES,
-      },
-    ];
+    return {
+      rule: 'cluster-create-nodes',
+      isUncertain: !isDecidedByFiles(context, member, host),
+      what: (names) => text('{0} would not find all nodes at the addresses that it is given', names),
+      member,
+      span,
+      changes: [],
+      advice: text('In {0}, name each service, with its port if that is another one.', named('NODES')),
+      causes: CAUSES,
+    };
   });
   const replicas = Number(variables.value('CLUSTER_REPLICAS') || 1);
   const tooFew = tooFewNodes(member, nodes.length, replicas, (value) => [
     { kind: 'variable', service, name: named('CLUSTER_REPLICAS'), value },
   ]);
   if (tooFew) problems.push({ ...tooFew, span: spanOf(variables.chars('CLUSTER_REPLICAS')) ?? span });
-  const password = passwordOf(context);
-  if (
-    password &&
-    isKnown(password) &&
-    !['REDISCLI_AUTH', 'VALKEYCLI_AUTH'].some((name) => service.environment.has(name))
-  )
-    problems.push({
-      rule: 'cluster-create-login',
-      // Not all versions of the scripts were tried.
-      isUncertain: true,
-      what: (names) => text('{0} would be unable to log in to {1}', names, namesOf(context.data)),
-      member,
-      span: spanOf(variables.chars('CLUSTER_CREATOR')),
-      changes: [{ kind: 'variable', service, name: 'REDISCLI_AUTH', value: context.secretFor(password) }],
-      causes: CAUSES,
-    });
+  const noLogin = missingLogin(context, member);
+  // Not all versions of the scripts were tried.
+  if (noLogin)
+    problems.push({ ...noLogin, isUncertain: true, span: spanOf(variables.chars('CLUSTER_CREATOR')) });
   return problems;
 }

@@ -7,7 +7,7 @@ import { keysOf } from '../../core/model/topology';
 import { isKnown, type Span, spanOf } from '../../core/startup/traced';
 import type { Service } from '../read/model';
 import { directivesNamed, settingName, settingOf } from '../read/service-start';
-import type { ServerMember } from '../setup';
+import { memberOf, type ServerMember } from '../setup';
 import type { Addressing } from './addressing';
 import {
   type CheckContext,
@@ -280,9 +280,7 @@ function waitForHealth(
     if (name === on.name && condition === 'service_healthy') return span;
     if (seen.has(name)) continue;
     seen.add(name);
-    const next = context.setup.members.find(
-      ({ service }) => service.project === from.project && service.name === name,
-    );
+    const next = memberOf(context.setup, { project: from.project, name });
     const found = next && waitForHealth(context, next.service, on, seen);
     if (found) return found;
   }

@@ -6,10 +6,10 @@ import { isKnown } from '../../core/startup/traced';
 import type { Change } from '../change';
 import type { ServicePort } from '../read/model';
 import { directivesNamed, settingOf } from '../read/service-start';
-import type { ServerMember } from '../setup';
+import { networksIn, type ServerMember } from '../setup';
 import { accessOf, type CheckContext, changeSetting, type Problem, settingText } from './check-context';
 import { linksIn } from './links';
-import { isOnHost, networkOwner, portsOf } from './reach';
+import { isOnHost, mappedPorts, networkOwner } from './reach';
 
 export const exposureProblems = (context: CheckContext): Problem[] =>
   context.nodes.flatMap((member) =>
@@ -56,17 +56,13 @@ const isProtected = (member: ServerMember, context: CheckContext): boolean =>
 
 /** Its ports that are published on any address but loopback, also by the service whose network it shares. */
 const publicPorts = (member: ServerMember, context: CheckContext): ServicePort[] =>
-  networkOwner(context, member.service).ports.filter(
-    ({ hostIp, target }) => !isBoundLocally([hostIp]) && portsOf(member).includes(target),
-  );
+  mappedPorts(context, member).filter(({ hostIp }) => !isBoundLocally([hostIp]));
 
 export const isOnExternalNetwork = ({ service }: ServerMember, context: CheckContext): boolean =>
-  context.setup.projects
-    .flatMap(({ networks }) => networks)
-    .some(
-      ({ name, isExternal }) =>
-        isExternal && networkOwner(context, service).networks.some((one) => one.name === name),
-    );
+  networksIn(context.setup).some(
+    ({ name, isExternal }) =>
+      isExternal && networkOwner(context, service).networks.some((one) => one.name === name),
+  );
 
 /** Publishes a server's ports for this machine only. Undefined if the owner has chosen an address, or other nodes come that way. */
 function publishLocally(member: ServerMember, context: CheckContext): Change[] | undefined {

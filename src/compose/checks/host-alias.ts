@@ -4,16 +4,13 @@ import { isBoundLocally, isHostAlias } from '../../core/model/addresses/addresse
 import { text } from '../../core/model/text';
 import type { Member, ServerMember } from '../setup';
 import { announcedHost } from './announcements';
-import type { CheckContext, Problem } from './check-context';
-import { namesOf } from './check-context';
+import { type CheckContext, namesOf, type Problem } from './check-context';
 import { linksIn } from './links';
-import { networkOwner, portsOf } from './reach';
+import { mappedPorts, networkOwner } from './reach';
 
 /** On Linux, the alias leads to the address of the bridge, where such a port is closed. */
 function isPublishedLocally(member: Member, context: CheckContext): boolean {
-  const ports = networkOwner(context, member.service).ports.filter(({ target }) =>
-    portsOf(member).includes(target),
-  );
+  const ports = mappedPorts(context, member);
   return ports.length > 0 && isBoundLocally(ports.map(({ hostIp }) => hostIp));
 }
 

@@ -3,15 +3,16 @@
 import { isAddress, isBoundLocally } from '../../core/model/addresses/addresses';
 import { usualName } from '../../core/model/config/directives';
 import { KNOWN_SETTINGS, type SettingForm } from '../../core/model/config/known-settings';
+import { atLeast } from '../../core/model/images/server-version';
 import { versionInTag } from '../../core/model/images/version-in-tag';
 import { type Text, text } from '../../core/model/text';
 import { isKnown, spanOf } from '../../core/startup/traced';
 import type { Change } from '../change';
-import { indentAt, lineBreakOf, type ReadFile, standsAlone } from '../edit/text-edit';
+import { indentAt, lineBreakOf, type ReadFile, spanOfWords, standsAlone } from '../edit/text-edit';
 import { mayMount } from '../read/container-files';
 import { hasGap } from '../read/interpolate';
 import { type Directive, directivesNamed, settingName, settingOf } from '../read/service-start';
-import type { ServerMember, Setup } from '../setup';
+import type { Member, ServerMember, Setup } from '../setup';
 import { type CheckContext, changeSetting, EXITS, isAnswering, type Problem, rewrite } from './check-context';
 import { isClusterNode } from './groups';
 import { isOnHost, networkOwner } from './reach';
@@ -26,8 +27,8 @@ const SINCE: Readonly<Record<string, readonly [number, number]>> = {
   'cluster-preferred-endpoint-type': [7, 0],
 };
 
-const invalid = (
-  member: ServerMember,
+export const invalid = (
+  member: Member,
   line: Directive | undefined,
   why: Text,
   advice: Text | undefined,
@@ -77,10 +78,8 @@ function trailingComment(
     return undefined;
   const why = text('a comment follows “{0}” on the same line', spelled);
   const advice = text('Put the comment on a line of its own.');
-  const first = words[0]?.outer;
   const kept = words[at - 1]?.outer;
-  const last = words.at(-1)?.outer;
-  const whole = first && last && { ...first, end: last.end };
+  const whole = spanOfWords(words);
   if (!whole || !kept || !standsAlone(whole, read)) return invalid(member, line, why, advice);
   const content = read(whole.file);
   const lines = [content.slice(kept.end, whole.end).trim(), content.slice(whole.start, kept.end)];
@@ -151,7 +150,7 @@ function invalidLine(member: ServerMember, line: Directive, setup: Setup): Probl
   }
   const [major, minor] = SINCE[spelled] ?? [0, 0];
   const version = versionInTag(member.baseImage);
-  if (version && (version.major < major || (version.major === major && version.minor < minor)))
+  if (version && !atLeast(version, major, minor))
     return invalid(
       member,
       line,

@@ -88,17 +88,14 @@ function isUndecided(context: CheckContext, link: WrittenLink): boolean {
   return why !== undefined;
 }
 
-function whyUndecided(
-  context: CheckContext,
-  { member, setting: written, destination, address }: WrittenLink,
-): Text | undefined {
+function whyUndecided(context: CheckContext, link: WrittenLink): Text | undefined {
+  const { member, setting: written, host, destination, address } = link;
   const { isLive } = context;
   if (written && !destination) return whyUnknown(written.values);
   if (destination?.kind === 'unknown')
     return isServer(destination.service)
       ? text('a variable is not set')
       : text('it is not known what {0} starts', nameOf(destination.service));
-  const host = written?.values[0]?.value ?? '';
   const isUnknownName =
     destination?.kind === 'nowhere' && !isAddress(host) && !isDecidedByFiles(context, member, host);
   if (!isLive && isUnknownName && isOnExternalNetwork(member, context))
@@ -107,12 +104,8 @@ function whyUndecided(
 }
 
 /** `extra_hosts` comes before the names of services. It is a warning, since the machine may run another server. */
-function hiddenName(
-  context: CheckContext,
-  { member, name, setting: written, destination }: WrittenLink,
-  master: Member,
-): Problem | undefined {
-  const host = written?.values[0]?.value ?? '';
+function hiddenName(context: CheckContext, link: WrittenLink, master: Member): Problem | undefined {
+  const { member, name, setting: written, host, destination } = link;
   const isHidden =
     master.service.hostnames.includes(host) && member.service.extraHosts.get(host) === 'host-gateway';
   if (context.isLive || !isHidden || destination?.kind !== 'outside') return undefined;
@@ -135,7 +128,7 @@ function hiddenName(
 
 /** A link among services of which none is evidently the master. */
 export function lostLink(context: CheckContext, link: WrittenLink): Problem | undefined {
-  const { member, setting: written, destination, address } = link;
+  const { member, setting: written, host, destination, address } = link;
   if (isIncomplete(member, written)) return missingValue(link);
   if (!written || isUndecided(context, link)) return undefined;
   const isInRing = context.data.every((one) =>
@@ -145,7 +138,7 @@ export function lostLink(context: CheckContext, link: WrittenLink): Problem | un
   return {
     rule: 'master-address',
     setting: link.name,
-    isUncertain: !isDecidedByFiles(context, member, written.values[0]?.value ?? ''),
+    isUncertain: !isDecidedByFiles(context, member, host),
     what: (names) => text('{0} would look for the master at {1}, which leads to no master', names, address),
     member,
     span: written.span,
@@ -291,18 +284,14 @@ function withCure(
 }
 
 /** Whether a link names a server, or no other could be meant. */
-function isOnlyMaster(
-  context: CheckContext,
-  { member, setting: written }: WrittenLink,
-  master: Member,
-): boolean {
+function isOnlyMaster(context: CheckContext, { member, host }: WrittenLink, master: Member): boolean {
   const mayBeMaster = (one: Member): boolean =>
     isServer(one)
       ? !one.start.isSentinel && !settingOf(one.start, 'replicaof') && !isClusterNode(one)
       : isRedis(one) && !isHelper(one);
   const { members, idle = [] } = context.setup;
   return (
-    serviceAt(context, member, written?.values[0]?.value ?? '') === master ||
+    serviceAt(context, member, host) === master ||
     ![...members, ...idle].some((one) => one !== master && one !== member && mayBeMaster(one))
   );
 }
@@ -334,14 +323,8 @@ function isEvidentMaster(
 /** The master, unless a replica follows another replica on purpose. */
 function rightTarget(context: CheckContext, { member, destination }: WrittenLink, master: Member): Member {
   const named = destination?.member;
-  if (!context.isLive)
-    return named &&
-      named !== member &&
-      !member.start.isSentinel &&
-      isServer(named) &&
-      context.data.includes(named)
-      ? named
-      : master;
+  const isOtherData = named !== member && context.data.some((one) => one === named);
+  if (!context.isLive) return named && isOtherData && !member.start.isSentinel ? named : master;
   const upstream = context.upstreamOf(member);
   const isChained = context.shape === 'replication' && master === context.present && context.isInSync(member);
   return isChained && upstream && upstream === destination?.member ? upstream : master;
@@ -351,7 +334,7 @@ type LinkFault = Pick<Problem, 'rule' | 'isUncertain' | 'what' | 'span'>;
 
 function wrongLink(
   context: CheckContext,
-  { member, setting: written, address, destination }: WrittenLink,
+  { member, setting: written, host, address, destination }: WrittenLink,
   target: Member,
   lookupMayStallServer: boolean,
 ): LinkFault {
@@ -382,7 +365,7 @@ function wrongLink(
   if (destination?.member !== target)
     return {
       rule: 'master-address',
-      isUncertain: !isDecidedByFiles(context, member, written.values[0]?.value ?? ''),
+      isUncertain: !isDecidedByFiles(context, member, host),
       what: (names) =>
         text(
           '{0} would look for the master at {1}, which does not lead to the service {2}',
@@ -439,7 +422,7 @@ function blockingLookup(context: CheckContext, member: ServerMember, name: strin
 
 function pointAt(
   addressing: Addressing,
-  { member, name, setting: written }: WrittenLink,
+  { member, name, setting: written, host }: WrittenLink,
   target: Member,
   avoidsName: boolean,
 ): Change[] {
@@ -450,7 +433,6 @@ function pointAt(
   const quorum =
     written?.values[2]?.value ?? String(running ?? majorityOf(addressing.context.sentinels.length));
   const values = [address.host, String(address.port), ...(member.start.isSentinel ? [quorum] : [])];
-  const host = written?.values[0]?.value ?? '';
   if (address.changes.length === 0 && values.join(' ') === written?.text) return [];
   const deadHost = isDeadHost(addressing.context, host) ? host : undefined;
   return [...address.changes, { kind: 'setting', service: member.service, name, values, deadHost }];

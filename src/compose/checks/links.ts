@@ -11,6 +11,8 @@ export interface WrittenLink {
   /** `replicaof`, or `sentinel monitor` with the master's name. */
   readonly name: string;
   readonly setting: Setting | undefined;
+  /** Empty if there is no such setting. */
+  readonly host: string;
   readonly address: string;
   /**
    * Where the address would lead after the next start; undefined if there is no such setting, or if a script decides
@@ -32,7 +34,8 @@ function readLinks(context: CheckContext): WrittenLink[] {
     const [host, port] = found?.values ?? [];
     const isClear = host && port && isKnown(host) && isKnown(port) && !isIncomplete(member, found);
     const destination = isClear ? reach(context, member, host.value, Number(port.value)) : undefined;
-    return { member, name, setting: found, address: `${host?.value}:${port?.value}`, destination };
+    const address = `${host?.value}:${port?.value}`;
+    return { member, name, setting: found, host: host?.value ?? '', address, destination };
   };
   const namesFor = ({ node, start }: ServerMember): readonly string[] => {
     const written = directivesNamed(start, 'sentinel monitor').flatMap(({ words }) => words[2]?.value ?? []);

@@ -17,7 +17,14 @@ import { hasReplicas } from './create-command';
 import { workingAddresses } from './reach';
 import type { Roles } from './roles';
 import { whyUnknown } from './unset-variables';
-import { type Login, loginOfOwner, loginOfRepair, possiblePasswords, shownLogin } from './user-logins';
+import {
+  type Login,
+  type LoginLink,
+  loginOfOwner,
+  loginOfRepair,
+  possiblePasswords,
+  shownLogin,
+} from './user-logins';
 
 export function loginProblems(context: CheckContext, roles: Roles | undefined): Problem[] {
   const other = (member: Member) => context.data.find((one) => one !== member);
@@ -26,11 +33,11 @@ export function loginProblems(context: CheckContext, roles: Roles | undefined): 
   const partner = (member: Member) =>
     above(member) ?? context.data.find((one) => above(one) === member) ?? other(member);
   if (!roles)
-    return context.data.flatMap((member) => loginProblem(context, member, undefined, partner(member)));
+    return context.data.flatMap((member) => loginProblem(context, member, undefined, partner(member)) ?? []);
   const { links, master } = roles;
   const isWatched = context.shape === 'sentinel';
   const odd = isWatched && master && isServer(master) ? otherPasswords(context, master) : [];
-  const problems = links.flatMap(({ member, name, destination }) => {
+  const problems = links.map(({ member, name, destination }) => {
     if (member.start.isSentinel) return loginProblem(context, member, name.split(' ')[2], master);
     if (member !== master) {
       // A link that leads nowhere will be corrected, and then needs a login too.
@@ -46,11 +53,11 @@ export function loginProblems(context: CheckContext, roles: Roles | undefined): 
     const successor = context.data.find(
       (one) => one !== member && !odd.some((problem) => problem.member === one),
     );
-    return isWatched || isLoginLost ? loginProblem(context, member, undefined, successor, true) : [];
+    return isWatched || isLoginLost ? loginProblem(context, member, undefined, successor, true) : undefined;
   });
   const open =
     isWatched && !context.isLive && master && isServer(master) ? openReplicas(context, master) : [];
-  return [...odd, ...open, ...problems];
+  return [...odd, ...open, ...problems.filter((one) => one !== undefined)];
 }
 
 /** Sentinels have one password for a master and its replicas. Which one clients use is for the owner to say. */
@@ -105,12 +112,8 @@ function openReplicas(context: CheckContext, master: ServerMember): Problem[] {
 }
 
 /** Whether a node is logged in to its master right now with the password that its files have. */
-function isLoggedInAsWritten(
-  context: CheckContext,
-  member: ServerMember,
-  masterName: string | undefined,
-  password: string,
-): boolean {
+function isLoggedInAsWritten(context: CheckContext, link: LoginLink, password: string): boolean {
+  const { member, masterName } = link;
   const { node } = member;
   if (!node || workingAddresses(node).length === 0) return false;
   const isLinked =
@@ -132,7 +135,7 @@ const LOGIN_FINDINGS = [
 ] as const;
 
 /** The login that a replica or sentinel has in its files, with the names of its two settings. */
-function writtenLogin(member: ServerMember, masterName: string | undefined, to: ServerMember) {
+function writtenLogin({ member, masterName, to }: LoginLink) {
   const [userName, passwordName] =
     masterName === undefined
       ? ['masteruser', 'masterauth']
@@ -151,19 +154,15 @@ const isSameVariable = (words: readonly Word[]): boolean =>
   );
 
 /** The login that a node needs at `to`; undefined if it cannot be told or does not matter. Notes what was not checked. */
-function wantedLogin(
-  context: CheckContext,
-  member: ServerMember,
-  masterName: string | undefined,
-  to: ServerMember,
-): Login | undefined {
-  const { user, password, isByUser } = writtenLogin(member, masterName, to);
+function wantedLogin(context: CheckContext, link: LoginLink): Login | undefined {
+  const { member, masterName, to } = link;
+  const { user, password, isByUser } = writtenLogin(link);
   const written = password && { user, fingerprint: context.live.fingerprint(password.text) };
   const nameless = user === undefined ? password?.values[0] : undefined;
   const wanted =
-    (isByUser ? runningLogin(context, member, masterName) : undefined) ??
-    loginOfRepair(context, member, masterName, to, written) ??
-    (nameless && loginOfOwner(member, to, nameless)) ??
+    (isByUser ? runningLogin(context, link) : undefined) ??
+    loginOfRepair(context, link, written) ??
+    (nameless && loginOfOwner(link, nameless)) ??
     (isByUser ? undefined : { user: undefined, password: settingOf(to.start, 'requirepass')?.values[0] });
   const words = [wanted?.password, password?.values[0]].flatMap((one) =>
     typeof one === 'object' ? one : [],
@@ -180,17 +179,10 @@ function wantedLogin(
 }
 
 /** Unless `to` confirms what we have read of it, a password that may work stays. One that works is never removed. */
-function keepsPassword(
-  context: CheckContext,
-  member: ServerMember,
-  masterName: string | undefined,
-  to: ServerMember,
-  password: string,
-  wanted: Login,
-): boolean {
-  const isConfirmed = accessOf(to) !== undefined;
-  const works = isLoggedInAsWritten(context, member, masterName, password);
-  const mayNeedIt = context.isLive && accessOf(to)?.unnamed !== 'open';
+function keepsPassword(context: CheckContext, link: LoginLink, password: string, wanted: Login): boolean {
+  const isConfirmed = accessOf(link.to) !== undefined;
+  const works = isLoggedInAsWritten(context, link, password);
+  const mayNeedIt = context.isLive && accessOf(link.to)?.unnamed !== 'open';
   return wanted.password ? works && !isConfirmed : works || mayNeedIt;
 }
 
@@ -201,22 +193,23 @@ function loginProblem(
   masterName: string | undefined,
   to: Member | undefined,
   isAfterFailover = false,
-): Problem[] {
-  if (!to || !isServer(to) || to === member) return [];
-  const { userName, passwordName, user, password, isByUser } = writtenLogin(member, masterName, to);
-  const wanted = wantedLogin(context, member, masterName, to);
-  if (!wanted) return [];
+): Problem | undefined {
+  if (!to || !isServer(to) || to === member) return undefined;
+  const link = { member, masterName, to };
+  const { userName, passwordName, user, password, isByUser } = writtenLogin(link);
+  const wanted = wantedLogin(context, link);
+  if (!wanted) return undefined;
   const isUserRight = (user ?? 'default') === (wanted.user ?? 'default');
   const isPasswordRight = wanted.password !== 'hidden' && wanted.password?.value === password?.text;
-  if (isUserRight && isPasswordRight) return [];
-  if (password && keepsPassword(context, member, masterName, to, password.text, wanted)) {
+  if (isUserRight && isPasswordRight) return undefined;
+  if (password && keepsPassword(context, link, password.text, wanted)) {
     context.unchecked.push(
       text(
         'whether {0} could log in (its password is not the one that its master seems to have)',
         nameOf(member),
       ),
     );
-    return [];
+    return undefined;
   }
   const secret = typeof wanted.password === 'object' ? context.secretFor(wanted.password) : undefined;
   const mayLoseData =
@@ -227,51 +220,47 @@ function loginProblem(
   // The owner may have meant the master to have that password.
   const isGuess = !wanted.password && !context.isLive;
   const canChange = wanted.password !== 'hidden' && !mayLoseData && !isGuess;
-  return [
-    {
-      rule: masterName === undefined ? 'masterauth' : 'sentinel-auth-pass',
-      setting: passwordName,
-      // In a cluster, only the nodes that become replicas log in.
-      isUncertain: isAfterFailover || (context.shape === 'cluster' && !hasReplicas(context)),
-      what: (names) => {
-        const name = (isPasswordRight ? userName : passwordName).split(' ', 2).join(' ');
-        if (isAfterFailover)
-          return text(
-            'After a failover, {0} would need the right “{1}” to log in to the new master',
-            names,
-            name,
-          );
-        if (context.shape === 'cluster')
-          return text('{0} would be unable to log in to a master, without the right “{1}”', names, name);
-        return text('{0} would be unable to log in to {1}, without the right “{2}”', names, nameOf(to), name);
-      },
-      member,
-      span:
-        password?.span ??
-        settingOf(member.start, masterName === undefined ? 'replicaof' : `sentinel monitor ${masterName}`)
-          ?.span ??
-        settingOf(member.start, 'requirepass')?.span,
-      changes: canChange
-        ? [
-            ...(isUserRight
-              ? []
-              : [changeSetting(member, userName, wanted.user ? [wanted.user] : undefined)]),
-            ...(isPasswordRight ? [] : [changeSetting(member, passwordName, secret && [secret])]),
-          ]
-        : [],
-      advice: mayLoseData
-        ? text('It has data of its own, so repair the running servers first.')
-        : isGuess
-          ? text(
-              '{0} has no password, and rejects a login. Give it that password, or remove “{1}”.',
-              nameOf(to),
-              passwordName,
-            )
-          : text('Set {0} and {1} in the configuration of {2}.', userName, passwordName, nameOf(member)),
-      causes: LOGIN_FINDINGS,
-      isDifference: isByUser,
+  return {
+    rule: masterName === undefined ? 'masterauth' : 'sentinel-auth-pass',
+    setting: passwordName,
+    // In a cluster, only the nodes that become replicas log in.
+    isUncertain: isAfterFailover || (context.shape === 'cluster' && !hasReplicas(context)),
+    what: (names) => {
+      const name = (isPasswordRight ? userName : passwordName).split(' ', 2).join(' ');
+      if (isAfterFailover)
+        return text(
+          'After a failover, {0} would need the right “{1}” to log in to the new master',
+          names,
+          name,
+        );
+      if (context.shape === 'cluster')
+        return text('{0} would be unable to log in to a master, without the right “{1}”', names, name);
+      return text('{0} would be unable to log in to {1}, without the right “{2}”', names, nameOf(to), name);
     },
-  ];
+    member,
+    span:
+      password?.span ??
+      settingOf(member.start, masterName === undefined ? 'replicaof' : `sentinel monitor ${masterName}`)
+        ?.span ??
+      settingOf(member.start, 'requirepass')?.span,
+    changes: canChange
+      ? [
+          ...(isUserRight ? [] : [changeSetting(member, userName, wanted.user ? [wanted.user] : undefined)]),
+          ...(isPasswordRight ? [] : [changeSetting(member, passwordName, secret && [secret])]),
+        ]
+      : [],
+    advice: mayLoseData
+      ? text('It has data of its own, so repair the running servers first.')
+      : isGuess
+        ? text(
+            '{0} has no password, and rejects a login. Give it that password, or remove “{1}”.',
+            nameOf(to),
+            passwordName,
+          )
+        : text('Set {0} and {1} in the configuration of {2}.', userName, passwordName, nameOf(member)),
+    causes: LOGIN_FINDINGS,
+    isDifference: isByUser,
+  };
 }
 
 /**
@@ -291,11 +280,7 @@ export function hasUsers(member: ServerMember, user: string | undefined): boolea
 }
 
 /** With ACL users, the right login is the one that works now. Undefined if none does. */
-function runningLogin(
-  context: CheckContext,
-  member: ServerMember,
-  masterName: string | undefined,
-): Login | undefined {
+function runningLogin(context: CheckContext, { member, masterName }: LoginLink): Login | undefined {
   const login = shownLogin(member, masterName);
   // A sentinel that cannot save does not show its login.
   const isShown =

@@ -2,6 +2,7 @@
 
 import { directivesIn, lastOf } from '../../core/model/config/directives';
 import { text } from '../../core/model/text';
+import { only } from '../../core/model/util/group-by';
 import { baseName } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
 import type { Span } from '../../core/startup/traced';
@@ -56,7 +57,7 @@ export function missingFile({ setup }: CheckContext, member: Member, path: strin
   const parent = machine.resolve(source, '..');
   const isOutside = relative(folder, source).startsWith('..');
   const missing = isOutside && machine.kindOf?.(parent) === 'absent' ? parent : source;
-  const [only] = others.length === 1 ? others : [];
+  const meant = only(others);
   return {
     rule: 'missing-file',
     // A path outside the project may exist on the machine for which the file is meant.
@@ -65,8 +66,8 @@ export function missingFile({ setup }: CheckContext, member: Member, path: strin
     member,
     span: mount.written?.span ?? mount.span,
     changes:
-      only && mount.target === path
-        ? remount(member, mount, relative(mount.written?.folder ?? folder, only))
+      meant && mount.target === path
+        ? remount(member, mount, relative(mount.written?.folder ?? folder, meant))
         : [],
     advice:
       others.length > 0

@@ -12,9 +12,10 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { nodeAt } from '../../core/model/topology';
 import { oncePer } from '../../core/model/util/cache';
 import { imageNamed } from '../../core/startup/images';
+import { allServices } from '../read/compare-readings';
 import { hasGap } from '../read/interpolate';
-import type { Service } from '../read/model';
-import { isServer, type Member, memberOf, membersBy } from '../setup';
+import type { Service, ServicePort } from '../read/model';
+import { isServer, type Member, memberOf, membersBy, networksIn, type ServerMember } from '../setup';
 import { type CheckContext, settingText } from './check-context';
 
 export type Reach =
@@ -44,6 +45,13 @@ export function portOf(member: Member): number {
   const ports = portsOf(member);
   return ports.find((port) => port === member.node?.port) ?? ports[0] ?? 6379;
 }
+
+export const busPortOf = (member: ServerMember): number =>
+  Number(settingText(member, 'cluster-port')) || portOf(member) + 10_000;
+
+/** The entries of `ports` that lead to a server, which may be those of the service whose network it shares. */
+export const mappedPorts = (context: CheckContext, member: Member): ServicePort[] =>
+  networkOwner(context, member.service).ports.filter(({ target }) => portsOf(member).includes(target));
 
 /** The service whose networks a service uses. */
 export function networkOwner({ setup }: Pick<CheckContext, 'setup'>, service: Service): Service {
@@ -111,11 +119,9 @@ export function reach(context: CheckContext, from: Member, written: string, port
   };
   const onHost = (): Reach => {
     const published = context.setup.members.find((one) =>
-      owner(one).ports.some(
-        ({ hostIp, published, target }) =>
-          published === port &&
-          portsOf(one).includes(target) &&
-          (isOnHost(context, from) || !isBoundLocally([hostIp]) || isHostAlias(host)),
+      mappedPorts(context, one).some(
+        ({ hostIp, published }) =>
+          published === port && (isOnHost(context, from) || !isBoundLocally([hostIp]) || isHostAlias(host)),
       ),
     );
     const member = context.setup.members.find((one) => listens(one) && isOnHost(context, one)) ?? published;
@@ -153,11 +159,8 @@ export function reach(context: CheckContext, from: Member, written: string, port
     ? undefined
     : context.setup.members.find((one) => mayHave(one.service, host, context));
   if (possible) return { kind: 'unknown', service: possible };
-  return {
-    kind: (isAddress(host) ? isPublic(host) : host.includes('.') && !isHostAlias(host))
-      ? 'outside'
-      : 'nowhere',
-  };
+  const mayBeOutside = isAddress(host) ? isPublic(host) : host.includes('.') && !isHostAlias(host);
+  return { kind: mayBeOutside ? 'outside' : 'nowhere' };
 }
 
 /** Whether a variable that is not set may give a service a name or an address, or its network a gateway. */
@@ -167,9 +170,7 @@ function mayHave(
   { setup }: CheckContext,
 ): boolean {
   if (unsetVariables.length === 0) return false;
-  const pools = setup.projects
-    .flatMap((project) => project.networks)
-    .flatMap(({ subnet, gateway }) => [subnet, gateway]);
+  const pools = networksIn(setup).flatMap(({ subnet, gateway }) => [subnet, gateway]);
   if (isAddress(host)) return [...networks.map(({ address }) => address), ...pools].some(hasGap);
   return [...hostnames, ...networks.flatMap(({ aliases }) => aliases)].filter(hasGap).some((name) =>
     name
@@ -181,9 +182,9 @@ function mayHave(
 
 /** The addresses at which a container finds the machine. */
 function hostAddressesOf({ live, setup, isLive }: CheckContext): string[] {
-  const declared = setup.projects
-    .flatMap(({ networks }) => networks)
-    .flatMap(({ subnet, gateway }) => gateway ?? (subnet ? firstAddress(subnet) : []));
+  const declared = networksIn(setup).flatMap(
+    ({ subnet, gateway }) => gateway ?? (subnet ? firstAddress(subnet) : []),
+  );
   return [
     ...[...live.networks.values()].map(({ gateway }) => gateway),
     ...live.hostInterfaces.map(({ address }) => address),
@@ -219,12 +220,12 @@ export function isDecidedByFiles(context: CheckContext, from: Member, host: stri
 /** Whether a host name is one that only Docker could resolve, and that nothing in these projects has. */
 export function isDeadHost({ setup, running }: CheckContext, host: string): boolean {
   if (!/^[a-z][\w-]+$/i.test(host) || isLocalhost(host)) return false;
-  const services = setup.projects.flatMap((project) => [...project.services, ...project.inactive]);
+  const services = setup.projects.flatMap(allServices);
   const mayKnow = ({ hostnames, networks, extraHosts, networkMode, meaning }: Service): boolean =>
     [...hostnames, ...networks.flatMap(({ aliases }) => aliases), ...extraHosts.keys()].includes(host) ||
     networkMode === 'host' ||
     ['links', 'external_links'].some((key) => meaning.get(key)?.includes(host));
-  const hasOthers = setup.projects.some(({ networks }) => networks.some(({ isExternal }) => isExternal));
+  const hasOthers = networksIn(setup).some(({ isExternal }) => isExternal);
   return !hasOthers && !services.some(mayKnow) && !running.some(({ container }) => container?.name === host);
 }
 

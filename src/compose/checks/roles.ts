@@ -3,7 +3,7 @@
 import { type Text, text } from '../../core/model/text';
 import { keysOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { groupBy } from '../../core/model/util/group-by';
+import { mostCommon, only } from '../../core/model/util/group-by';
 import { settingOf } from '../read/service-start';
 import { isServer, type Member } from '../setup';
 import type { Addressing } from './addressing';
@@ -35,11 +35,8 @@ export function rolesIn(context: CheckContext): Roles {
   const startsAsMaster = (member: Member): boolean =>
     isServer(member) ? !member.start.isSentinel && !settingOf(member.start, 'replicaof') : member === present;
   const named = links.flatMap(({ destination }) => destination?.member ?? []).filter(startsAsMaster);
-  const [most] = groupBy(named, (one) => one).sort((a, b) => b.length - a.length);
   const masters = context.data.filter(startsAsMaster);
-  const wouldBe =
-    most?.[0] ??
-    (present && startsAsMaster(present) ? present : masters.length === 1 ? masters[0] : undefined);
+  const wouldBe = mostCommon(named) ?? (present && startsAsMaster(present) ? present : only(masters));
   if (!present || !wouldBe) return { links, wouldBe, master: present ?? wouldBe };
   const isRemembered = links.some(
     ({ member, destination }) => member.start.file?.isSaved && destination?.member === present,
@@ -58,7 +55,7 @@ export function roleProblems(context: CheckContext, addressing: Addressing, role
   const { links, wouldBe, master } = roles;
   if (!master) return context.isLive ? [] : links.flatMap((link) => lostLink(context, link) ?? []);
   const problems = linkProblems(context, addressing, links, master);
-  if (!wouldBe || wouldBe === master) return [...problems, ...emptyStart(context, master)];
+  if (!wouldBe || wouldBe === master) return problems.concat(emptyStart(context, master) ?? []);
   // Swapping roles means removing `replicaof` from one service and adding it to another.
   // Doing only one of these would leave two masters or none, so every node has to be editable (see `isStuck`).
   const losesData = isOutdated(context, wouldBe) && isServer(master) && keepsData(master);
@@ -72,11 +69,7 @@ export function roleProblems(context: CheckContext, addressing: Addressing, role
       setting: nameOf(master),
       what: (names) =>
         losesData
-          ? text(
-              '{0} would start as master without the latest data, and {1} would lose it by replicating {0}',
-              names,
-              nameOf(master),
-            )
+          ? outdatedMaster(names, [master])
           : text(
               '{0} would start as master, although other nodes remember {1} as the master',
               names,
@@ -91,6 +84,13 @@ export function roleProblems(context: CheckContext, addressing: Addressing, role
   ];
 }
 
+const outdatedMaster = (names: string, losers: readonly Member[]): Text =>
+  text(
+    '{0} would start as master without the latest data, and {1} would lose it by replicating {0}',
+    names,
+    namesOf(losers),
+  );
+
 const failBack = (master: Member): Text =>
   text(
     'Before you stop the project, make {0} a replica of the present master, and then use {1} to make it master again.',
@@ -99,37 +99,30 @@ const failBack = (master: Member): Text =>
   );
 
 /** A master that starts empty empties its replicas. */
-function emptyStart(context: CheckContext, master: Member): Problem[] {
+function emptyStart(context: CheckContext, master: Member): Problem | undefined {
   const keepers = context.data.filter(
     (one) => one !== master && keepsData(one) && (!context.isLive || (one.node && keysOf(one.node) > 0)),
   );
-  if (!isServer(master) || keepers.length === 0 || lacksAof(master)) return [];
+  if (!isServer(master) || keepers.length === 0 || lacksAof(master)) return undefined;
   const isBehind = context.present !== undefined && !context.isInSync(master);
-  if (keepsData(master) && !isBehind) return [];
-  return [
-    {
-      rule: 'data-loss',
-      setting: namesOf(keepers),
-      isUncertain: !context.isLive,
-      what: (names) =>
-        text(
-          '{0} would start as master without the latest data, and {1} would lose it by replicating {0}',
-          names,
-          namesOf(keepers),
-        ),
-      member: master,
-      losesData: true,
-      changes: [],
-      advice: !context.isLive
-        ? text('Let {0} save its data to a volume at {1}.', nameOf(master), dataFolder(master))
-        : keepsData(master)
-          ? failBack(master)
-          : text(
-              'Use {0} first. Then let {1} save its data to a volume at {2}, and restore the backup.',
-              userAction('backUp'),
-              nameOf(master),
-              dataFolder(master),
-            ),
-    },
-  ];
+  if (keepsData(master) && !isBehind) return undefined;
+  return {
+    rule: 'data-loss',
+    setting: namesOf(keepers),
+    isUncertain: !context.isLive,
+    what: (names) => outdatedMaster(names, keepers),
+    member: master,
+    losesData: true,
+    changes: [],
+    advice: !context.isLive
+      ? text('Let {0} save its data to a volume at {1}.', nameOf(master), dataFolder(master))
+      : keepsData(master)
+        ? failBack(master)
+        : text(
+            'Use {0} first. Then let {1} save its data to a volume at {2}, and restore the backup.',
+            userAction('backUp'),
+            nameOf(master),
+            dataFolder(master),
+          ),
+  };
 }

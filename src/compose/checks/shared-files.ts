@@ -7,8 +7,7 @@ import { containerPath, isKept, mountAt } from '../read/container-files';
 import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';
 import { listOf, valueAt } from '../read/yaml-tree';
-import type { Setup } from '../setup';
-import { isServer, type ServerMember } from '../setup';
+import { isServer, type ServerMember, type Setup } from '../setup';
 import {
   type CheckContext,
   dataFolder,

@@ -13,6 +13,7 @@ import type { Machine } from '../read/model';
 import { plainOf, valueAt } from '../read/yaml-tree';
 import { isServer, type Member, type ServerMember } from '../setup';
 import { type CheckContext, EXITS, type Problem, rewrite } from './check-context';
+import { invalid } from './invalid-settings';
 import { missingFile, notInContainer, unusedConfig } from './mounted-files';
 
 export const startFaults = (context: CheckContext): Problem[] =>
@@ -79,21 +80,11 @@ function faultOf(context: CheckContext, member: Member): Problem | undefined {
 
 /** Notepad and Windows PowerShell write a byte order mark, and the server takes it for a part of the first word. */
 function byteOrderMark({ setup: { machine } }: CheckContext, member: Member, span: Span): Problem {
+  const why = text('its configuration file begins with a byte order mark');
+  const advice = text('Save the file as UTF-8, without a byte order mark.');
   const removal = rewrite(member, span, '', text('remove the byte order mark'));
-  return {
-    rule: 'invalid-setting',
-    what: (names) =>
-      text(
-        '{0} would exit, because {1}',
-        names,
-        text('its configuration file begins with a byte order mark'),
-      ),
-    member,
-    span,
-    changes: machine.troubleWith?.(span.file) === 'utf16' ? [] : [removal],
-    advice: text('Save the file as UTF-8, without a byte order mark.'),
-    causes: EXITS,
-  };
+  const changes = machine.troubleWith?.(span.file) === 'utf16' ? [] : [removal];
+  return { ...invalid(member, undefined, why, advice, changes), span };
 }
 
 const replacedMount = (member: Member, span: Span | undefined, path: string): Problem => ({
@@ -132,16 +123,11 @@ function joinedValue(member: Member, span: Span | undefined, written: string): P
   const isKnown = KNOWN_SETTINGS.has(before);
   const why = isKnown ? text('an equals sign follows “{0}”', before) : text('an unknown option has no value');
   return {
-    rule: 'invalid-setting',
+    ...invalid(member, undefined, why, text('Put a space between the option and its value.')),
     setting: isKnown ? before : undefined,
     // A module's option may take the next one for its value.
     isUncertain: !isKnown,
-    what: (names) => text('{0} would exit, because {1}', names, why),
-    member,
     span,
-    changes: [],
-    advice: text('Put a space between the option and its value.'),
-    causes: EXITS,
   };
 }
 

@@ -20,6 +20,14 @@ export interface Login {
   readonly password: Word | 'hidden' | undefined;
 }
 
+/** A replica or a sentinel, and the server to which it has to log in. */
+export interface LoginLink {
+  readonly member: ServerMember;
+  /** Set if it is a sentinel. */
+  readonly masterName: string | undefined;
+  readonly to: ServerMember;
+}
+
 type LinkCommand = (typeof REPLICA_COMMANDS | typeof SENTINEL_COMMANDS)[number];
 
 const ADMIN = ['@admin', '@slow', '@dangerous'];
@@ -63,7 +71,7 @@ export const possiblePasswords = ({ nodes }: CheckContext): Word[] =>
   );
 
 /** The user whose password a node sends without a name, as far as the files show. */
-export function loginOfOwner(member: ServerMember, to: ServerMember, password: Word): Login | undefined {
+export function loginOfOwner({ member, to }: LoginLink, password: Word): Login | undefined {
   const users = directivesNamed(to.start, 'user').map(({ words }) => words.slice(1));
   if (!users.flat().every(isKnown) || !isKnown(password) || settingOf(to.start, 'aclfile')) return undefined;
   const lines = users.map((words) => words.map(({ value }) => SHORT_RULES[value] ?? value));
@@ -92,9 +100,7 @@ export function loginOfOwner(member: ServerMember, to: ServerMember, password: W
  */
 export function loginOfRepair(
   context: CheckContext,
-  member: ServerMember,
-  masterName: string | undefined,
-  to: ServerMember,
+  { member, masterName, to }: LoginLink,
   written: ShownLogin | undefined,
 ): Login | undefined {
   const access = accessOf(to);

@@ -22,36 +22,32 @@ function hasFrozenCopy(image: string): boolean {
 }
 
 /** It is only a warning, because the engine may still have the image. */
-export function withdrawnImage(member: Member): Problem[] {
+export function withdrawnImage(member: Member): Problem | undefined {
   const { service, baseImage } = member;
-  if (!WITHDRAWN.test(baseImage)) return [];
+  if (!WITHDRAWN.test(baseImage)) return undefined;
   const copy = hasFrozenCopy(baseImage) ? baseImage.replace('bitnami/', 'bitnamilegacy/') : undefined;
   const at = baseImage.indexOf('bitnami/');
   const owner = withoutEmptyMarks(service.imageChars).slice(at, at + 'bitnami'.length);
   const isWritten = !service.build;
-  return [
-    {
-      rule: 'withdrawn-image',
-      member,
-      isUncertain: true,
-      span: isWritten ? spansOf(owner).at(-1) : undefined,
-      what: (names) =>
-        copy
-          ? text(
-              '{0} cannot pull {1}: Bitnami has withdrawn it, and its frozen copy gets no updates (for the official image, see bitnami.md in the manual)',
-              names,
-              baseImage,
-            )
-          : text(
-              '{0} cannot pull {1}: Bitnami has withdrawn its versioned images (for the official image, see bitnami.md in the manual)',
-              names,
-              baseImage,
-            ),
-      changes:
-        copy && isWritten
-          ? [{ kind: 'image', service, value: copy, chars: owner, text: 'bitnamilegacy' }]
-          : [],
-      advice: copy && !isWritten ? text('In its Dockerfile, build on {0}.', copy) : undefined,
-    },
-  ];
+  return {
+    rule: 'withdrawn-image',
+    member,
+    isUncertain: true,
+    span: isWritten ? spansOf(owner).at(-1) : undefined,
+    what: (names) =>
+      copy
+        ? text(
+            '{0} cannot pull {1}: Bitnami has withdrawn it, and its frozen copy gets no updates (for the official image, see bitnami.md in the manual)',
+            names,
+            baseImage,
+          )
+        : text(
+            '{0} cannot pull {1}: Bitnami has withdrawn its versioned images (for the official image, see bitnami.md in the manual)',
+            names,
+            baseImage,
+          ),
+    changes:
+      copy && isWritten ? [{ kind: 'image', service, value: copy, chars: owner, text: 'bitnamilegacy' }] : [],
+    advice: copy && !isWritten ? text('In its Dockerfile, build on {0}.', copy) : undefined,
+  };
 }

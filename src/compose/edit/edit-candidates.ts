@@ -6,7 +6,7 @@ import { mountAt } from '../read/container-files';
 import type { Service, ServicePort } from '../read/model';
 import { type Directive, directivesNamed, type ServerStart, settingOf } from '../read/service-start';
 import { plainOf, valueAt, type YamlList, type YamlMap, type YamlNode } from '../read/yaml-tree';
-import { isServer, type Member, type Setup } from '../setup';
+import { isServer, type Member, projectOf, type Setup } from '../setup';
 import { imageVariablesFor } from './image-variables';
 import {
   addLines,
@@ -17,6 +17,7 @@ import {
   type ReadFile,
   removeLines,
   replaceText,
+  spanOfWords,
   standsAlone,
   type TextEdit,
 } from './text-edit';
@@ -54,7 +55,7 @@ export class EditCandidates {
         return this.#changeVariable(change.name, change.value);
       case 'key': {
         const [first = ''] = change.path;
-        const roots = this.setup.projects.find(({ name }) => name === this.#service.project)?.roots ?? [];
+        const roots = projectOf(this.setup, this.#service)?.roots ?? [];
         const map = change.isTop
           ? (roots.findLast((root) => valueAt(root, ...change.path.slice(0, 2))) ??
             roots.find((root) => root.span.file === this.#service.span.file))
@@ -175,9 +176,7 @@ export class EditCandidates {
   #removeDirective({ words, origin }: Directive): Candidate[] {
     const cut = (span: Span | undefined): Candidate[] => (span ? [replaceText(span, '', this.#read)] : []);
     if (origin.kind === 'line') {
-      const first = words[0]?.outer;
-      const last = words.at(-1)?.outer;
-      const span = first && last && { ...first, end: last.end };
+      const span = spanOfWords(words);
       if (span && standsAlone(span, this.#read)) return [[removeLines(span, this.#read)]];
       const printed = origin.chars.at(-1)?.printedBy?.span;
       const after = printed && /^\s*(?:&&|;)\s*/.exec(this.#read(printed.file).slice(printed.end))?.[0];
@@ -234,10 +233,8 @@ export class EditCandidates {
     const isMonitor = ({ words }: Directive) => words[1]?.value.toLowerCase() === 'monitor';
     // Old sentinels read their file in order: names are resolved at the monitor line, and its settings follow it.
     const anchor = (name.startsWith('sentinel') ? lines.findLast(isMonitor) : undefined) ?? lines.at(-1);
-    const first = anchor?.words[0]?.outer;
-    const last = anchor?.words.at(-1)?.outer;
-    if (anchor?.origin.kind !== 'line' || !first || !last) return [];
-    const span = { ...first, end: last.end };
+    const span = spanOfWords(anchor?.words ?? []);
+    if (anchor?.origin.kind !== 'line' || !span) return [];
     const content = this.#read(span.file);
     const indent = indentAt(content, span.start);
     const lineBreak = lineBreakOf(content);

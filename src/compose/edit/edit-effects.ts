@@ -12,7 +12,7 @@ import { imageInFiles } from '../read/dockerfile';
 import type { Service } from '../read/model';
 import { settingName, settingOf } from '../read/service-start';
 import { listOf, plainOf, valueAt } from '../read/yaml-tree';
-import { isSame, isServer, type Member, memberOf, type Setup } from '../setup';
+import { isSame, isServer, type Member, memberOf, projectOf, type Setup } from '../setup';
 import { type Candidate, writableFilePath } from './edit-candidates';
 
 export function serviceKeyOf(change: Change): string {
@@ -41,7 +41,7 @@ export function isMade(change: Change, setup: Setup): boolean {
     case 'variable':
       return textOf(service.environment.get(change.name) ?? []) === plainValue(change.value ?? '');
     case 'key': {
-      const roots = setup.projects.find(({ name }) => name === service.project)?.roots ?? [];
+      const roots = projectOf(setup, service)?.roots ?? [];
       const node = (change.isTop ? roots : service.definitions)
         .map((map) => valueAt(map, ...change.path))
         .findLast(Boolean);

@@ -1,7 +1,7 @@
 /** Edits of single places in a file, which leave the rest of it as it is. */
 
 import { distinctBy } from '../../core/model/util/group-by';
-import type { Span } from '../../core/startup/traced';
+import type { Span, Word } from '../../core/startup/traced';
 
 export interface TextEdit extends Pick<Span, 'file' | 'start' | 'end'> {
   readonly text: string;
@@ -33,6 +33,13 @@ export const indentAt = (content: string, at: number): string =>
   /^[ \t]*/.exec(content.slice(lineStart(content, at)))?.[0] ?? '';
 
 export const atEnd = (span: Span): Span => ({ ...span, start: span.end });
+
+/** From the first word to the last, with their quotes. */
+export function spanOfWords(words: readonly Word[]): Span | undefined {
+  const first = words[0]?.outer;
+  const last = words.at(-1)?.outer;
+  return first && last && { ...first, end: last.end };
+}
 
 /** What YAML would read as something else, or where it would end a value, unless that has quotes. */
 const SPECIAL = /: | #|:$|^[-?!&*|>'"%@`#{[]|^(?:|y|n|yes|no|on|off|true|false|null|~)$/i;

@@ -27,7 +27,9 @@ export function checkFiles(whole: Setup, live: LiveState): FilesCheck {
   const groups = checks.flatMap((one) => one.groups);
   const isAccepted = (problem: Problem): boolean => isIgnored(problem, whole, live.ignored);
   const missing = missingVariables(groups, whole, isAccepted);
-  const withdrawn = once(setups.flatMap(({ members }) => members.flatMap(withdrawnImage)));
+  const withdrawn = once(
+    setups.flatMap(({ members }) => members.flatMap((one) => withdrawnImage(one) ?? [])),
+  );
   const skipped = whole.members.filter(
     (one) => isRedis(one) && !setups.some(({ members }) => members.includes(one)),
   );

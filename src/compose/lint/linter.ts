@@ -16,7 +16,9 @@ import {
 import type { StartCheck } from '../checks/check-start';
 import { rejectedFor, rejectedSlips, slipName } from '../checks/invisible-characters';
 import { type Cured, canBePatched, cure, type Treatment } from '../cure';
-import { byHand, type FileFacts, joinedByService, patchOf, shownSpan } from '../describe-problems';
+import { fixTitle } from '../describe-change';
+import { byHand, type FileFacts, patchOf, shownSpan } from '../describe-problems';
+import { joinedByService } from '../describe-start';
 import { type Draft, Editor } from '../edit/apply-changes';
 import { changedMembers } from '../edit/edit-effects';
 import { maskedText, passwordMask } from '../passwords';
@@ -30,7 +32,6 @@ import { type Member, memberOf, readSetup, type Setup, type SetupSources } from 
 import { cautionsOf } from './cautions';
 import { checkFiles, type FilesCheck } from './check-files';
 import { hasSafeFix } from './fix-risk';
-import { fixTitle } from './fix-title';
 import type { FixAttempt, FixScope, LintFix, LintProblem, LintResult } from './lint-result';
 
 export interface LintSettings {
@@ -176,8 +177,7 @@ export class Linter {
 
   /** Hides the passwords of the project, before and after one of its fixes. */
   maskFor(fix: LintFix): (text: string) => string {
-    const { setup } = this.#original;
-    return passwordMask([setup, this.#fixed.get(fix) ?? setup]);
+    return passwordMask([this.setup, this.#fixed.get(fix) ?? this.setup]);
   }
 
   #resultOf(check: StartCheck, setup: Setup): LintResult {

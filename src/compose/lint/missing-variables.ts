@@ -36,28 +36,23 @@ export function missingVariables(
     ),
   );
   const common = { rule: 'missing-value', isUncertain: true, changes: [] } as const;
-  const {
-    machine,
-    projects: [project],
-  } = setup;
-  const folder = project?.folder ?? '';
-  const ofFiles = [...members].flatMap((member): Problem[] => {
+  const { machine, projects } = setup;
+  const folder = projects[0]?.folder ?? '';
+  const ofFiles = [...members].flatMap((member): Problem | [] => {
     const { missingEnvFile: file } = member.service;
     if (!file) return [];
     const name = machine.relative?.(folder, file.path) ?? file.path;
     const ending = ['.example', '.sample', '.template', '.dist'].find(
       (one) => machine.read(file.path + one) !== undefined,
     );
-    return [
-      {
-        ...common,
-        setting: 'env_file',
-        member,
-        span: file.span,
-        what: (names) => text('{0} would not start without the env file {1}', names, name),
-        advice: ending ? text('Create it from {0}.', name + ending) : undefined,
-      },
-    ];
+    return {
+      ...common,
+      setting: 'env_file',
+      member,
+      span: file.span,
+      what: (names) => text('{0} would not start without the env file {1}', names, name),
+      advice: ending ? text('Create it from {0}.', name + ending) : undefined,
+    };
   });
   const problemOf = (member: Member, unset: readonly string[]): Problem => ({
     ...common,

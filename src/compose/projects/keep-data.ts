@@ -10,6 +10,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
+import { MAX_TIMER_MS } from '../../core/wait';
 import { type DataPlace, findDataPlaces } from './data-places';
 
 /** The engine on which a project would have run. */
@@ -38,9 +39,6 @@ export async function openEngine(endpoint: Endpoint, signal: AbortSignal): Promi
   return engine;
 }
 
-/** Connecting has its own time limits, but cannot be canceled. The longest that a timer can wait, in ms. */
-const NO_LIMIT_MS = 2 ** 31 - 1;
-
 /** @throws Failure, Cancelled */
 async function placesOn(
   source: ProjectEngine,
@@ -48,7 +46,8 @@ async function placesOn(
   signal: AbortSignal,
 ): Promise<DataPlace[]> {
   if (servers.length === 0) return [];
-  const engine = await within(NO_LIMIT_MS, signal, () => source.connect());
+  // Connecting has its own time limits, but cannot be canceled.
+  const engine = await within(MAX_TIMER_MS, signal, () => source.connect());
   if (engine) return findDataPlaces(engine, servers, signal);
   await requireNoneOnDocker(servers, signal);
   return [];

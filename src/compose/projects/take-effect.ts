@@ -1,7 +1,6 @@
 /** Works out the commands that make a patch take effect. */
 
-import type { Engine } from '../../core/docker/engine';
-import { request } from '../../core/docker/engine';
+import { type Engine, request } from '../../core/docker/engine';
 import { inspectImage } from '../../core/docker/images/images';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
@@ -31,6 +30,9 @@ export async function nextSteps(
   setups: { readonly before: Setup; readonly after: Setup },
   sources: StepSources,
 ): Promise<NextStep[]> {
+  const { compose, found, topology } = sources;
+  const { machine } = setups.after;
+  const engineOptions = engineOf(topology).docker?.slice(1);
   const steps: NextStep[] = [];
   for (const [i, project] of setups.before.projects.entries()) {
     const planned = planNextStep(project.name, setups, patch, await stateOf(project, sources));
@@ -39,16 +41,8 @@ export async function nextSteps(
     const patched = setups.after.projects[i] ?? project;
     steps.push({
       ...effect,
-      folder: sources.found.startedIn.get(project.name) ?? project.shellFolder ?? project.folder,
-      commands: invocations.map((one) =>
-        commandLine(
-          one,
-          sources.compose.program,
-          patched,
-          setups.after.machine,
-          engineOf(sources.topology).docker?.slice(1),
-        ),
-      ),
+      folder: found.startedIn.get(project.name) ?? project.shellFolder ?? project.folder,
+      commands: invocations.map((one) => commandLine(one, compose.program, patched, machine, engineOptions)),
     });
   }
   return steps;

@@ -33,7 +33,8 @@ export function readEnvFile(
   const { variables: outer, budget } = scope;
   budget.spend(content.length, { file: path, start: 0, end: 0 });
   const lookUp: Lookup = (name) => outer(name) ?? variables.get(name);
-  for (const { name, value, isLiteral } of (isRaw ? rawAssignmentsIn : assignmentsIn)(path, content)) {
+  const assignments = isRaw ? rawAssignmentsIn(path, content) : parsed(path, content).assignments;
+  for (const { name, value, isLiteral } of assignments) {
     const resolved =
       value && !isLiteral ? interpolate(value, { ...scope, variables: lookUp }) : (value ?? outer(name));
     if (resolved) variables.set(name, resolved);
@@ -61,9 +62,6 @@ const BLANK = String.raw`\t\v\f\r \x85\xa0`;
 const BLANKS = new RegExp(`[${BLANK}]*`, 'y');
 const NAME = new RegExp(String.raw`(?:export[\t\f\r ]+)?([\p{L}\p{N}_.[\]${BLANK}${INVISIBLE}-]*)`, 'uy');
 const LEAD = new RegExp(String.raw`[\s${INVISIBLE}]*`, 'y');
-
-const assignmentsIn = (file: string, content: string): readonly Assignment[] =>
-  parsed(file, content).assignments;
 
 /** The invisible characters in and before the names, for which Compose rejects the file. It is read as it looks. */
 export function envSlips(content: string, file: string): readonly Slip[] {

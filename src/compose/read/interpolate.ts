@@ -2,10 +2,9 @@
 
 import { text } from '../../core/model/text';
 import {
-  type Char,
   hasUnknown,
   type Span,
-  spanOf,
+  standingFor,
   substituted,
   type Traced,
   textOf,
@@ -45,7 +44,7 @@ export function interpolate(source: Traced, scope: Interpolation, depth = 0): Tr
     parts.push(chars.slice(done, index));
     done = index + start.length;
     if (start === '$$') {
-      parts.push([dollar(chars.slice(index, done))]);
+      parts.push([standingFor('$', chars.slice(index, done))]);
       continue;
     }
     const at: Span = chars[index]?.spans[0] ?? { file: '', start: 0, end: 0 };
@@ -94,9 +93,4 @@ function lastBraceInLine(written: string, from: number): number {
   const lineEnd = written.indexOf('\n', from);
   const last = written.lastIndexOf('}', lineEnd < 0 ? undefined : lineEnd);
   return last < from ? -1 : last;
-}
-
-function dollar(both: Traced): Char {
-  const span = spanOf(both);
-  return { char: '$', spans: span ? [span] : [] };
 }

@@ -56,14 +56,14 @@ const appendNew: Merger = (base, later, [, , key = '']) => {
 /** The lists in which an item overrides an earlier one. */
 const KEYED_LISTS = ['environment', 'volumes', 'configs', 'secrets'];
 
-const mergeMaps: Merger = (base, later, path) => {
+function mergeMaps(base: Value, later: Value, path: readonly string[], mergeEntry: Merger = merge): Value {
   const fields = fieldsOf(base);
   for (const [key, value] of fieldsOf(later)) {
     const earlier = fields.get(key);
-    fields.set(key, earlier ? merge(earlier, value, [...path, key]) : value);
+    fields.set(key, earlier ? mergeEntry(earlier, value, [...path, key]) : value);
   }
   return withFields(later, fields);
-};
+}
 
 /** A list of names as a map whose entries say nothing more. */
 export function byName(value: Value): Value {
@@ -78,18 +78,10 @@ const buildAsMap = (value: Value): Value =>
   kindOf(value) === 'scalar' ? withFields(value, new Map([['context', value]])) : value;
 
 /** A name in a list stands for the default condition, which replaces an earlier one. */
-const mergeDependencies: Merger = (base, later, path) => {
-  const fields = fieldsOf(byName(base));
-  for (const [name, value] of fieldsOf(byName(later))) {
-    const earlier = fields.get(name);
-    if (!earlier || value.node.kind === 'map') {
-      fields.set(name, earlier ? mergeMaps(earlier, value, [...path, name]) : value);
-      continue;
-    }
-    const kept = [...fieldsOf(earlier)].filter(([key]) => key !== 'condition' && key !== 'required');
-    fields.set(name, withFields(value, new Map(kept)));
-  }
-  return withFields(later, fields);
+const mergeDependency: Merger = (base, later, path) => {
+  if (later.node.kind === 'map') return mergeMaps(base, later, path);
+  const kept = [...fieldsOf(base)].filter(([key]) => key !== 'condition' && key !== 'required');
+  return withFields(later, new Map(kept));
 };
 
 const mergePools: Merger = (base, later, path) => {
@@ -116,7 +108,10 @@ const MERGERS = new Map<string, Merger>([
   ['services.*.healthcheck.test', replace],
   ['services.*.build', (base, later, path) => mergeMaps(buildAsMap(base), buildAsMap(later), path)],
   ['services.*.networks', (base, later, path) => mergeMaps(byName(base), byName(later), path)],
-  ['services.*.depends_on', mergeDependencies],
+  [
+    'services.*.depends_on',
+    (base, later, path) => mergeMaps(byName(base), byName(later), path, mergeDependency),
+  ],
 ]);
 
 export function merge(base: Value, later: Value, path: readonly string[]): Value {

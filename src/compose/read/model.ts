@@ -122,8 +122,6 @@ export interface ServicePort {
 export interface Dependency {
   readonly condition: string;
   readonly span: Span;
-  /** Whether it follows from `links`, `volumes_from` or a `service:` mode, rather than from `depends_on`. */
-  readonly isImplied: boolean;
   /** Whether Compose restarts the service together with the one that it depends on. */
   readonly restarts: boolean;
 }

@@ -1,7 +1,7 @@
 /** What the merged definition of a service means (compose-spec, "Services"). */
 
 import { distinctBy } from '../../core/model/util/group-by';
-import { type Traced, textOf, unknownValue, type Word, wordOf } from '../../core/startup/traced';
+import { emptyAfter, type Traced, textOf, unknownValue, type Word, wordOf } from '../../core/startup/traced';
 import { droppedFrom, splitCommand } from './command-words';
 import { hasGap } from './interpolate';
 import { VALUE_SIZE } from './limits';
@@ -142,18 +142,15 @@ function pairOf(item: Value): [string, Traced | undefined] {
   const at = chars.findIndex(({ char }) => char === '=');
   const sign = chars[at];
   if (!sign) return [textOf(chars), undefined];
-  const mark = { char: '', spans: sign.spans.slice(0, 1).map((span) => ({ ...span, start: span.end })) };
-  return [textOf(chars.slice(0, at)), at + 1 < chars.length ? chars.slice(at + 1) : [mark]];
+  return [textOf(chars.slice(0, at)), at + 1 < chars.length ? chars.slice(at + 1) : [emptyAfter(sign)]];
 }
 
 function environmentOf(
   { name: service, merged, isActive }: Definition,
   loader: Loader,
 ): Pick<Service, 'environment' | 'missingEnvFile'> {
-  const {
-    machine,
-    labels: { isCheckout },
-  } = loader;
+  const { machine } = loader;
+  const { isCheckout } = loader.labels;
   const { variables } = loader.scope;
   const own = new Map<string, Traced | undefined>();
   const written = fieldAt(merged, 'environment');
@@ -180,7 +177,7 @@ function environmentOf(
     ({ path, isOptional }) =>
       isCheckout && !isOptional && machine.read(path) === undefined && !machine.troubleWith?.(path),
   );
-  for (const file of new Map(files.map((one) => [one.path, one])).values())
+  for (const file of distinctBy(files, ({ path }) => path))
     if (missing.includes(file)) loader.variableFiles.add(file.path);
     else if (isActive) loader.partOf(service, () => loader.readVariables(file, environment, outer));
     else loader.tryVariables(file, environment, outer);
@@ -246,7 +243,6 @@ function dependenciesOf(service: Value): Map<string, Dependency> {
     dependencies.set(name, {
       condition: stringAt(value, 'condition') ?? started,
       span: value.whole,
-      isImplied: false,
       restarts: booleanOf(fieldAt(value, 'restart')) === true,
     });
   for (const key of ['links', 'network_mode', 'ipc', 'pid', 'uts', 'cgroup', 'volumes_from'])
@@ -255,12 +251,7 @@ function dependenciesOf(service: Value): Map<string, Dependency> {
       const isList = key === 'links' || key === 'volumes_from';
       const name = isList ? first !== 'container' && first : first === 'service' && second;
       if (name && !dependencies.has(name))
-        dependencies.set(name, {
-          condition: started,
-          span: item.written,
-          isImplied: true,
-          restarts: key !== 'volumes_from',
-        });
+        dependencies.set(name, { condition: started, span: item.written, restarts: key !== 'volumes_from' });
     }
   return dependencies;
 }

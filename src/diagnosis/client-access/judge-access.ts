@@ -17,14 +17,9 @@ import {
   staleWord,
   withNodesOf,
 } from './client-route';
-import { barrierOf, type Judgment as WorkedOut, workOut } from './work-out';
-
-/** @property isForOthers its cure publishes ports, which serves other machines too */
-type Judgment = WorkedOut & { readonly isForOthers?: boolean };
+import { barrierOf, type Judgment, unknown, workOut } from './work-out';
 
 type Visit = Stop & Arrival;
-
-const unknown = (reason: Text): Judgment => ({ answer: 'unknown', reason });
 
 const hasFailed = ({ outcome, node }: Visit, topology: TopologySnapshot): boolean =>
   outcome !== 'reached' && outcome !== 'unverified' && isRunning(node, topology);

@@ -30,8 +30,16 @@ import { DEFAULT_BRIDGE, publishedBy } from './host-ports';
 
 type Untried = Exclude<ClientPlace, 'host'>;
 
-/** @property isCurable whether other announcements or published ports would help */
-export type Judgment = Omit<Verdict, 'isTried'> & { readonly isCurable?: boolean };
+export interface Judgment extends Omit<Verdict, 'isTried'> {
+  /** Whether other announcements or published ports would help. */
+  readonly isCurable?: boolean;
+  /** Set if its cure publishes ports, which serves other machines too. */
+  readonly isForOthers?: boolean;
+}
+
+export const unknown = (reason: Text): Judgment => ({ answer: 'unknown', reason });
+
+const yesBut = (reason: Text): Judgment => ({ answer: 'yes', reason });
 
 /** Why an address does not lead to its server, or may not. */
 interface Obstacle {
@@ -134,8 +142,7 @@ function atEntry(from: Untried, first: readonly NodeSnapshot[], topology: Topolo
   const admitting = first.filter((node) => isInside(node) || !barrierOf(node));
   const [barrier] = first.flatMap((node) => barrierOf(node) ?? []);
   if (admitting.length === 0 && barrier) return { ...shut(barrier, false), cure: ADMIT_OTHERS };
-  if (topology.origin === 'address')
-    return { answer: 'unknown', reason: text('run “status” with the address there to find out') };
+  if (topology.origin === 'address') return unknown(text('run “status” with the address there to find out'));
   const node = admitting.find((one) => from === 'container' || openPorts(one).length > 0);
   if (!node?.container) {
     const on = admitting.map(({ container }) => container?.publishedOn).find((one) => isLoopback(one ?? ''));
@@ -147,28 +154,17 @@ function atEntry(from: Untried, first: readonly NodeSnapshot[], topology: Topolo
     );
   }
   if (from === 'remote')
-    return {
-      answer: 'unknown',
-      reason: text(
-        'port {0} of the Docker host works, unless a firewall blocks it',
-        openPorts(node)[0] ?? '',
-      ),
-    };
-  if (isInside(node)) return { answer: 'yes', reason: text('only with {0}', '--network host') };
+    return unknown(
+      text('port {0} of the Docker host works, unless a firewall blocks it', openPorts(node)[0] ?? ''),
+    );
+  if (isInside(node)) return yesBut(text('only with {0}', '--network host'));
   if (isOnHostNetwork(node))
-    return {
-      answer: 'yes',
-      reason: text('only at an address of this machine, or with {0}', '--network host'),
-    };
+    return yesBut(text('only at an address of this machine, or with {0}', '--network host'));
   const { name, ip = '', networkName = '', sharedNetwork } = node.container;
   if (networkName === DEFAULT_BRIDGE)
-    return {
-      answer: 'yes',
-      reason: text(
-        'only at addresses such as {0}, as the default bridge resolves no names',
-        `${ip}:${node.port}`,
-      ),
-    };
+    return yesBut(
+      text('only at addresses such as {0}, as the default bridge resolves no names', `${ip}:${node.port}`),
+    );
   const seed = `${sharedNetwork?.holder ?? name}:${node.port}`;
   return {
     answer: 'yes',
@@ -187,10 +183,10 @@ export function workOut(
   const first = firstNodes(topology, given).filter(
     (node) => 'server' in node.answer && (node.container || topology.origin === 'address'),
   );
-  if (first.length === 0) return { answer: 'unknown', reason: text('no server to begin at is responding') };
+  if (first.length === 0) return unknown(text('no server to begin at is responding'));
   const entry = atEntry(from, first, topology);
   if (entry.answer === 'no') return entry;
-  if (down) return { answer: 'unknown', reason: down };
+  if (down) return unknown(down);
   const obstacles = new Map(walk.told.map((stop) => [stop, obstacleAt(from, stop, walk, topology)]));
   const stale = walk.told.filter(
     (stop) => obstacles.get(stop) && outvoted(stop, walk.told, (other) => !obstacles.get(other)),

@@ -15,23 +15,19 @@ interface Reading {
   readonly identity: Promise<TlsIdentity>;
 }
 
+const readings = new WeakMap<DiscoveredContainer, Reading>();
+
 /**
  * The certificates for discovered servers: those that verify the servers, and those we present to them. They are read
  * from the containers through the engine and kept in memory only, no longer than the container is known.
+ * @throws Failure if a required file is not configured or cannot be read
  */
-export class Certificates {
-  readonly #read = new WeakMap<DiscoveredContainer, Reading>();
-
-  constructor(private readonly now: () => number) {}
-
-  /** @throws Failure if a required file is not configured or cannot be read */
-  of(engine: Engine, one: DiscoveredContainer): Promise<TlsIdentity> {
-    const known = this.#read.get(one);
-    if (known && this.now() - known.at < FRESH_MS) return known.identity;
-    const identity = readIdentity(engine, one);
-    this.#read.set(one, { at: this.now(), identity });
-    return identity;
-  }
+export function certificatesOf(engine: Engine, one: DiscoveredContainer, now: number): Promise<TlsIdentity> {
+  const known = readings.get(one);
+  if (known && now - known.at < FRESH_MS) return known.identity;
+  const identity = readIdentity(engine, one);
+  readings.set(one, { at: now, identity });
+  return identity;
 }
 
 /**
@@ -56,7 +52,7 @@ async function readIdentity(engine: Engine, { row, startup }: DiscoveredContaine
   const files = startup?.tls?.files;
   if (files?.authority === undefined)
     throw new Failure(text('The configuration of {0} does not name a CA certificate', name), {
-      next: text('Add this to the server’s configuration file or command line: {0}.', CA),
+      next: toAdd('tls-ca-cert-file'),
     });
   const demand = (path: string, what: Text): Promise<string> =>
     read(engine, id, path).catch((error: unknown) => {
@@ -72,15 +68,12 @@ async function readIdentity(engine: Engine, { row, startup }: DiscoveredContaine
         '{0} requires client certificates, but its configuration does not name a certificate and key to connect with',
         name,
       ),
-      {
-        next: text('Add this to the server’s configuration file or command line: {0}.', OWN),
-      },
+      { next: toAdd('tls-cert-file, tls-key-file') },
     );
   const what = text('{0} requires client certificates, but its certificate or key could not be read', name);
   const [certificate, key] = await Promise.all([demand(own.certificate, what), demand(own.key, what)]);
   return { authority, own: { certificate, key, passphrase: own.passphrase } };
 }
 
-const CA = 'tls-ca-cert-file';
-
-const OWN = 'tls-cert-file, tls-key-file';
+const toAdd = (settings: string): Text =>
+  text('Add this to the server’s configuration file or command line: {0}.', settings);

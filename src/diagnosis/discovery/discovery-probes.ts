@@ -1,10 +1,10 @@
-import type { ContainerRow } from '../../core/docker/containers/container-row';
 import type { Engine } from '../../core/docker/engine';
 import { isWaitingForDns } from '../../core/docker/networks/name-lookups';
 import { listeningPorts } from '../../core/docker/networks/ports';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';
+import type { ContainerFacts } from '../../core/model/snapshot';
 import type { DiscoveryOptions } from '../../core/monitor/discoverer';
 import { connectionKey, serverTarget } from '../../core/monitor/server-target';
 import type { NodeConnection } from '../../core/redis/connection';
@@ -141,10 +141,10 @@ export class DiscoveryProbes {
     const spokenOf = [...one.spokenOf];
     one.spokenOf.clear();
     if (one.servers.size > 0 && !one.asleep) {
-      const { servers } = await attempts(one.row, await mayBeOwn(one.row, spokenOf, tools), tools);
+      const { servers } = await attempts(await mayBeOwn(spokenOf, tools), tools);
       return this.#welcome(one, servers, tools);
     }
-    const { verdict, servers } = await probeContainer(one.row, startup, tools);
+    const { verdict, servers } = await probeContainer(startup, tools);
     one.attempts++;
     if (servers.length > 0) {
       one.awake(servers);
@@ -229,8 +229,9 @@ export class DiscoveryProbes {
       // Polling would have to find out again that it is blocked.
       if (!connect(port).sentinelStalls.isStalling) connections.drop(connectionKey(serverAt(port).node));
     };
-    const sharesNetwork = one.isHolder || one.startup?.joins !== undefined;
-    return { engine, log, sharesNetwork, connect, probeTls, close, foreignPorts: one.foreignPorts };
+    const { row, foreignPorts } = one;
+    const seesOthers = row.hostNetwork || one.isHolder || one.startup?.joins !== undefined;
+    return { engine, log, container: row.facts, seesOthers, connect, probeTls, close, foreignPorts };
   }
 }
 
@@ -244,8 +245,9 @@ interface ProbeResult {
 export interface ProbeTools {
   readonly engine: Engine;
   readonly log: Log;
-  /** Whether other containers are in the same network namespace. */
-  readonly sharesNetwork?: boolean;
+  readonly container: Pick<ContainerFacts, 'id' | 'name'>;
+  /** In a network that is not its own alone, a reply on a container's port does not show that the server is its own. */
+  readonly seesOthers?: boolean;
   /** Connects to a port of the container. Call `close` if it turns out not to be a server. */
   readonly connect: (port: number) => NodeConnection;
   /** Whether a port answers a TLS greeting. If so, `connect` uses TLS from then on. */
@@ -278,32 +280,23 @@ const isThere = (verdict: ProbeVerdict) => verdict === 'server' || verdict === '
  * Finds the servers in a container. If its command starts a single server, only that server's port is probed;
  * otherwise, every port that the container's own processes listen on. Each port gets one attempt.
  */
-export async function probeContainer(
-  row: ContainerRow,
-  startup: Startup,
-  tools: ProbeTools,
-): Promise<ProbeResult> {
+export async function probeContainer(startup: Startup, tools: ProbeTools): Promise<ProbeResult> {
   const expected = startup.expectedPort;
   const isOne = startup.isServer && !startup.several;
   const tryOne = isOne ? attemptEither : attempt;
-  if (isOne && (startup.port !== undefined || !seesOthers(row, tools))) {
-    const verdict = await tryOne(row, expected, tools);
+  if (isOne && (startup.port !== undefined || !tools.seesOthers)) {
+    const verdict = await tryOne(expected, tools);
     const settled = verdict !== 'closed' || startup.port !== undefined;
     if (settled) return { verdict, servers: isThere(verdict) ? [expected] : [] };
   }
-  const listening = await ownPorts(row, tools);
-  return attempts(row, startup.several ? listening : likeliest(listening, expected), tools, tryOne);
+  const listening = await ownPorts(tools);
+  return attempts(startup.several ? listening : likeliest(listening, expected), tools, tryOne);
 }
 
 /** Probes each of these ports once. */
-async function attempts(
-  row: ContainerRow,
-  ports: readonly number[],
-  tools: ProbeTools,
-  tryOne = attempt,
-): Promise<ProbeResult> {
+async function attempts(ports: readonly number[], tools: ProbeTools, tryOne = attempt): Promise<ProbeResult> {
   const verdicts = await Promise.all(
-    ports.slice(0, MAX_PORTS).map(async (port) => ({ port, verdict: await tryOne(row, port, tools) })),
+    ports.slice(0, MAX_PORTS).map(async (port) => ({ port, verdict: await tryOne(port, tools) })),
   );
   return {
     verdict: BEST_FIRST.find((one) => verdicts.some((v) => v.verdict === one)) ?? 'closed',
@@ -315,49 +308,40 @@ async function attempts(
  * If a known server hangs up, it may use TLS although its configuration does not say so. Or it only started listening
  * during the probe, so it is probed again in either case.
  */
-async function attemptEither(row: ContainerRow, port: number, tools: ProbeTools): Promise<ProbeVerdict> {
-  const verdict = await attempt(row, port, tools);
+async function attemptEither(port: number, tools: ProbeTools): Promise<ProbeVerdict> {
+  const verdict = await attempt(port, tools);
   if (verdict !== 'hungUp') return verdict;
   await tools.probeTls(port);
-  return attempt(row, port, tools);
+  return attempt(port, tools);
 }
 
-async function attempt(row: ContainerRow, port: number, tools: ProbeTools): Promise<ProbeVerdict> {
+async function attempt(port: number, tools: ProbeTools): Promise<ProbeVerdict> {
   if (tools.foreignPorts.has(port)) return 'other';
   const said = await probe(tools.connect(port), timeLimits.poll);
   // Without certificates, no connection was attempted, so first check whether anything is listening.
   const verdict = said === 'sealed' && !(await tools.probeTls(port)) ? 'closed' : said;
   if (!isThere(verdict)) tools.close(port);
   if (verdict === 'other') tools.foreignPorts.add(port);
-  tools.log.debug(`${row.facts.name}, port ${port}: ${WORDS[verdict]}`);
+  tools.log.debug(`${tools.container.name}, port ${port}: ${WORDS[verdict]}`);
   return verdict;
 }
 
 const likeliest = (ports: readonly number[], expected: number): readonly number[] =>
   ports.includes(expected) ? [expected] : ports.slice(0, 1);
 
-/** In a network that is not its own alone, a reply on a container's port does not show that the server is its own. */
-const seesOthers = ({ hostNetwork }: ContainerRow, { sharesNetwork }: ProbeTools): boolean =>
-  hostNetwork || sharesNetwork === true;
-
-async function mayBeOwn(
-  row: ContainerRow,
-  ports: readonly number[],
-  tools: ProbeTools,
-): Promise<readonly number[]> {
-  if (!seesOthers(row, tools) || ports.length === 0) return ports;
-  const own = await ownPorts(row, tools);
+async function mayBeOwn(ports: readonly number[], tools: ProbeTools): Promise<readonly number[]> {
+  if (!tools.seesOthers || ports.length === 0) return ports;
+  const own = await ownPorts(tools);
   return ports.filter((port) => own.includes(port));
 }
 
 /** The ports that the container's processes listen on, in ascending order, without cluster bus ports. */
-async function ownPorts(row: ContainerRow, tools: ProbeTools): Promise<readonly number[]> {
-  const { engine, log } = tools;
+async function ownPorts({ engine, log, container, seesOthers }: ProbeTools): Promise<readonly number[]> {
   try {
-    const ports = await listeningPorts(engine, row.facts.id, seesOthers(row, tools));
+    const ports = await listeningPorts(engine, container.id, seesOthers === true);
     return ports.filter((port) => !ports.includes(port - BUS));
   } catch (error) {
-    log.debug(`the ports of ${row.facts.name} could not be read: ${errorMessage(error)}`);
+    log.debug(`the ports of ${container.name} could not be read: ${errorMessage(error)}`);
     return [];
   }
 }

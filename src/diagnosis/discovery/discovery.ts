@@ -13,7 +13,7 @@ import type { Discoverer, DiscoveryOptions, ServerPlace } from '../../core/monit
 import { connectionKey } from '../../core/monitor/server-target';
 import type { TlsIdentity } from '../../core/redis/tls';
 import type { TlsFilePaths } from '../../core/startup/configuration';
-import { Certificates } from './certificates';
+import { certificatesOf } from './certificates';
 import { DiscoveredContainer, type DiscoveredServer } from './discovered-container';
 import { DiscoveryProbes } from './discovery-probes';
 import { discoveredTopology } from './grouping/discovered-topology';
@@ -34,7 +34,6 @@ const COMPARE_MS = 86_400_000;
 export class Discovery implements Discoverer {
   readonly #options: DiscoveryOptions;
   readonly #logins: SavedLogins;
-  readonly #certificates: Certificates;
   readonly #inquiries: DiscoveryProbes;
   readonly #cases = new Map<string, DiscoveredContainer>();
   /** The containers that were put together for this process alone, by the name of their topology. */
@@ -46,7 +45,6 @@ export class Discovery implements Discoverer {
   constructor(options: DiscoveryOptions) {
     this.#options = options;
     this.#logins = new SavedLogins(options.secrets, options.now);
-    this.#certificates = new Certificates(options.now);
     this.#inquiries = new DiscoveryProbes({
       ...options,
       loginOf: (server) => this.#loginOf(server),
@@ -236,7 +234,7 @@ export class Discovery implements Discoverer {
   }
 
   async #identityOf({ tls, home }: DiscoveredServer): Promise<TlsIdentity | undefined> {
-    return this.#engine && tls && this.#certificates.of(this.#engine, home);
+    return this.#engine && tls && certificatesOf(this.#engine, home, this.#options.now());
   }
 
   #servers(): DiscoveredServer[] {

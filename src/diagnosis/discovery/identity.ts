@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { projectOf, serviceOf } from '../../core/model/compose-labels';
 import type { TopologySnapshot } from '../../core/model/snapshot';
+import { groupBy, only } from '../../core/model/util/group-by';
 import type { Group } from './grouping/group-servers';
 import type { ServerRecord } from './grouping/sighting';
 
@@ -14,7 +15,7 @@ export function identify(
   groups: readonly Group[],
   engine: string,
 ): ReadonlyMap<Group, Pick<TopologySnapshot, 'id' | 'name'>> {
-  const names = namesOf(groups);
+  const plainNames = groups.map(plainName);
   const taken = new Set<string>();
   const bySize = [...groups].sort((a, b) => b.members.length - a.members.length);
   return new Map(
@@ -23,7 +24,9 @@ export function identify(
       const wanted = [...formerIds(group), fresh];
       const id = wanted.find((one) => !taken.has(one)) ?? `${fresh}-${taken.size}`;
       taken.add(id);
-      return [group, { id, name: names.get(group) ?? id }];
+      const name = plainName(group);
+      const isShared = plainNames.filter((other) => other === name).length > 1;
+      return [group, { id, name: isShared ? `${name} (${distinction(group)})` : name }];
     }),
   );
 }
@@ -33,12 +36,10 @@ export function identify(
  * as they may belong to several topologies.
  */
 function formerIds({ members }: Group): string[] {
-  const known = placed(members).filter((s) => s.before !== undefined);
-  const votes = new Map<string, number>();
-  for (const { before = '' } of known) votes.set(before, (votes.get(before) ?? 0) + 1);
-  return [...votes]
-    .filter(([, count]) => count * 2 >= known.length)
-    .sort((a, b) => b[1] - a[1] || a[0].localeCompare(b[0]))
+  const known = placed(members).flatMap((s) => s.before ?? []);
+  return groupBy(known, (id) => id)
+    .filter((votes) => votes.length * 2 >= known.length)
+    .sort((a, b) => b.length - a.length || a[0].localeCompare(b[0]))
     .map(([id]) => id);
 }
 
@@ -77,26 +78,11 @@ function placed(members: readonly ServerRecord[]): readonly ServerRecord[] {
   return data.length > 0 ? data : found;
 }
 
-/**
- * The Compose project's name, or else the common prefix of the container names. Duplicates get a distinguishing suffix.
- */
-function namesOf(groups: readonly Group[]): ReadonlyMap<Group, string> {
-  const plain = new Map(groups.map((group) => [group, plainName(group)]));
-  const all = [...plain.values()];
-  return new Map(
-    groups.map((group) => {
-      const name = plain.get(group) ?? '';
-      const twice = all.indexOf(name) !== all.lastIndexOf(name);
-      return [group, twice ? `${name} (${distinction(group)})` : name];
-    }),
-  );
-}
-
+/** The Compose project's name, or else the common prefix of the container names. */
 function plainName({ members }: Group): string {
   const own = placed(members);
-  const projects = new Set(own.map((s) => projectOf(s.row)));
-  const [project] = projects;
-  if (projects.size === 1 && project) return project;
+  const project = only([...new Set(own.map((s) => projectOf(s.row)))]);
+  if (project) return project;
   const names = [...new Set(own.map((s) => s.row.facts.name))].sort();
   const [first = '', ...others] = names;
   if (others.length === 0) return first;
@@ -106,9 +92,7 @@ function plainName({ members }: Group): string {
 /** Distinguishes a group from another with the same name, by its service or its first member. */
 function distinction({ members }: Group): string {
   const own = placed(members);
-  const services = [...new Set(own.map((s) => serviceOf(s.row)))];
-  const [service] = services;
-  return (services.length === 1 && service) || leader(own)?.name || '';
+  return only([...new Set(own.map((s) => serviceOf(s.row)))]) || leader(own)?.name || '';
 }
 
 /** The common prefix of all names, up to a word boundary. Empty if it is too short to be useful. */

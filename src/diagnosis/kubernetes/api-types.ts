@@ -42,7 +42,7 @@ interface ApiVolume {
 interface ApiState {
   readonly waiting?: { readonly reason?: string; readonly message?: string };
   readonly running?: { readonly startedAt?: string };
-  readonly terminated?: { readonly exitCode: number; readonly reason?: string; readonly finishedAt?: string };
+  readonly terminated?: { readonly exitCode: number; readonly reason?: string };
 }
 
 export interface ApiContainerStatus {

@@ -15,7 +15,6 @@ import {
 } from '../../../../src/diagnosis/discovery/discovery-probes';
 import { replyLikeRedis } from './servers';
 
-const row = { facts: { name: 'c' } } as ContainerRow;
 const startup = { isServer: true, several: false, port: 6379, expectedPort: 6379 } as Startup;
 
 test('a server that begins to listen while it is looked at is found at once', async () => {
@@ -34,6 +33,7 @@ test('a server that begins to listen while it is looked at is found at once', as
   const tools: ProbeTools = {
     engine: {} as Engine,
     log: silentLog,
+    container: { id: 'c', name: 'c' },
     connect: () => {
       const made = new NodeConnection({ key: 'k', name: 'it', published: { host: '127.0.0.1', port } });
       connections.push(made);
@@ -43,7 +43,7 @@ test('a server that begins to listen while it is looked at is found at once', as
     close: () => connections.at(-1)?.close(),
     foreignPorts: new Set(),
   };
-  expect(await probeContainer(row, startup, tools)).toEqual({ verdict: 'server', servers: [6379] });
+  expect(await probeContainer(startup, tools)).toEqual({ verdict: 'server', servers: [6379] });
   for (const connection of connections) connection.close();
   for (const socket of sockets) socket.destroy();
   server.close();

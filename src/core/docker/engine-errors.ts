@@ -45,24 +45,19 @@ export function engineTrouble(error: unknown): EngineTrouble | undefined {
   for (const cause of causes(error)) {
     if (statusOf(cause) !== undefined) return undefined;
     const code = codeOf(cause);
-    if (code && TROUBLE[code]) return TROUBLE[code];
-    if (code && /^ERR_(TLS|SSL)/.test(code)) return 'unreachable';
-    if (code && UNTRUSTED.test(code)) return 'unreachable';
+    if (TROUBLE[code]) return TROUBLE[code];
+    if (/^ERR_(TLS|SSL)/.test(code) || UNTRUSTED.test(code)) return 'unreachable';
   }
   return undefined;
 }
 
 /** Whether the error only says that a connection closed, not why. */
 export function isHangUp(error: unknown): boolean {
-  return causes(error).some((cause) =>
-    /^(ECONNRESET|EPIPE|ERR_STREAM_PREMATURE_CLOSE)$/.test(codeOf(cause) ?? ''),
-  );
+  return causes(error).some((cause) => /^(ECONNRESET|EPIPE|ERR_STREAM_PREMATURE_CLOSE)$/.test(codeOf(cause)));
 }
 
 /** Whether the engine said that the object does not exist. */
-export function isNotFound(error: unknown): boolean {
-  return causes(error).some((cause) => statusOf(cause) === 404);
-}
+export const isNotFound = (error: unknown): boolean => causes(error).map(statusOf).includes(404);
 
 /** Whether Podman failed because a container was removed during the request. That need not be the one that was asked about. */
 export const hasContainerVanished = (error: unknown): boolean =>
@@ -71,10 +66,18 @@ export const hasContainerVanished = (error: unknown): boolean =>
       statusOf(cause) === 500 && /(?:found|exist) in database: no such container/.test(errorMessage(cause)),
   );
 
-/** For `catch`: undefined if the engine does not have what was asked for. @throws every other error */
-export function ignoreNotFound(error: unknown): undefined {
-  if (!isNotFound(error)) throw error;
+/** Makes a handler for `catch`, which yields undefined if one of these tests expects the error, and throws any other. */
+export function ignoring(...tests: ((error: unknown) => boolean)[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!tests.some((isExpected) => isExpected(error))) throw error;
+  };
 }
+
+/** For `catch`: undefined if the engine does not have what was asked for. @throws every other error */
+export const ignoreNotFound = ignoring(isNotFound);
+
+/** For `catch`: undefined if a request has failed. @throws Cancelled, and what is a bug */
+export const ignoreFailure = ignoring((error) => error instanceof Failure);
 
 /**
  * Whether the engine said that the object already exists, is in use, or is in a state that does not allow the request.
@@ -90,9 +93,7 @@ export function isConflict(error: unknown): boolean {
 const PODMAN_CONFLICT = /that name is already in use|container state improper/;
 
 /** Whether the engine said that the object is already in the requested state (HTTP 304). */
-export function isAlreadyDone(error: unknown): boolean {
-  return causes(error).some((cause) => statusOf(cause) === 304);
-}
+export const isAlreadyDone = (error: unknown): boolean => causes(error).map(statusOf).includes(304);
 
 /**
  * The failure to show to the user: what failed, the cause's own words without the transport's wrapping, and what to do
@@ -101,38 +102,28 @@ export function isAlreadyDone(error: unknown): boolean {
 export function engineFailure(engine: { readonly name: string }, what: Text, error: unknown): Failure {
   if (error instanceof Failure) return error;
   const why = engineWords(error);
-  const advice = troubleAdvice(engine.name, error) ?? RULES.find(({ said }) => said.test(why)) ?? OTHERWISE;
-  return new Failure(what, { why, next: advice.next, remedies: advice.remedies, cause: error });
+  const connecting = troubleAdvice(engine.name, error);
+  const { next, remedies }: Advice = connecting
+    ? { next: connecting, remedies: ['retry', 'chooseContext', 'showLog'] }
+    : (RULES.find(({ said }) => said.test(why)) ?? OTHERWISE);
+  return new Failure(what, { why, next, remedies, cause: error });
 }
 
-function troubleAdvice(name: string, error: unknown): Advice | undefined {
-  const remedies: readonly FailureAction[] = ['retry', 'chooseContext', 'showLog'];
-  switch (engineTrouble(error)) {
-    case 'notRunning':
-      return {
-        next: text('Start the Docker engine "{0}", or choose another Docker context.', name),
-        remedies,
-      };
-    case 'noPermission':
-      return { next: permissionAdvice(socketOf(error) ?? name), remedies };
-    case 'unreachable':
-      if (causes(error).some((cause) => UNTRUSTED.test(codeOf(cause) ?? ''))) {
-        const next = text(
-          'Check the certificates for "{0}": ca.pem, cert.pem and key.pem in its Docker context, or in the folder that DOCKER_CERT_PATH names.',
-          name,
-        );
-        return { next, remedies };
-      }
-      return {
-        next: text(
-          'Check that the Docker engine "{0}" is running, and that its address is correct and reachable.',
-          name,
-        ),
-        remedies,
-      };
-    case undefined:
-      return undefined;
-  }
+function troubleAdvice(name: string, error: unknown): Text | undefined {
+  const trouble = engineTrouble(error);
+  if (trouble === undefined) return undefined;
+  if (trouble === 'notRunning')
+    return text('Start the Docker engine "{0}", or choose another Docker context.', name);
+  if (trouble === 'noPermission') return permissionAdvice(socketOf(error) ?? name);
+  if (causes(error).some((cause) => UNTRUSTED.test(codeOf(cause))))
+    return text(
+      'Check the certificates for "{0}": ca.pem, cert.pem and key.pem in its Docker context, or in the folder that DOCKER_CERT_PATH names.',
+      name,
+    );
+  return text(
+    'Check that the Docker engine "{0}" is running, and that its address is correct and reachable.',
+    name,
+  );
 }
 
 function permissionAdvice(socket: string): Text {
@@ -194,10 +185,9 @@ function statusOf(error: unknown): number | undefined {
   return typeof status === 'number' ? status : undefined;
 }
 
-function codeOf(error: unknown): string | undefined {
-  const code = isError(error) && 'code' in error ? error.code : undefined;
-  return typeof code === 'string' ? code : undefined;
-}
+/** Empty if it has none. */
+const codeOf = (error: unknown): string =>
+  isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : '';
 
 interface Advice {
   readonly next: Text;
@@ -337,7 +327,4 @@ const OTHERWISE: Advice = {
 };
 
 /** Whether the error only says that a file or folder does not exist. */
-export function isMissingFile(error: unknown): boolean {
-  const code = codeOf(error);
-  return code === 'ENOENT' || code === 'ENOTDIR';
-}
+export const isMissingFile = (error: unknown): boolean => ['ENOENT', 'ENOTDIR'].includes(codeOf(error));

@@ -1,5 +1,5 @@
 import { Agent, type AgentOptions, type ClientRequestArgs, get, type IncomingHttpHeaders } from 'node:http';
-import type { Duplex } from 'node:stream';
+import { addAbortSignal, type Duplex, Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import type Dockerode from 'dockerode';
 import { Cancelled, Failure, throwIfCancelled } from '../model/failure';
@@ -209,6 +209,12 @@ export class Engine {
   }
 }
 
+export interface RequestOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** ms; by default the limit for ordinary requests. For a stream, it applies only until that is open. */
+  readonly timeoutMs?: number;
+}
+
 /**
  * Sends a request to an engine with a time limit and the caller's signal, and makes its errors readable.
  * `what` is the sentence shown to the user if it fails.
@@ -218,7 +224,7 @@ export async function request<T>(
   engine: Engine,
   what: Text,
   run: (signal: AbortSignal) => Promise<T>,
-  options: { signal?: AbortSignal | undefined; timeoutMs?: number } = {},
+  options: RequestOptions = {},
 ): Promise<T> {
   try {
     return await within(options.timeoutMs ?? timeLimits.engine, options.signal, run);
@@ -227,6 +233,22 @@ export async function request<T>(
     throw await engine.failure(what, error);
   }
 }
+
+/** Like {@link request}, for a reply that goes on. The caller's signal also ends the stream. */
+export async function requestStream(
+  engine: Engine,
+  what: Text,
+  open: (signal: AbortSignal) => Promise<NodeJS.ReadableStream>,
+  options: RequestOptions,
+): Promise<Readable> {
+  const answer = await request(engine, what, open, options);
+  const stream = answer instanceof Readable ? answer : new Readable().wrap(answer);
+  return options.signal ? addAbortSignal(options.signal, stream) : stream;
+}
+
+/** What has failed if a question about the engine itself has. */
+export const notResponding = ({ name }: Engine): Text =>
+  text('The Docker engine "{0}" is not responding', name);
 
 export class TimedOut extends Error {
   override readonly name = 'TimedOut';
@@ -267,6 +289,6 @@ export async function within<T>(
 
 /** Whether its containers are ordinary processes of this machine. @throws Failure */
 export async function isBuiltIn(engine: Engine): Promise<boolean> {
-  const what = text('The Docker engine "{0}" is not responding', engine.name);
-  return (await request(engine, what, () => engine.docker.version())).Version.endsWith('(built-in)');
+  const { Version } = await request(engine, notResponding(engine), () => engine.docker.version());
+  return Version.endsWith('(built-in)');
 }

@@ -1,10 +1,9 @@
-import { addAbortSignal, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_VOLUME } from '../locks/lease';
 import { text } from '../model/text';
 import { isRecord } from '../model/util/json';
 import { keepListening } from '../wait';
-import { type Engine, request, TimedOut, within } from './engine';
+import { type Engine, requestStream, TimedOut, within } from './engine';
 import { LABEL } from './labels';
 import { readNdjson } from './ndjson';
 import { APPLIED_VOLUME } from './records/applied-records';
@@ -64,8 +63,8 @@ export function watchEvents(
       // The other machines of a Swarm go on, and the list shows which one does not respond.
       else if (isNews) handlers.onConnected();
     };
-    const watch = new EventWatch(member, { ...handlers, onConnected, onTrouble }, options, ended.signal);
-    void watch.run();
+    void watchForSilence(member, options.pings ?? PINGS, ended.signal);
+    void followEvents(member, { ...handlers, onConnected, onTrouble }, options, ended.signal);
   };
   const watched = new Set<Engine>();
   const watchMembers = (): void => {
@@ -87,84 +86,62 @@ export function watchEvents(
   };
 }
 
-class EventWatch {
-  private since: number | undefined;
-  private readonly seen: string[] = [];
-
-  constructor(
-    private readonly engine: Engine,
-    private readonly handlers: EventHandlers,
-    private readonly options: EventOptions,
-    private readonly signal: AbortSignal,
-  ) {}
-
-  async run(): Promise<void> {
-    void this.watchForSilence();
-    await keepListening(
-      (onConnected) => this.listen(onConnected),
-      (error) => this.handlers.onTrouble(error),
-      this.signal,
-    );
-  }
-
-  /** Returns when the engine ends the stream, as Docker Desktop may when idle. The next attempt shows whether it is gone. */
-  private async listen(onConnected: () => void): Promise<void> {
-    const what = text('The Docker engine "{0}" stopped sending events', this.engine.name);
-    const filters = { type: [...TYPES], event: [...ACTIONS] };
-    const asked = { filters, ...(this.since === undefined ? {} : { since: this.since }) };
-    const answer = await request(
-      this.engine,
-      what,
-      (abortSignal) => this.engine.docker.getEvents({ ...asked, abortSignal }),
-      { signal: this.signal },
-    );
-    const stream = answer instanceof Readable ? answer : new Readable().wrap(answer);
-    addAbortSignal(this.signal, stream);
-    onConnected();
-    this.handlers.onConnected();
-    try {
-      for await (const line of readNdjson(stream)) this.take(line);
-    } catch (error) {
-      throw await this.engine.failure(what, error);
-    }
-  }
-
-  /**
-   * A quiet engine sends no events, but neither does a connection that broke unnoticed. So the engine is pinged. If it
-   * does not reply, all connections to it are closed, and their users reconnect.
-   */
-  private async watchForSilence(): Promise<void> {
-    const { everyMs, withinMs } = this.options.pings ?? PINGS;
-    while (!this.signal.aborted) {
-      await sleep(everyMs, undefined, { signal: this.signal }).catch(() => {});
-      try {
-        await within(withinMs, this.signal, (abortSignal) => this.engine.ping(abortSignal));
-      } catch (error) {
-        // Errors other than silence also reach the event stream.
-        if (error instanceof TimedOut) this.engine.connections.abandon(error);
-      }
-    }
-  }
-
-  private take(line: unknown): void {
+/** Reports the events of a single engine until the signal is aborted. */
+function followEvents(
+  engine: Engine,
+  handlers: EventHandlers,
+  { foreign }: EventOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  let since: number | undefined;
+  const seen: string[] = [];
+  const take = (line: unknown): void => {
     // A topology's spec or data is being changed, which need not touch any container.
-    if (isNewVolume(line, APPLIED_VOLUME, RESTORE_VOLUME)) this.handlers.onConnected();
-    if (isAboutVolume(line, PARTITION_VOLUME)) this.handlers.onConnected();
-    if (isNewVolume(line, LEASE_VOLUME)) this.handlers.onLease?.();
+    if (isNewVolume(line, APPLIED_VOLUME, RESTORE_VOLUME)) handlers.onConnected();
+    if (isAboutVolume(line, PARTITION_VOLUME)) handlers.onConnected();
+    if (isNewVolume(line, LEASE_VOLUME)) handlers.onLease?.();
     const read = readEngineEvent(line);
     if (!read) return;
+    const { event, kind, seconds, key } = read;
     // In seconds with a fraction, as the engine expects for `since`. That bound is inclusive, so recent events are
     // remembered.
-    this.since = read.seconds;
-    if (this.seen.includes(read.key)) return;
-    this.seen.push(read.key);
-    if (this.seen.length > REMEMBERED) this.seen.shift();
-    if (read.kind === 'network' || this.options.foreign || read.event.topology !== undefined) {
-      this.handlers.onEvent({
-        ...read.event,
-        at: this.engine.onOurClock(read.event.at),
-        time: read.event.at,
-      });
+    since = seconds;
+    if (seen.includes(key)) return;
+    seen.push(key);
+    if (seen.length > REMEMBERED) seen.shift();
+    if (kind === 'network' || foreign || event.topology !== undefined)
+      handlers.onEvent({ ...event, at: engine.onOurClock(event.at), time: event.at });
+  };
+  /** Returns when the engine ends the stream, as Docker Desktop may when idle. The next attempt shows whether it is gone. */
+  const listen = async (onConnected: () => void): Promise<void> => {
+    const what = text('The Docker engine "{0}" stopped sending events', engine.name);
+    const filters = { type: [...TYPES], event: [...ACTIONS] };
+    const open = (abortSignal: AbortSignal): Promise<NodeJS.ReadableStream> =>
+      engine.docker.getEvents({ filters, ...(since === undefined ? {} : { since }), abortSignal });
+    const stream = await requestStream(engine, what, open, { signal });
+    onConnected();
+    handlers.onConnected();
+    try {
+      for await (const line of readNdjson(stream)) take(line);
+    } catch (error) {
+      throw await engine.failure(what, error);
+    }
+  };
+  return keepListening(listen, handlers.onTrouble, signal);
+}
+
+/**
+ * A quiet engine sends no events, but neither does a connection that broke unnoticed. So the engine is pinged. If it
+ * does not reply, all connections to it are closed, and their users reconnect.
+ */
+async function watchForSilence(engine: Engine, pings: Pings, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    await sleep(pings.everyMs, undefined, { signal }).catch(() => {});
+    try {
+      await within(pings.withinMs, signal, (abortSignal) => engine.ping(abortSignal));
+    } catch (error) {
+      // Errors other than silence also reach the event stream.
+      if (error instanceof TimedOut) engine.connections.abandon(error);
     }
   }
 }

@@ -121,7 +121,7 @@ export interface NodeLabels extends TopologyLabels {
   readonly spec: Spec | undefined;
 }
 
-const ROLES: readonly string[] = ['master', 'replica', 'sentinel'] satisfies IntendedRole[];
+const ROLES: readonly IntendedRole[] = ['master', 'replica', 'sentinel'];
 
 /** The labels for any resource that belongs to a topology. */
 export const writeTopologyLabels = ({
@@ -201,14 +201,14 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
   const name = get(LABEL.name);
   const shape = get(LABEL.shape);
   const node = get(LABEL.node);
-  const role = get(LABEL.role);
+  const role = ROLES.find((one) => one === get(LABEL.role));
   const index = whole(get(LABEL.index), 0, 100_000);
   const port = whole(get(LABEL.port), 1, 65_535);
   const nodes = whole(get(LABEL.nodes), 1, 100_000);
   const shardText = get(LABEL.shard);
   const shard = whole(shardText, 0, 16_383);
   if (!isWord(topology) || !isWord(node) || name === undefined || nameProblem(name, [])) return undefined;
-  if (!isShape(shape) || !isRole(role)) return undefined;
+  if (!isShape(shape) || !role) return undefined;
   if (index === undefined || port === undefined || nodes === undefined) return undefined;
   if (shardText !== undefined && shard === undefined) return undefined;
   return {
@@ -232,10 +232,6 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
 /** Ids and node names become part of paths, of other names, and of commands that users copy. */
 const isWord = (value: string | undefined): value is string =>
   value !== undefined && /^[a-z0-9][a-z0-9-]*$/i.test(value);
-
-function isRole(value: string | undefined): value is IntendedRole {
-  return value !== undefined && ROLES.includes(value);
-}
 
 function whole(value: string | undefined, least: number, most: number): number | undefined {
   if (value === undefined || !/^\d{1,6}$/.test(value)) return undefined;

@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { parseJson } from '../model/util/json';
 
 const notJson = (line: string): Error => new Error(`the engine sent invalid JSON: ${line.slice(0, 200)}`);
 
@@ -25,10 +26,8 @@ export async function* readNdjson(stream: Readable): AsyncGenerator<unknown, voi
 }
 
 function parse(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    // The line itself is more helpful than the position reported by JSON.parse.
-    throw notJson(line);
-  }
+  const value = parseJson(line);
+  // The line itself is more helpful than the position reported by JSON.parse.
+  if (value === undefined) throw notJson(line);
+  return value;
 }

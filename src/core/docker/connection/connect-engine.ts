@@ -1,9 +1,8 @@
 import { connect, isIP } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import Dockerode from 'dockerode';
-import { text } from '../../model/text';
 import { timeLimits } from '../../time-limits';
-import { Connections, Engine, type Route, request } from '../engine';
+import { Connections, Engine, notResponding, type Route, request } from '../engine';
 import { WindowsContainers } from '../engine-errors';
 import { SwarmEngine } from '../swarm/swarm';
 import type { Endpoint } from './endpoint';
@@ -41,7 +40,6 @@ type EngineVersion = Record<'version' | 'apiVersion' | 'os', string>;
 
 /** @throws Failure, Cancelled. */
 export function pingEngine(engine: Engine, signal?: AbortSignal): Promise<EngineVersion> {
-  const what = text('The Docker engine "{0}" is not responding', engine.name);
   // The published type declares no options, but the implementation accepts them.
   const version: (options: { abortSignal: AbortSignal }) => Promise<Dockerode.DockerVersion> =
     engine.docker.version.bind(engine.docker);
@@ -56,7 +54,7 @@ export function pingEngine(engine: Engine, signal?: AbortSignal): Promise<Engine
   };
   // A local engine that is not running refuses the connection at once, so only one that has accepted it is waited for.
   const timeoutMs = engine.local ? timeLimits.engineWaking : timeLimits.engineCheck;
-  return request(engine, what, ask, { signal, timeoutMs });
+  return request(engine, notResponding(engine), ask, { signal, timeoutMs });
 }
 
 /**

@@ -2,7 +2,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, Failure } from '../../model/failure';
 import { text } from '../../model/text';
-import { isMissingFile } from '../engine-errors';
+import { parseJson } from '../../model/util/json';
+import { ignoring, isMissingFile } from '../engine-errors';
 
 /** A context as `docker context ls` shows it. */
 export interface ContextEntry {
@@ -84,19 +85,14 @@ export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Pr
 
 async function readStore(env: NodeJS.ProcessEnv, home: string): Promise<StoredContext[]> {
   const folder = join(dockerConfigFolder(env, home), 'contexts', 'meta');
-  const ids = (await readdir(folder).catch(ignoreMissing)) ?? [];
+  const ids = (await readdir(folder).catch(ignoring(isMissingFile))) ?? [];
   const contexts = await Promise.all(ids.map((id) => readStored(folder, id)));
   return contexts.filter((c) => c !== undefined).sort((a, b) => a.name.localeCompare(b.name));
 }
 
 async function readStored(folder: string, id: string): Promise<StoredContext | undefined> {
-  let meta: unknown;
-  try {
-    meta = JSON.parse(await readFile(join(folder, id, 'meta.json'), 'utf8'));
-  } catch {
-    // Not a context, or only partly written. Callers show only usable ones.
-    return undefined;
-  }
+  // It may be no context, or only partly written. Callers show only usable ones.
+  const meta = parseJson(await readFile(join(folder, id, 'meta.json'), 'utf8').catch(() => undefined));
   const name = stringAt(meta, 'Name');
   const docker = valueAt(valueAt(meta, 'Endpoints'), 'docker');
   const host = stringAt(docker, 'Host');
@@ -141,11 +137,9 @@ export async function readEnvironmentTls(
 /** The folder's ca.pem, cert.pem, and key.pem, if they exist. @throws if one exists but cannot be read */
 async function readTlsFolder(folder: string): Promise<TlsFiles> {
   const [ca, cert, key] = await Promise.all(
-    ['ca.pem', 'cert.pem', 'key.pem'].map((name) => readFile(join(folder, name)).catch(ignoreMissing)),
+    ['ca.pem', 'cert.pem', 'key.pem'].map((name) =>
+      readFile(join(folder, name)).catch(ignoring(isMissingFile)),
+    ),
   );
   return { ...(ca ? { ca } : {}), ...(cert ? { cert } : {}), ...(key ? { key } : {}) };
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (!isMissingFile(error)) throw error;
 }

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Failure } from '../../model/failure';
 import { text } from '../../model/text';
+import { isMissingFile } from '../engine-errors';
 import { builtInFolder, builtInSocket } from './built-in-engine';
 import {
   findContext,
@@ -108,17 +109,13 @@ async function fromContext(
   return { id: host, name, host, source, ...(context.tls ? { tls: context.tls } : {}) };
 }
 
-async function fromDefault(input: EndpointInput): Promise<Endpoint> {
-  const { name, host } = await findDefaultSocket(input);
-  const source = host === builtInHost(input.env, input.home) ? BUILT_IN : 'default';
-  return { id: host, name, host, source };
-}
+const USUAL_PIPE = 'npipe:////./pipe/docker_engine';
 
 /** `1.2.3.4:2375` becomes `tcp://1.2.3.4:2375`; `unix://` becomes the standard socket. */
 function normaliseHost(given: string): string {
   const host = given.includes('://') ? given.trim() : `tcp://${given.trim()}`;
   if (host === 'unix://') return 'unix:///var/run/docker.sock';
-  if (host === 'npipe://') return 'npipe:////./pipe/docker_engine';
+  if (host === 'npipe://') return USUAL_PIPE;
   if (/^(unix|npipe):\/\/.+$/.test(host)) return host;
   if (/^(tcp|ssh|http|https):\/\/[^/]+/.test(host)) return host.replace(/\/+$/, '');
   throw new Failure(text('"{0}" is not an address of a Docker engine', given), {
@@ -146,15 +143,17 @@ export function isSameEndpoint(a: Endpoint, b: Endpoint): boolean {
  * (Docker Desktop, rootless Docker, Colima, OrbStack, Rancher Desktop, Podman). If there is none, returns the standard
  * socket, and connecting to it reports that no engine is running.
  */
-async function findDefaultSocket({
+async function fromDefault({
   env,
   home,
   defaultSocket = '/var/run/docker.sock',
-}: EndpointInput): Promise<{ name: string; host: string }> {
-  if (process.platform === 'win32') return { name: 'default', host: 'npipe:////./pipe/docker_engine' };
+}: EndpointInput): Promise<Endpoint> {
+  if (process.platform === 'win32')
+    return { id: USUAL_PIPE, name: 'default', host: USUAL_PIPE, source: 'default' };
   const usual = { name: 'default', path: defaultSocket };
-  const [first = usual] = await presentSockets([usual, ...wellKnownSockets(env, home)]);
-  return { name: first.name, host: `unix://${first.path}` };
+  const [{ name, path } = usual] = await presentSockets([usual, ...wellKnownSockets(env, home)]);
+  const host = `unix://${path}`;
+  return { id: host, name, host, source: host === builtInHost(env, home) ? BUILT_IN : 'default' };
 }
 
 /** A socket where a known engine listens if it is installed. */
@@ -202,8 +201,9 @@ function podmanMachineSockets({ TMPDIR }: NodeJS.ProcessEnv): KnownSocket[] {
 
 /** The sockets that exist. An engine may no longer be listening on them. */
 export async function presentSockets(known: readonly KnownSocket[]): Promise<KnownSocket[]> {
-  const present = await Promise.all(known.map(({ path }) => isSocket(path)));
-  return known.filter((_, i) => present[i]);
+  // One that is missing, or in a folder we may not read, is of no use either way.
+  const found = await Promise.all(known.map(({ path }) => stat(path).catch(() => undefined)));
+  return known.filter((_, i) => found[i]?.isSocket());
 }
 
 /**
@@ -216,15 +216,6 @@ export async function hasEngineAt({ source, host }: Endpoint): Promise<boolean> 
   if (path === undefined || source === 'currentContext' || source === 'DOCKER_CONTEXT') return true;
   return stat(path).then(
     () => true,
-    ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT' && code !== 'ENOTDIR',
+    (error: unknown) => !isMissingFile(error),
   );
-}
-
-async function isSocket(path: string): Promise<boolean> {
-  try {
-    return (await stat(path)).isSocket();
-  } catch {
-    // Missing, or in a folder we may not read. Either way, it is of no use.
-    return false;
-  }
 }

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type Dockerode from 'dockerode';
 import { isRecord, parseJson } from '../../model/util/json';
 import type { Engine } from '../engine';
-import { isRefusal } from '../engine-errors';
+import { ignoring, isRefusal } from '../engine-errors';
 
 /** Only this result is remembered: if Docker took over Podman's socket, it would reply "not found" to Podman's API. */
 const notPodman = new WeakSet<Engine>();
@@ -13,13 +13,9 @@ const notPodman = new WeakSet<Engine>();
 export async function isPodman(engine: Engine, abortSignal: AbortSignal): Promise<boolean> {
   if (engine.endpoint.members || engine.dockerVersion !== undefined || notPodman.has(engine)) return false;
   const ping = { method: 'GET', path: '/_ping', isStream: true, statusCodes: { 200: true }, abortSignal };
-  try {
-    const reply = (await dial(engine.docker.modem, ping)) as IncomingMessage;
-    if ('libpod-api-version' in reply.resume().headers) return true;
-  } catch (error) {
-    // A proxy that passes on only some requests. Docker's API works with every engine.
-    if (!isRefusal(error)) throw error;
-  }
+  // A proxy may pass on only some requests. Docker's API works with every engine.
+  const reply = await dial<IncomingMessage>(engine.docker.modem, ping).catch(ignoring(isRefusal));
+  if (reply && 'libpod-api-version' in reply.resume().headers) return true;
   notPodman.add(engine);
   return false;
 }
@@ -47,9 +43,9 @@ export async function removeAtOnce(
 
 type Modem = Engine['docker']['modem'];
 
-export function dial(modem: Modem, options: Parameters<Modem['dial']>[0]): Promise<unknown> {
+export function dial<T = unknown>(modem: Modem, options: Parameters<Modem['dial']>[0]): Promise<T> {
   return new Promise((resolve, reject) => {
-    modem.dial(options, (error, reply) => (error ? reject(error) : resolve(reply)));
+    modem.dial(options, (error, reply) => (error ? reject(error) : resolve(reply as T)));
   });
 }
 

@@ -56,7 +56,7 @@ interface ContainerPort {
   readonly outside: number | undefined;
 }
 
-const STATES: readonly string[] = [
+const STATES: readonly ContainerState[] = [
   'created',
   'running',
   'paused',
@@ -64,7 +64,7 @@ const STATES: readonly string[] = [
   'exited',
   'dead',
   'removing',
-] satisfies ContainerState[];
+];
 
 /**
  * Podman's own states and their Docker equivalents. A container is `stopped` from its `die` event until Podman has
@@ -97,7 +97,7 @@ export function readContainerRow(info: ListedContainer): ContainerRow {
       name: ownName(info) ?? shortContainerId(info.Id),
       ...(service && { service }),
       image: imageProblem(info.Image ?? '') === undefined ? info.Image : (info.ImageID ?? ''),
-      state: isState(info.State) ? info.State : (PODMAN_STATES.get(info.State) ?? 'dead'),
+      state: STATES.find((state) => state === info.State) ?? PODMAN_STATES.get(info.State) ?? 'dead',
       status: info.Status,
       ip: [network?.IPAddress, network?.IPAMConfig?.IPv4Address].find(isAddress),
       publishedPort: published?.PublicPort,
@@ -174,10 +174,6 @@ const isAddress = (value: string | undefined): value is string => isIP(value ?? 
 /** The list also contains the names by which linked containers know this one, such as `/other/alias`. */
 const ownName = ({ Names }: Dockerode.ContainerInfo): string | undefined =>
   Names?.map((name) => name.replace(/^\//, '')).find((name) => /^[a-z0-9][\w.-]*$/i.test(name));
-
-function isState(state: string): state is ContainerState {
-  return STATES.includes(state);
-}
 
 /** The network it was created in. A fault may have disconnected it from that one or connected it to another. */
 function chooseNetwork(

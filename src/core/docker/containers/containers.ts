@@ -8,7 +8,14 @@ import { timeLimits } from '../../time-limits';
 import { MAX_TIMER_MS } from '../../wait';
 import { isPodman, recordFixedAddresses, removeAtOnce, withFixedAddresses } from '../connection/podman';
 import { type Engine, request } from '../engine';
-import { engineWords, ignoreNotFound, isAlreadyDone, isConflict, isNotFound } from '../engine-errors';
+import {
+  engineWords,
+  ignoreNotFound,
+  ignoring,
+  isAlreadyDone,
+  isConflict,
+  isNotFound,
+} from '../engine-errors';
 import { hasOurLabels, LABEL, ownLabels } from '../labels';
 import { withPortHolder } from '../networks/port-holders';
 import { createVolume, removeVolume } from '../volumes/volumes';
@@ -130,20 +137,22 @@ function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
       ...(options.capabilities ? { CapAdd: [...options.capabilities] } : {}),
       ...(volume ? { Mounts: [mount(volume)] } : {}),
     },
-    ...(network
-      ? {
-          NetworkingConfig: {
-            EndpointsConfig: {
-              [network.name]: {
-                Aliases: [...network.aliases],
-                ...(network.ip ? { IPAMConfig: { IPv4Address: network.ip } } : {}),
-              },
-            },
-          },
-        }
-      : {}),
+    ...(network && {
+      NetworkingConfig: {
+        EndpointsConfig: { [network.name]: endpointSettings(network.aliases, network.ip) },
+      },
+    }),
   };
 }
+
+/** A container's further names in a network, and its fixed address there. */
+export const endpointSettings = (
+  aliases: readonly string[],
+  address?: string,
+): Dockerode.EndpointSettings => ({
+  Aliases: [...aliases],
+  ...(address && { IPAMConfig: { IPv4Address: address } }),
+});
 
 function mount({ name, target, labels }: NonNullable<ContainerOptions['volume']>): Dockerode.MountSettings {
   const options = labels && { NoCopy: false, Labels: { ...labels }, DriverConfig: { Name: '', Options: {} } };
@@ -195,15 +204,15 @@ export function pauseContainer(engine: Engine, id: string, signal?: AbortSignal)
   return act(engine, id, what, (c, abortSignal) => c.pause({ abortSignal }), signal);
 }
 
-/** Resumes a paused container. No error if it is running already. @throws Failure, Cancelled. */
-export async function unpauseContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
+/** Resumes a paused container. No error if it is running already. @throws Failure */
+export async function unpauseContainer(engine: Engine, id: string): Promise<void> {
   const what = text('Container {0} could not be unpaused', shortContainerId(id));
   try {
-    await act(engine, id, what, (c, abortSignal) => c.unpause({ abortSignal }), signal);
+    await act(engine, id, what, (c, abortSignal) => c.unpause({ abortSignal }));
   } catch (error) {
     // Engines refuse that with different codes and words.
     if (!/not paused|must be paused/i.test(errorMessage(error))) throw error;
-    const { State } = await inspectContainer(engine, id, signal);
+    const { State } = await inspectContainer(engine, id);
     if (!State.Running || State.Paused) throw error;
   }
 }
@@ -224,7 +233,7 @@ export function killContainer(
 /** @throws Failure */
 export function renameContainer(engine: Engine, id: string, name: string): Promise<void> {
   const what = text('Container {0} could not be renamed to {1}', shortContainerId(id), name);
-  return act(engine, id, what, (c, abortSignal) => c.rename({ name, abortSignal }), undefined);
+  return act(engine, id, what, (c, abortSignal) => c.rename({ name, abortSignal }));
 }
 
 async function act(
@@ -232,15 +241,12 @@ async function act(
   id: string,
   what: Text,
   run: (container: Dockerode.Container, abortSignal: AbortSignal) => Promise<unknown>,
-  signal: AbortSignal | undefined,
+  signal?: AbortSignal,
   timeoutMs = timeLimits.engine,
 ): Promise<void> {
   const container = engine.docker.getContainer(id);
-  try {
-    await request(engine, what, (abortSignal) => run(container, abortSignal), { signal, timeoutMs });
-  } catch (error) {
-    if (!isAlreadyDone(error)) throw error;
-  }
+  const ask = (abortSignal: AbortSignal): Promise<unknown> => run(container, abortSignal);
+  await request(engine, what, ask, { signal, timeoutMs }).catch(ignoring(isAlreadyDone));
 }
 
 /** The containers that carry our topology label themselves, running or not. @throws Failure, Cancelled. */
@@ -345,7 +351,7 @@ export async function processLimit(engine: Engine, id: string): Promise<number> 
 /** Changes how many processes and threads a container may have. It keeps those that it already has. @throws Failure */
 export function limitProcesses(engine: Engine, id: string, limit: number): Promise<void> {
   const what = text('The number of processes in container {0} could not be limited', shortContainerId(id));
-  return act(engine, id, what, (c, abortSignal) => c.update({ PidsLimit: limit, abortSignal }), undefined);
+  return act(engine, id, what, (c, abortSignal) => c.update({ PidsLimit: limit, abortSignal }));
 }
 
 /** Engines occasionally fail to remove files that a process was still writing, and succeed a moment later. */
@@ -389,14 +395,11 @@ export async function removeContainer(
  * @throws Failure
  */
 export async function cpuUsage(engine: Engine, id: string): Promise<number | undefined> {
-  const { cpu_stats, precpu_stats, read, preread } = await request(
-    engine,
-    text('The CPU usage of container {0} could not be read', shortContainerId(id)),
-    (abortSignal) => {
-      const asked = { stream: false as const, abortSignal };
-      return engine.docker.getContainer(id).stats(asked);
-    },
-  );
+  const what = text('The CPU usage of container {0} could not be read', shortContainerId(id));
+  const { cpu_stats, precpu_stats, read, preread } = await request(engine, what, (abortSignal) => {
+    const asked = { stream: false as const, abortSignal };
+    return engine.docker.getContainer(id).stats(asked);
+  });
   const usedNs = cpu_stats.cpu_usage.total_usage - precpu_stats.cpu_usage.total_usage;
   const ms = Date.parse(read) - Date.parse(preread);
   // If there was no previous reading, its time is in the year 1.

@@ -1,13 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DATA_DIR } from '../../model/config/node-paths';
 import { throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
 import { type Engine, request } from '../engine';
-import { isAlreadyDone, isNotFound, isRefusal } from '../engine-errors';
-import { Demultiplexer } from '../exec/demux';
+import { ignoring, isAlreadyDone, isNotFound, isRefusal } from '../engine-errors';
+import { combinedOutput, Demultiplexer } from '../exec/demux';
 import { LABEL } from '../labels';
 import { listHelperContainers, removeContainer, requestContainer, startContainer } from './containers';
 import { requestContainerList } from './list-containers';
@@ -74,14 +75,10 @@ async function runToEnd(
 ): Promise<{ exitCode: number; output: string }> {
   const container = engine.docker.getContainer(id);
   const stream = await container.attach({ stream: true, stdout: true, stderr: true, abortSignal });
-  const pieces: Buffer[] = [];
-  const demultiplexer = new Demultiplexer((_, piece) => pieces.push(piece));
-  const printed = (async () => {
-    for await (const chunk of stream) demultiplexer.write(Buffer.from(chunk));
-  })();
+  const printed = buffer(stream);
   const ended: Promise<{ StatusCode: number }> = container.wait({ condition: 'next-exit', abortSignal });
   await Promise.all([container.start({ abortSignal }), printed, ended]);
-  return { exitCode: (await ended).StatusCode, output: Buffer.concat(pieces).toString('utf8') };
+  return { exitCode: (await ended).StatusCode, output: combinedOutput(await printed) };
 }
 
 /**
@@ -104,18 +101,11 @@ export async function allowsFixedAddress(
     Labels,
     HostConfig: { NetworkMode: name },
   });
-  const connects = async (EndpointConfig: object): Promise<boolean> => {
-    try {
-      await request(engine, what, (abortSignal) => {
-        const options = { Container: id, EndpointConfig, abortSignal };
-        return engine.docker.getNetwork(name).connect(options);
-      });
-      return true;
-    } catch (error) {
-      if (isRefusal(error)) return false;
-      throw error;
-    }
-  };
+  const connects = (EndpointConfig: object): Promise<true | undefined> =>
+    request(engine, what, (abortSignal) => {
+      const options = { Container: id, EndpointConfig, abortSignal };
+      return engine.docker.getNetwork(name).connect(options);
+    }).then(() => true, ignoring(isRefusal));
   try {
     // Podman refuses both, because the container is connected already. That says nothing against the address.
     return (await connects({ IPAMConfig: { IPv4Address: address } })) || !(await connects({}));
@@ -287,12 +277,20 @@ function keepHolding(engine: Engine, first: Held): HelperContainer {
 
 function describe(options: AttachedOptions) {
   const { name, image, script, volume, labels, user, hostNetwork, networkDisabled, purpose = '' } = options;
-  const mounts = options.readOnlyMounts?.map(({ type, source, target }) => ({
+  const readOnlyMounts = options.readOnlyMounts?.map(({ type, source, target }) => ({
     Type: type,
     Source: source,
     Target: target,
     ReadOnly: true,
   }));
+  const volumeMount = volume && {
+    Type: 'volume' as const,
+    Source: volume.name,
+    Target: volume.target,
+    ReadOnly: volume.readOnly,
+    VolumeOptions: { NoCopy: true, Labels: {}, DriverConfig: { Name: '', Options: {} } },
+  };
+  const mounts = volumeMount ? [volumeMount] : readOnlyMounts;
   return {
     ...(name !== undefined && { name }),
     Image: image,
@@ -311,20 +309,9 @@ function describe(options: AttachedOptions) {
       AutoRemove: labels === undefined,
       NetworkMode: hostNetwork ? 'host' : 'none',
       SecurityOpt: ['no-new-privileges'],
-      ...(volume
-        ? {
-            Mounts: [
-              {
-                Type: 'volume' as const,
-                Source: volume.name,
-                Target: volume.target,
-                ReadOnly: volume.readOnly,
-                VolumeOptions: { NoCopy: true, Labels: {}, DriverConfig: { Name: '', Options: {} } },
-              },
-            ],
-          }
-        : // Replaces the volume that the image may declare.
-          { Tmpfs: { [DATA_DIR]: '' }, ...(mounts && { Mounts: mounts }) }),
+      // Replaces the volume that the image may declare.
+      ...(!volume && { Tmpfs: { [DATA_DIR]: '' } }),
+      ...(mounts && { Mounts: mounts }),
     },
   };
 }

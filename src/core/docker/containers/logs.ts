@@ -1,10 +1,9 @@
-import { addAbortSignal, Readable } from 'node:stream';
 import { maskedEntries } from '../../known-passwords';
 import { lastRun } from '../../logs/last-run';
 import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
-import { type Engine, isBuiltIn, request } from '../engine';
-import { Demultiplexer } from '../exec/demux';
+import { type Engine, isBuiltIn, request, requestStream } from '../engine';
+import { combinedOutput, Demultiplexer } from '../exec/demux';
 import { inspectContainer } from './containers';
 
 interface LogOptions {
@@ -29,9 +28,7 @@ export async function followLogs(engine: Engine, id: string, options: LogOptions
   const asked = { follow: true as const, stdout: true, stderr: true, tail };
   const open = (abortSignal: AbortSignal): Promise<NodeJS.ReadableStream> =>
     engine.docker.getContainer(id).logs({ ...asked, abortSignal });
-  const answer = await request(engine, what, open, { signal });
-  const stream = answer instanceof Readable ? answer : new Readable().wrap(answer);
-  if (signal) addAbortSignal(signal, stream);
+  const stream = await requestStream(engine, what, open, { signal });
   // A character may be split between two chunks, independently in each stream.
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder(), plain: new TextDecoder() };
   const begun = { stdout: '', stderr: '', plain: '' };
@@ -68,19 +65,9 @@ export async function readLogTail(
     tail: lines,
     ...(timestamps && !(await isBuiltIn(engine)) && { timestamps }),
   };
-  const log = await request(
-    engine,
-    what,
-    (abortSignal) => engine.docker.getContainer(id).logs({ ...asked, abortSignal }),
-    { signal },
-  );
-  // Decoded as a whole: the engine splits long lines, even within a character.
-  const pieces: Buffer[] = [];
-  const demultiplexer = new Demultiplexer((_, piece) => {
-    pieces.push(piece);
-  });
-  demultiplexer.write(Buffer.from(log));
-  return Buffer.concat(pieces).toString('utf8');
+  const ask = (abortSignal: AbortSignal): Promise<Buffer> =>
+    engine.docker.getContainer(id).logs({ ...asked, abortSignal });
+  return combinedOutput(Buffer.from(await request(engine, what, ask, { signal })));
 }
 
 const LAST_LINES = 6;

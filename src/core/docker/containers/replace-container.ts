@@ -12,6 +12,7 @@ import { createVolume, hasVolume, removeVolume } from '../volumes/volumes';
 import { isReplacementFor, nameBefore, replacementName, setAsideName } from './container-row';
 import {
   assertOutlivesStop,
+  endpointSettings,
   inspectContainer,
   listAllContainers,
   listTopologyContainers,
@@ -204,6 +205,7 @@ export function sameOptions(
   const { volume, publish, modules } = difference;
   const added = volume ? [{ Type: 'volume' as const, Source: volume.name, Target: volume.target }] : [];
   const tcp = publish ? `${publish.port}/tcp` : '';
+  const binding = publish && { [tcp]: [{ HostIp: publish.hostIp, HostPort: String(publish.port) }] };
   // The engine rejects a host name and ports for a container that uses another one's network.
   const sharesNetwork = HostConfig.NetworkMode?.startsWith('container:');
   const options: Dockerode.ContainerCreateOptions = {
@@ -217,14 +219,7 @@ export function sameOptions(
       ...HostConfig,
       Binds: binds,
       Mounts: [...mounts, ...unnamed, ...added],
-      ...(publish
-        ? {
-            PortBindings: {
-              ...HostConfig.PortBindings,
-              [tcp]: [{ HostIp: publish.hostIp, HostPort: String(publish.port) }],
-            },
-          }
-        : {}),
+      ...(binding && { PortBindings: { ...HostConfig.PortBindings, ...binding } }),
     },
     NetworkingConfig: { EndpointsConfig: endpoints(old, difference.fixedAddress === true) },
   };
@@ -262,7 +257,7 @@ function endpoints(old: Dockerode.ContainerInspectInfo, fixed: boolean): Dockero
       const given = network.IPAMConfig as { IPv4Address?: string } | null | undefined;
       const address = given?.IPv4Address ?? (fixed ? network.IPAddress : undefined);
       const aliases = (network.Aliases ?? []).filter((alias: string) => !old.Id.startsWith(alias));
-      return [name, { Aliases: aliases, ...(address ? { IPAMConfig: { IPv4Address: address } } : {}) }];
+      return [name, endpointSettings(aliases, address)];
     }),
   );
 }

@@ -3,7 +3,7 @@ import type Dockerode from 'dockerode';
 import { Failure, throwIfCancelled } from '../../model/failure';
 import { text } from '../../model/text';
 import { type Engine, isBuiltIn } from '../engine';
-import { ignoreNotFound, isConflict } from '../engine-errors';
+import { ignoreFailure, ignoreNotFound, ignoring, isConflict, isNotFound } from '../engine-errors';
 import { exec } from '../exec/exec';
 import { readNodeLabels } from '../labels';
 import { inspectContainer, killContainer, stopContainer } from './containers';
@@ -58,10 +58,8 @@ export async function stopServer(engine: Engine, id: string, signal?: AbortSigna
       if (ms === ASKED_AGAIN_MS) await assertSaves(engine, id);
       // A script may go on after its server has exited, as with `tail -f /dev/null`.
       const isIdle = !(await signalServers()) && hasSignaled;
-      await killContainer(engine, id, isIdle ? 'SIGKILL' : 'SIGTERM').catch((error: unknown) => {
-        // It has exited in the meantime.
-        if (!isConflict(error)) ignoreNotFound(error);
-      });
+      // It may have exited in the meantime.
+      await killContainer(engine, id, isIdle ? 'SIGKILL' : 'SIGTERM').catch(ignoring(isConflict, isNotFound));
     }
   } catch (error) {
     givenUp.abort();
@@ -95,37 +93,24 @@ done 2>/dev/null; exit 0`;
 
 /** @returns the number of such servers; undefined if the container has no shell, or has just exited */
 async function signalBehindShell(engine: Engine, id: string): Promise<number | undefined> {
-  try {
-    const { exitCode, stdout } = await exec(engine, id, ['sh', '-c', SIGNAL_SERVERS], { user: '0' });
-    return exitCode === 0 ? stdout.split('\n').filter(Boolean).length : undefined;
-  } catch (error) {
-    if (error instanceof Failure) return undefined;
-    throw error;
-  }
+  const result = await exec(engine, id, ['sh', '-c', SIGNAL_SERVERS], { user: '0' }).catch(ignoreFailure);
+  return result?.exitCode === 0 ? result.stdout.split('\n').filter(Boolean).length : undefined;
 }
 
 async function assertSaves(engine: Engine, id: string): Promise<void> {
   const why = await refusalToExit(engine, id);
   if (why === undefined) return;
-  throw new Failure(
-    text('The server in container {0} cannot save its data, so it keeps running', await nameOf(engine, id)),
-    {
-      why,
-      next: text('Check that its data folder exists, is writable and has free space.'),
-      remedies: ['retry', 'showLog'],
-    },
-  );
+  const name = (await inspectContainer(engine, id)).Name.replace(/^\//, '');
+  throw new Failure(text('The server in container {0} cannot save its data, so it keeps running', name), {
+    why,
+    next: text('Check that its data folder exists, is writable and has free space.'),
+    remedies: ['retry', 'showLog'],
+  });
 }
-
-const nameOf = async (engine: Engine, id: string): Promise<string> =>
-  (await inspectContainer(engine, id)).Name.replace(/^\//, '');
 
 /** The server's reason if its latest attempt to shut down failed at saving. A log that cannot be read tells nothing. */
 async function refusalToExit(engine: Engine, id: string): Promise<string | undefined> {
-  const log = await readLogTail(engine, id, 30).catch((error: unknown) => {
-    if (error instanceof Failure) return '';
-    throw error;
-  });
+  const log = (await readLogTail(engine, id, 30).catch(ignoreFailure)) ?? '';
   const attempt = log.slice(Math.max(0, log.lastIndexOf('scheduling shutdown')));
   const lines = attempt.split('\n').map((line) => line.replace(/^.*? [#*] /, '').trim());
   const at = lines.findIndex((line) => line.startsWith('Error trying to save the DB'));

@@ -76,6 +76,13 @@ export class Demultiplexer {
   }
 }
 
+/** The text of a whole stream, with its sources combined. It is decoded at once: the engine splits even characters. */
+export function combinedOutput(stream: Buffer): string {
+  const pieces: Buffer[] = [];
+  new Demultiplexer((_, piece) => pieces.push(piece)).write(stream);
+  return Buffer.concat(pieces).toString('utf8');
+}
+
 /** Checks the part of a header that has arrived so far. */
 function looksFramed(head: Buffer): boolean {
   const [kind = 0, ...zeros] = head.subarray(0, 4);

@@ -8,7 +8,7 @@ import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
 import { SocketLike } from '../../socket-like';
 import { withTimeout } from '../../time-limits';
-import { type Engine, request } from '../engine';
+import { type Engine, notResponding, type RequestOptions, request } from '../engine';
 import { engineWords, ignoreNotFound } from '../engine-errors';
 import { Demultiplexer, type Source, saysNotRun } from './demux';
 
@@ -17,13 +17,6 @@ interface ExecResult {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
-}
-
-interface ExecOptions {
-  readonly signal?: AbortSignal;
-  readonly user?: string;
-  /** Total time limit, ms; 30,000 by default. */
-  readonly timeoutMs?: number;
 }
 
 export const notRunIn = (id: string, cmd: readonly string[]): Text =>
@@ -60,7 +53,7 @@ export function exec(
   engine: Engine,
   id: string,
   cmd: readonly string[],
-  options: ExecOptions = {},
+  options: RequestOptions & { readonly user?: string } = {},
 ): Promise<ExecResult> {
   const run = async (abortSignal: AbortSignal): Promise<ExecResult> => {
     const asked = { AttachStdin: false, ...(options.user && { User: options.user }) };
@@ -172,12 +165,6 @@ class ExecStream extends SocketLike {
   }
 }
 
-interface ExecStreamOptions {
-  readonly signal?: AbortSignal;
-  /** Time limit for opening the stream, ms. Once open, it has none. */
-  readonly timeoutMs?: number;
-}
-
 /**
  * Runs a program in a container and connects its standard input and output. If the program is missing, the stream fails
  * with an ExecError, since that is where the engine reports it. Destroy the stream to close it.
@@ -187,7 +174,7 @@ export async function openExec(
   engine: Engine,
   id: string,
   cmd: readonly string[],
-  options: ExecStreamOptions = {},
+  options: RequestOptions = {},
 ): Promise<ExecStream> {
   const open = (abortSignal: AbortSignal) => startExec(engine, id, cmd, abortSignal);
   const { stream, exec: made } = await request(engine, notRunIn(id, cmd), open, options);
@@ -196,9 +183,8 @@ export async function openExec(
 
 /** Whether a program in a container has not exited yet. The engine forgets it some minutes after it has. @throws Failure */
 export async function isExecRunning(engine: Engine, execId: string): Promise<boolean> {
-  const what = text('The Docker engine "{0}" is not responding', engine.name);
   const ask = (abortSignal: AbortSignal) => engine.docker.getExec(execId).inspect({ abortSignal });
-  return (await request(engine, what, ask).catch(ignoreNotFound))?.Running === true;
+  return (await request(engine, notResponding(engine), ask).catch(ignoreNotFound))?.Running === true;
 }
 
 /**

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { TarHeader } from 'modern-tar';
 import { errorMessage, Failure } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
-import { text } from '../../model/text';
+import { type Text, text } from '../../model/text';
 import { inspectContainer } from '../containers/containers';
 import { runOnce } from '../containers/helper-container';
 import { type Engine, request } from '../engine';
@@ -32,17 +32,12 @@ export async function putFiles(
   files: readonly TarFile[],
   options: { readonly folders?: readonly TarFolder[]; readonly signal?: AbortSignal } = {},
 ): Promise<void> {
-  const what = text(
-    'Files could not be copied to {0} in container {1}',
-    directory,
-    shortContainerId(containerId),
-  );
   const archive = await packFiles(files, options.folders);
   const ask = async (abortSignal: AbortSignal): Promise<void> => {
     const asked = { path: directory, abortSignal };
     await engine.docker.getContainer(containerId).putArchive(archive, asked);
   };
-  await request(engine, what, ask, { signal: options.signal });
+  await request(engine, unwritable(directory, containerId), ask, { signal: options.signal });
 }
 
 /**
@@ -121,6 +116,9 @@ const readPath = (
   readArchive(engine, containerId, path, MAX_BYTES + 1, unpackPath, signal).catch(async (error: unknown) => ({
     file: await readMountedFile(engine, containerId, path, error, signal),
   }));
+
+export const unwritable = (path: string, containerId: string): Text =>
+  text('Files could not be copied to {0} in container {1}', path, shortContainerId(containerId));
 
 export const unreadable = (path: string, containerId: string) =>
   text('{0} of container {1} could not be read', path, shortContainerId(containerId));

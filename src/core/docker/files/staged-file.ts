@@ -1,9 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { errorMessage, Failure } from '../../model/failure';
-import { shortContainerId } from '../../model/format';
-import { text } from '../../model/text';
 import type { Engine } from '../engine';
 import { openExec } from '../exec/exec';
+import { unwritable } from './files';
 
 /**
  * Takes one step for each line of input, and cleans up when the input ends, as it does when our process dies. The file
@@ -52,10 +51,7 @@ export async function stageFile(
       if (input) shell.write(input);
       if ((await replies.next()).done) throw new Error(shell.stderr.trim() || 'its shell has ended');
     } catch (error) {
-      throw new Failure(
-        text('Files could not be copied to {0} in container {1}', to.path, shortContainerId(to.container)),
-        { why: errorMessage(error), cause: error },
-      );
+      throw new Failure(unwritable(to.path, to.container), { why: errorMessage(error), cause: error });
     } finally {
       clearTimeout(timer);
     }

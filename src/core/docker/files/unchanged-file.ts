@@ -1,5 +1,5 @@
-import { Failure } from '../../model/failure';
 import type { Engine } from '../engine';
+import { ignoreFailure } from '../engine-errors';
 import { readPlainFile, statFile } from './files';
 
 /** Times of change may be rounded to seconds, so a file that is younger could change again unnoticed. ms */
@@ -20,10 +20,8 @@ export async function readUnlessUnchanged(
   path: string,
 ): Promise<string | undefined> {
   const settledBefore = Date.now() - SETTLED_MS;
-  const stat = await statFile(engine, containerId, path).catch((error: unknown) => {
-    // Reading either has another way to the file, or reports the failure.
-    if (!(error instanceof Failure)) throw error;
-  });
+  // Reading either has another way to the file, or reports the failure.
+  const stat = await statFile(engine, containerId, path).catch(ignoreFailure);
   const key = `${containerId}:${path}`;
   const version = `${stat?.bytes} ${stat?.changedAt}`;
   const before = known.get(key);

@@ -96,21 +96,18 @@ export async function copyImage(from: Engine, to: Engine, ref: string, signal?: 
     const archive = await from.docker.getImage(ref).get();
     addAbortSignal(abortSignal, archive as Readable);
     const answer = await to.docker.loadImage(archive);
-    for await (const line of readNdjson(answer as Readable)) {
-      const trouble = errorIn(line);
-      if (trouble !== undefined) throw new Error(trouble);
-    }
+    for await (const line of readNdjson(answer as Readable)) assertNoError(line);
   };
   await request(to, what, copy, { signal, timeoutMs: COPY_MS });
 }
 
 /** Errors arrive as an ordinary line, after HTTP status 200. */
-export function errorIn(line: unknown): string | undefined {
-  if (!isRecord(line)) return undefined;
+export function assertNoError(line: unknown): void {
+  if (!isRecord(line)) return;
   const detail = line.errorDetail;
-  if (isRecord(detail) && 'message' in detail) return String(detail.message);
-  if ('error' in line) return String(line.error);
-  return detail === undefined ? undefined : JSON.stringify(detail);
+  if (isRecord(detail) && 'message' in detail) throw new Error(String(detail.message));
+  if ('error' in line) throw new Error(String(line.error));
+  if (detail !== undefined) throw new Error(JSON.stringify(detail));
 }
 
 /** A container created only to look into its image. It never runs. */

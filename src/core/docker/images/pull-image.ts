@@ -1,15 +1,15 @@
 import { homedir } from 'node:os';
-import { addAbortSignal, Readable } from 'node:stream';
+import { addAbortSignal } from 'node:stream';
 import { Cancelled, errorMessage, Failure, type FailureAction } from '../../model/failure';
 import { OFFICIAL_IMAGES, serverImagesAmong } from '../../model/images/official-images';
 import { joinTexts, type Text, text } from '../../model/text';
 import { userAction } from '../../model/user-actions';
 import { isRecord } from '../../model/util/json';
 import { startTimeout } from '../../time-limits';
-import { type Engine, request, TimedOut } from '../engine';
+import { type Engine, request, requestStream, TimedOut } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readNdjson } from '../ndjson';
-import { errorIn, hasImage, inspectImage, listLocalImages, registryMirrors } from './images';
+import { assertNoError, hasImage, inspectImage, listLocalImages, registryMirrors } from './images';
 import { findLogin } from './registry-login';
 import { mirroredNames, nameOnHub, registryPrefix } from './registry-prefix';
 
@@ -59,9 +59,10 @@ async function withOtherWays(
   const { what, why = '', next, remedies } = failure;
   if (/no space left/i.test(why)) return failure;
   // An engine that cannot answer these has nothing to add, and the failure of the pull says why.
-  const [mirrors, images] = (
-    await Promise.allSettled([registryMirrors(engine), listLocalImages(engine)])
-  ).map((one) => (one.status === 'fulfilled' ? one.value : [])) as [string[], string[]];
+  const [mirrors, images] = await Promise.all([
+    registryMirrors(engine).catch(() => []),
+    listLocalImages(engine).catch(() => []),
+  ]);
   const isOurs = OFFICIAL_IMAGES.includes(name);
   const isMirrored = prefix === undefined && mirrors.length > 0;
   if (prefix === undefined && !isMirrored && !isOurs && NO_SUCH_IMAGE.test(why)) return failure;
@@ -85,13 +86,10 @@ async function withOtherWays(
     present.length > 0
       ? text('Or choose an image that this engine has already: {0}.', present.join(', '))
       : undefined,
-  ];
+  ].filter((one) => one !== undefined);
   return new Failure(what, {
     why,
-    next: joinTexts(
-      sentences.filter((one) => one !== undefined),
-      ' ',
-    ),
+    next: joinTexts(sentences, ' '),
     remedies: [
       ...new Set<FailureAction>([
         'setRegistryPrefix',
@@ -151,23 +149,15 @@ async function pullFromRegistry(engine: Engine, ref: string, options: PullOption
     stopTimeout = startTimeout(SILENCE_MS, () => silence.abort(new TimedOut(SILENCE_MS)));
   };
   try {
-    const answer = await request(
-      engine,
-      what,
-      (abortSignal) => engine.docker.pull(withTag(ref), { abortSignal, ...(authconfig && { authconfig }) }),
-      {
-        signal,
-        timeoutMs: SILENCE_MS,
-      },
-    );
-    const stream = answer instanceof Readable ? answer : new Readable().wrap(answer);
-    addAbortSignal(AbortSignal.any([silence.signal, ...(signal ? [signal] : [])]), stream);
+    const open = (abortSignal: AbortSignal): Promise<NodeJS.ReadableStream> =>
+      engine.docker.pull(withTag(ref), { abortSignal, ...(authconfig && { authconfig }) });
+    const stream = await requestStream(engine, what, open, { signal, timeoutMs: SILENCE_MS });
+    addAbortSignal(silence.signal, stream);
     const progress = new PullProgress();
     stillThere();
     for await (const line of readNdjson(stream)) {
       stillThere();
-      const trouble = errorIn(line);
-      if (trouble !== undefined) throw new Error(trouble);
+      assertNoError(line);
       progress.note(line);
       onProgress?.(...progress.report());
     }

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type Dockerode from 'dockerode';
 import { errorMessage } from '../../model/failure';
+import { parseJson } from '../../model/util/json';
 import { readDockerConfig, stringAt, valueAt } from '../connection/contexts';
 
 /** What an engine sends to a registry to log in. */
@@ -86,9 +87,7 @@ async function askHelper(
 
 /** JSON.parse quotes what it cannot read, which would be a secret here. */
 function parse(json: string, source: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    throw new Error(`${source} is not valid JSON`);
-  }
+  const value = parseJson(json);
+  if (value === undefined) throw new Error(`${source} is not valid JSON`);
+  return value;
 }

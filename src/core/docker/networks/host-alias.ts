@@ -1,6 +1,5 @@
-import { text } from '../../model/text';
 import { isPodman } from '../connection/podman';
-import { type Engine, request } from '../engine';
+import { type Engine, notResponding, request } from '../engine';
 
 /**
  * Whether containers can resolve `host.docker.internal` without `extra_hosts`. Only plain Docker on Linux does not define it.
@@ -8,12 +7,8 @@ import { type Engine, request } from '../engine';
  */
 export async function hasHostAlias(engine: Engine): Promise<boolean> {
   if (process.platform !== 'linux') return true;
-  return request(
-    engine,
-    text('The Docker engine "{0}" is not responding', engine.name),
-    async (abortSignal) => {
-      const { Platform } = await engine.docker.version();
-      return /desktop/i.test(Platform?.Name ?? '') || isPodman(engine, abortSignal);
-    },
-  );
+  return request(engine, notResponding(engine), async (abortSignal) => {
+    const { Platform } = await engine.docker.version();
+    return /desktop/i.test(Platform?.Name ?? '') || isPodman(engine, abortSignal);
+  });
 }

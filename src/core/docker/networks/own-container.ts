@@ -1,15 +1,12 @@
 import { networkInterfaces } from 'node:os';
-import { text } from '../../model/text';
 import { requestContainerList } from '../containers/list-containers';
-import { type Engine, request } from '../engine';
+import { type Engine, notResponding, request } from '../engine';
 
 /** Whether this process has the network of one of the engine's containers, where no port is ever published. @throws Failure */
 export async function runsInContainerOf(engine: Engine): Promise<boolean> {
   const own = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
-  const containers = await request(
-    engine,
-    text('The Docker engine "{0}" is not responding', engine.name),
-    (abortSignal) => requestContainerList(engine, { abortSignal }),
+  const containers = await request(engine, notResponding(engine), (abortSignal) =>
+    requestContainerList(engine, { abortSignal }),
   );
   return containers
     .flatMap(({ NetworkSettings }) => Object.values(NetworkSettings?.Networks ?? {}))

@@ -3,7 +3,7 @@ import { Failure } from '../../model/failure';
 import { type Text, text } from '../../model/text';
 import { requestContainerList } from '../containers/list-containers';
 import { type Engine, request } from '../engine';
-import { hasContainerVanished, isNotFound } from '../engine-errors';
+import { hasContainerVanished, ignoring, isNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 
 /** How many containers to inspect at a time. */
@@ -40,18 +40,11 @@ export function portHolders(engine: Engine, signal?: AbortSignal): Promise<HeldP
 }
 
 async function wantedPorts(engine: Engine, id: string, abortSignal: AbortSignal): Promise<number[]> {
-  try {
-    const info = await engine.docker.getContainer(id).inspect({ abortSignal });
-    const bindings: Partial<Dockerode.PortMap> = info.HostConfig.PortBindings ?? {};
-    const ports = Object.values(bindings).flatMap((hosts) =>
-      (hosts ?? []).map(({ HostPort }) => Number(HostPort)),
-    );
-    return ports.filter((port) => port > 0);
-  } catch (error) {
-    // The container was removed after it was listed.
-    if (isNotFound(error) || hasContainerVanished(error)) return [];
-    throw error;
-  }
+  const inspected = engine.docker.getContainer(id).inspect({ abortSignal });
+  // The container may have been removed after it was listed.
+  const info = await inspected.catch(ignoring(isNotFound, hasContainerVanished));
+  const bindings: Partial<Dockerode.PortMap> = info?.HostConfig.PortBindings ?? {};
+  return Object.values(bindings).flatMap((hosts) => (hosts ?? []).map(({ HostPort }) => Number(HostPort)));
 }
 
 function heldBy({ port, container: { Labels, Names, Id } }: HeldPort): Text {

@@ -91,20 +91,16 @@ const SCRIPT = 'cat /proc/net/tcp /proc/net/tcp6 2>/dev/null; ls -l /proc/[0-9]*
  * @throws Failure, Cancelled
  */
 export async function listeningPorts(engine: Engine, id: string, hostNetwork: boolean): Promise<number[]> {
-  const { stdout } = await exec(engine, id, ['sh', '-c', SCRIPT], { timeoutMs: timeLimits.exec });
+  const outputOf = async (script: string, user?: string): Promise<string> =>
+    (await exec(engine, id, ['sh', '-c', script], { timeoutMs: timeLimits.exec, user })).stdout;
+  const stdout = await outputOf(SCRIPT);
   if (!hostNetwork) return portsIn(stdout, undefined);
   const held = heldSockets(stdout);
   if (held.size > 0) return portsIn(stdout, held);
   // Only a process's owner may inspect its open files; even root may not without the right to trace other processes.
   // The main process may run as root and start the server as another user.
-  const owners = await exec(engine, id, ['sh', '-c', 'stat -c %u /proc/[0-9]*'], {
-    timeoutMs: timeLimits.exec,
-  });
-  const users = new Set(owners.stdout.match(/^\d+$/gm));
-  const listings = await Promise.all(
-    [...users].map((user) => exec(engine, id, ['sh', '-c', SCRIPT], { timeoutMs: timeLimits.exec, user })),
-  );
-  const seen = listings.map((one) => one.stdout).join('\n');
+  const users = new Set((await outputOf('stat -c %u /proc/[0-9]*')).match(/^\d+$/gm));
+  const seen = (await Promise.all([...users].map((user) => outputOf(SCRIPT, user)))).join('\n');
   return portsIn(seen, heldSockets(seen));
 }
 

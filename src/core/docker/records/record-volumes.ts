@@ -3,7 +3,7 @@ import type { TopologySnapshot } from '../../model/snapshot';
 import { parseJson } from '../../model/util/json';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { createVolume, listVolumesWith, removeVolume, type VolumeRow } from '../volumes/volumes';
 
 /** Keeps a record in the label of an empty volume. Labels cannot change, so an earlier volume is replaced. @throws Failure */
 export async function writeRecordVolume(
@@ -20,9 +20,17 @@ export async function writeRecordVolume(
   await createVolume(engine, { name: volume, labels });
 }
 
-/** The records of all kinds and topologies, unchecked: anyone can write labels. @throws Failure */
+/** The volumes with records of all kinds and topologies. The records are unchecked: anyone can write labels. @throws Failure */
+export async function listRecordVolumes(
+  engine: Engine,
+): Promise<(VolumeRow & { readonly record: unknown })[]> {
+  const volumes = await listVolumesWith(engine, LABEL.takeDown);
+  return volumes.map((volume) => ({ ...volume, record: parseJson(volume.labels[LABEL.takeDown]) }));
+}
+
+/** Only the records of {@link listRecordVolumes}. @throws Failure */
 export const readRecordVolumes = async (engine: Engine): Promise<unknown[]> =>
-  (await listTakeDownVolumes(engine)).map(({ labels }) => parseJson(labels[LABEL.takeDown]));
+  (await listRecordVolumes(engine)).map(({ record }) => record);
 
 /** A node has at most one record of each kind. */
 export const volumeAbout = (kind: string, node: string): string =>

@@ -2,13 +2,12 @@
 
 import type { StopRecord } from '../../model/copies/stop-record';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
-import { parseJson } from '../../model/util/json';
 import { isStopRecord } from '../../stored/stop-record';
 import { listAllContainers } from '../containers/containers';
 import type { Engine } from '../engine';
 import { LABEL } from '../labels';
-import { listTakeDownVolumes, removeVolume } from '../volumes/volumes';
-import { readRecordVolumes, volumeAbout, writeRecordVolume } from './record-volumes';
+import { removeVolume } from '../volumes/volumes';
+import { listRecordVolumes, readRecordVolumes, volumeAbout, writeRecordVolume } from './record-volumes';
 
 /** Replaces the earlier record about that node. @throws Failure */
 export const writeStopRecord = (
@@ -29,9 +28,9 @@ export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
  * @throws Failure
  */
 export async function forgetStopRecords(engine: Engine, nodes: readonly NodeSnapshot[]): Promise<void> {
-  const records = (await listTakeDownVolumes(engine))
+  const records = (await listRecordVolumes(engine))
     .filter(({ labels }) => labels[LABEL.topology] === undefined)
-    .map(({ labels }) => parseJson(labels[LABEL.takeDown]))
+    .map(({ record }) => record)
     .filter(isStopRecord);
   const rows = records.length > 0 ? await listAllContainers(engine) : [];
   for (const record of records)

@@ -5,11 +5,12 @@
 
 import type { TopologySnapshot } from '../../model/snapshot';
 import { isUp } from '../../model/topology';
-import { isRecord, parseJson } from '../../model/util/json';
+import { isRecord } from '../../model/util/json';
 import { listAllContainers } from '../containers/containers';
 import type { Engine } from '../engine';
 import { LABEL } from '../labels';
-import { createVolume, listTakeDownVolumes, removeVolume } from '../volumes/volumes';
+import { createVolume, removeVolume } from '../volumes/volumes';
+import { listRecordVolumes } from './record-volumes';
 
 export interface StoppedTopology {
   readonly id: string;
@@ -56,8 +57,7 @@ export async function findStoppedTopology(
 async function readAll(
   engine: Engine,
 ): Promise<(StoppedTopology & { volume: string; isStopped: boolean })[]> {
-  const records = (await listTakeDownVolumes(engine)).flatMap(({ name: volume, labels }) => {
-    const value = parseJson(labels[LABEL.takeDown] ?? '');
+  const records = (await listRecordVolumes(engine)).flatMap(({ name: volume, record: value }) => {
     if (!isRecord(value) || value.kind !== 'members' || !Array.isArray(value.containers)) return [];
     return { volume, id: String(value.id), name: String(value.name), ids: value.containers };
   });

@@ -4,9 +4,11 @@ import { LEASE_VOLUME } from '../../locks/lease';
 import { lastEighth } from '../../model/addresses/subnets';
 import { Failure } from '../../model/failure';
 import { text } from '../../model/text';
+import { distinctBy } from '../../model/util/group-by';
 import { timeLimits } from '../../time-limits';
+import { retry } from '../../wait';
 import type { ListedContainer } from '../containers/container-row';
-import { engineTrouble, engineWords, isNotFound } from '../engine-errors';
+import { engineTrouble, engineWords, ignoreNotFound, isNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 import { type Call, GET, hostNameIn, type Machine } from './swarm-machines';
 
@@ -54,7 +56,8 @@ export class Router {
           return (await this.#machineOf((call.options as { Container: string }).Container, call)).ask(call);
         return call.method === 'GET' ? this.#inspectNetwork(call) : this.#removeNetwork(call);
       case 'images':
-        return name === 'json' ? unique(await this.askAll<Dockerode.ImageInfo[]>(call)) : this.#askAny(call);
+        if (name !== 'json') return this.#askAny(call);
+        return unique((await this.askAll<Dockerode.ImageInfo[]>(call)).flatMap(({ answer }) => answer));
       default:
         return this.#askAny(call);
     }
@@ -210,12 +213,7 @@ export class Router {
     const isManaged = replies.some(({ machine }) => machine.isManager);
     const isBelieved = ({ isManager }: Machine, { Scope }: Dockerode.NetworkInspectInfo): boolean =>
       isManager || !isManaged || Scope !== 'swarm';
-    return unique(
-      replies.map(({ machine, answer }) => ({
-        machine,
-        answer: answer.filter((network) => isBelieved(machine, network)),
-      })),
-    );
+    return unique(replies.flatMap(({ machine, answer }) => answer.filter((one) => isBelieved(machine, one))));
   }
 
   /** Creates an overlay network. The manager chooses its subnet a moment after it has replied. */
@@ -234,30 +232,14 @@ export class Router {
   /** Removes an overlay network. Managers list it for a moment after they have replied. */
   async #removeNetwork(call: Call): Promise<void> {
     const { path, abortSignal } = call;
-    await this.#askWhenDetached(call);
+    // A container's attachment to a network is a task, which the managers keep until its machine reports that it has ended.
+    const isAttached = (error: unknown): boolean => engineWords(error).includes('is in use by task');
+    const pace = { timeoutMs: DETACHED_WITHIN_MS, everyMs: 250, signal: abortSignal };
+    await retry(() => this.#askAny(call), isAttached, pace);
     const managers = this.machines.filter(({ isManager }) => isManager);
-    for (;;) {
-      try {
-        await this.#askAny({ ...GET, path, abortSignal }, managers);
-      } catch (error) {
-        if (isNotFound(error)) return;
-        throw error;
-      }
-      await sleep(20, undefined, { signal: abortSignal });
-    }
-  }
-
-  /** A container's attachment to a network is a task, which the managers keep until its machine reports that it has ended. */
-  async #askWhenDetached(call: Call): Promise<unknown> {
-    const deadline = performance.now() + DETACHED_WITHIN_MS;
-    for (;;) {
-      try {
-        return await this.#askAny(call);
-      } catch (error) {
-        if (!engineWords(error).includes('is in use by task') || performance.now() > deadline) throw error;
-      }
-      await sleep(250, undefined, { signal: call.abortSignal });
-    }
+    const isListed = (): Promise<boolean | undefined> =>
+      this.#askAny({ ...GET, path, abortSignal }, managers).then(() => true, ignoreNotFound);
+    while (await isListed()) await sleep(20, undefined, { signal: abortSignal });
   }
 
   /** Each machine knows its own containers in a network, and workers only the networks that they have containers in. */
@@ -302,9 +284,7 @@ function hasLabels(labels: Readonly<Record<string, string>>, { filters }: LabelF
 const isEveryAddress = (address: string): boolean => address === '0.0.0.0' || address === '::';
 
 /** Overlay networks and copied images are on several machines. */
-function unique<T extends { readonly Id: string }>(replies: readonly Reply<readonly T[]>[]): T[] {
-  return [...new Map(replies.flatMap(({ answer }) => answer).map((one) => [one.Id, one])).values()];
-}
+const unique = <T extends { readonly Id: string }>(all: readonly T[]): T[] => distinctBy(all, ({ Id }) => Id);
 
 /**
  * The options for a network that spans the machines. Each machine takes an address of its own in it, as soon as one of

@@ -3,7 +3,7 @@ import { throwIfCancelled } from '../../model/failure';
 import { text } from '../../model/text';
 import { readBackupLabel } from '../../stored/backup-record';
 import { type Engine, request } from '../engine';
-import { engineWords, ignoreNotFound } from '../engine-errors';
+import { engineWords, ignoring, isNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 
 export interface VolumeRow {
@@ -34,19 +34,15 @@ export async function createVolume(
 
 /**
  * Removes a volume and its data. No error if it does not exist.
- * @throws Failure (also while it is in use), Cancelled.
+ * @throws Failure (also while it is in use)
  */
-export async function removeVolume(engine: Engine, name: string, signal?: AbortSignal): Promise<void> {
+export async function removeVolume(engine: Engine, name: string): Promise<void> {
   const what = text('Volume {0} could not be removed', name);
-  const ask = async (abortSignal: AbortSignal): Promise<void> => {
-    try {
-      await engine.docker.getVolume(name).remove({ abortSignal });
-    } catch (error) {
-      // If another request removes it at the same time, Podman reports an internal error instead of 404.
-      if (!engineWords(error).endsWith('no such volume')) throw error;
-    }
-  };
-  await request(engine, what, ask, { signal }).catch(ignoreNotFound);
+  // If another request removes it at the same time, Podman reports an internal error instead of 404.
+  const hasVanished = (error: unknown): boolean => engineWords(error).endsWith('no such volume');
+  await request(engine, what, (abortSignal) =>
+    engine.docker.getVolume(name).remove({ abortSignal }).catch(ignoring(isNotFound, hasVanished)),
+  );
 }
 
 /** Whether a volume with exactly this name exists. @throws Failure, Cancelled. */
@@ -91,11 +87,6 @@ export function listBackupVolumes(engine: Engine, signal?: AbortSignal): Promise
 /** The volumes that keep the activity of one topology, or of all. @throws Failure, Cancelled. */
 export function listActivityVolumes(engine: Engine, topology?: string): Promise<VolumeRow[]> {
   return listVolumesWith(engine, topology === undefined ? LABEL.activity : `${LABEL.activity}=${topology}`);
-}
-
-/** The volumes that record held-back replicas and stopped masters. @throws Failure */
-export function listTakeDownVolumes(engine: Engine): Promise<VolumeRow[]> {
-  return listVolumesWith(engine, LABEL.takeDown);
 }
 
 function list(engine: Engine, filters: Record<string, string[]>, signal?: AbortSignal): Promise<VolumeRow[]> {

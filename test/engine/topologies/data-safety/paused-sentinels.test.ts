@@ -1,10 +1,11 @@
 // @module-tag docker
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text as readAll } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect, test, vi } from 'vitest';
-import { listTakeDownVolumes } from '../../../../src/core/docker/volumes/volumes';
+import { listRecordVolumes } from '../../../../src/core/docker/records/record-volumes';
 import { Failure } from '../../../../src/core/model/failure';
 import { text } from '../../../../src/core/model/text';
 import { withoutMisledSentinels } from '../../../../src/topologies/start-stop/misled-sentinels';
@@ -64,7 +65,7 @@ async function expectSettled(project: UserProject): Promise<void> {
   );
   expect(await project.cli('b', 'ROLE')).toMatch(/^master/);
   await project.says('a', 'GET k', /kept/);
-  const volumes = await listTakeDownVolumes(await project.monitor.connect());
+  const volumes = await listRecordVolumes(await project.monitor.connect());
   expect(JSON.stringify(volumes)).not.toContain(project.node('s').container?.id);
 }
 

@@ -5,7 +5,7 @@ import { folderFor, pack, pathStat, unpack } from './archives';
 import type { Container } from './container';
 import { signalNamed } from './container-options';
 import { inspectContainer, listedContainer } from './container-views';
-import type { Containers } from './containers';
+import { type Containers, endpointFor } from './containers';
 import type { Events } from './events';
 import type { Execs, ExecWish } from './execs';
 import { API_VERSION, type Call, type Handler, type Route, readJson } from './http';
@@ -63,9 +63,7 @@ function containerRoutes({ containers, networks }: Parts): Route[] {
     status: number,
     act: (one: Container, call: Call) => unknown,
   ): Route =>
-    route(method, `/containers/([^/]+)${path}`, status, (call) =>
-      act(containers.find(call.parameters[0] ?? ''), call),
-    );
+    route(method, `/containers/([^/]+)${path}`, status, (call) => act(containers.find(call.name), call));
   return [
     route('GET', '/containers/json', 200, ({ query }) => {
       const { label = [], name = [], status = [], id = [], volume = [] } = filtersIn(query);
@@ -172,20 +170,20 @@ async function attach(container: Container, { query, converse }: Call): Promise<
 
 function execRoutes({ containers, execs }: Parts): Route[] {
   return [
-    route('POST', '/containers/([^/]+)/exec', 201, async ({ parameters: [container = ''], body }) => ({
-      Id: execs.create(containers.find(container), await readJson<ExecWish>(body)),
+    route('POST', '/containers/([^/]+)/exec', 201, async ({ name, body }) => ({
+      Id: execs.create(containers.find(name), await readJson<ExecWish>(body)),
     })),
-    route('POST', '/exec/([^/]+)/start', 200, async ({ parameters: [id = ''], body, converse }) => {
-      const exec = execs.find(id);
+    route('POST', '/exec/([^/]+)/start', 200, async ({ name, body, converse }) => {
+      const exec = execs.find(name);
       const { Detach } = await readJson<{ Detach?: boolean }>(body);
       await execs.start(exec, Detach ? undefined : converse);
     }),
-    route('POST', '/exec/([^/]+)/resize', 200, ({ parameters: [id = ''], query }) =>
-      execs.resize(execs.find(id), query.get('w') ?? '', query.get('h') ?? ''),
+    route('POST', '/exec/([^/]+)/resize', 200, ({ name, query }) =>
+      execs.resize(execs.find(name), query.get('w') ?? '', query.get('h') ?? ''),
     ),
-    route('GET', '/exec/([^/]+)/json', 200, ({ parameters: [id = ''] }) => {
-      const { container, running, exitCode, pid } = execs.find(id);
-      return { ID: id, Running: running, ExitCode: exitCode, Pid: pid, ContainerID: container.id };
+    route('GET', '/exec/([^/]+)/json', 200, ({ name }) => {
+      const { container, running, exitCode, pid } = execs.find(name);
+      return { ID: name, Running: running, ExitCode: exitCode, Pid: pid, ContainerID: container.id };
     }),
   ];
 }
@@ -229,11 +227,11 @@ function otherRoutes({ events, images, volumes, networks, containers }: Parts): 
       });
       response.end();
     }),
-    route('GET', '/images/(.+)/json', 200, ({ parameters: [name = ''] }) => inspectImage(images.find(name))),
-    route('POST', '/images/(.+)/tag', 201, ({ parameters: [name = ''], query }) =>
+    route('GET', '/images/(.+)/json', 200, ({ name }) => inspectImage(images.find(name))),
+    route('POST', '/images/(.+)/tag', 201, ({ name, query }) =>
       images.tag(name, `${query.get('repo')}:${query.get('tag') || 'latest'}`),
     ),
-    route('DELETE', '/images/(.+)', 200, async ({ parameters: [name = ''] }) => {
+    route('DELETE', '/images/(.+)', 200, async ({ name }) => {
       await images.remove(name);
       return [{ Untagged: name }];
     }),
@@ -245,24 +243,19 @@ function otherRoutes({ events, images, volumes, networks, containers }: Parts): 
       Id: networks.create(await readJson<NetworkWish>(body)).id,
       Warning: '',
     })),
-    route('GET', '/networks/([^/]+)', 200, ({ parameters: [name = ''] }) =>
-      inspectNetwork(networks.find(name)),
-    ),
-    route('DELETE', '/networks/([^/]+)', 204, ({ parameters: [nameOrId = ''] }) => {
-      const network = networks.find(nameOrId);
+    route('GET', '/networks/([^/]+)', 200, ({ name }) => inspectNetwork(networks.find(name))),
+    route('DELETE', '/networks/([^/]+)', 204, ({ name }) => {
+      const network = networks.find(name);
       if (containers.membersOf(network.name).length > 0)
         throw new Refusal(403, `network ${network.name} has active endpoints`);
       return networks.remove(network);
     }),
-    route('POST', '/networks/([^/]+)/connect', 200, async ({ parameters: [name = ''], body }) => {
+    route('POST', '/networks/([^/]+)/connect', 200, async ({ name, body }) => {
       const { Container, EndpointConfig } = await readJson<{
         Container: string;
         EndpointConfig?: Partial<EndpointSettings>;
       }>(body);
-      const endpoint = {
-        aliases: EndpointConfig?.Aliases ?? [],
-        fixed: EndpointConfig?.IPAMConfig?.IPv4Address || undefined,
-      };
+      const endpoint = endpointFor(EndpointConfig);
       const network = networks.find(name);
       if (endpoint.fixed && !network.isSubnetChosen)
         throw new Refusal(
@@ -271,7 +264,7 @@ function otherRoutes({ events, images, volumes, networks, containers }: Parts): 
         );
       containers.connect(containers.find(Container), network.name, endpoint);
     }),
-    route('POST', '/networks/([^/]+)/disconnect', 200, async ({ parameters: [name = ''], body }) => {
+    route('POST', '/networks/([^/]+)/disconnect', 200, async ({ name, body }) => {
       const { Container } = await readJson<{ Container: string }>(body);
       containers.disconnect(containers.find(Container), networks.find(name).name);
     }),
@@ -286,8 +279,8 @@ function otherRoutes({ events, images, volumes, networks, containers }: Parts): 
       events.emit('volume', 'create', Name, { driver: 'local' });
       return inspectVolume(volume);
     }),
-    route('GET', '/volumes/([^/]+)', 200, ({ parameters: [name = ''] }) => inspectVolume(volumes.find(name))),
-    route('DELETE', '/volumes/([^/]+)', 204, ({ parameters: [name = ''] }) => {
+    route('GET', '/volumes/([^/]+)', 200, ({ name }) => inspectVolume(volumes.find(name))),
+    route('DELETE', '/volumes/([^/]+)', 204, ({ name }) => {
       const user = containers.userOf(name);
       if (user) throw conflict(`remove ${name}: volume is in use - [${user.id}]`);
       return volumes.remove(name);

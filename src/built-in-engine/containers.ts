@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
-import type { ContainerCreateOptions } from 'dockerode';
+import type { ContainerCreateOptions, EndpointSettings } from 'dockerode';
 import {
   Container,
   type ContainerRecord,
@@ -248,10 +248,13 @@ export class Containers implements Surroundings {
     const names = new Set([wish.NetworkDisabled ? 'none' : mode, ...Object.keys(wished)]);
     return Object.fromEntries(
       [...names].map((name) => {
-        const { Aliases, IPAMConfig } = wished[name] ?? {};
         const network = this.networks.find(name === 'default' ? 'bridge' : name);
-        return [network.name, { aliases: Aliases ?? [], fixed: IPAMConfig?.IPv4Address || undefined }];
+        return [network.name, endpointFor(wished[name])];
       }),
     );
   }
+}
+
+export function endpointFor(wish: Partial<EndpointSettings> | undefined): Endpoint {
+  return { aliases: wish?.Aliases ?? [], fixed: wish?.IPAMConfig?.IPv4Address || undefined };
 }

@@ -11,8 +11,8 @@ export interface Conversation {
 
 /** A request, and the ways to answer it. */
 export interface Call {
-  /** The groups matched by the route's pattern. */
-  readonly parameters: readonly string[];
+  /** The name or id of what it is about: the group in the route's pattern, if that has one. */
+  readonly name: string;
   readonly query: URLSearchParams;
   readonly body: Readable;
   readonly response: ServerResponse;
@@ -114,8 +114,8 @@ async function answer(
   try {
     const route = routes.find((one) => one.method === request.method && one.path.test(path));
     if (!route) throw unsupported(`do ${request.method} ${path}`);
-    const parameters = route.path.exec(path)?.slice(1) ?? [];
-    const value = await route.handler({ parameters, query: url.searchParams, body, response, converse });
+    const name = route.path.exec(path)?.[1] ?? '';
+    const value = await route.handler({ name, query: url.searchParams, body, response, converse });
     if (conversing || response.headersSent) return;
     if (value === undefined) response.writeHead(route.status).end();
     else send(response, route.status, value);

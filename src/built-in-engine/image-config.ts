@@ -12,51 +12,29 @@ export interface ImageConfig {
   Labels: Record<string, string>;
 }
 
+const SUPPORTED = /^(ENV|LABEL|ENTRYPOINT|CMD|USER|WORKDIR|EXPOSE|VOLUME)$/i;
+
 /** The settings that Dockerfile instructions give a new image, as for `docker import --change`. @throws Refusal */
 export function imageConfig(changes: readonly string[]): ImageConfig {
-  const config: ImageConfig = {
-    Env: [],
-    Entrypoint: null,
-    Cmd: null,
-    User: '',
-    WorkingDir: '',
-    ExposedPorts: {},
-    Volumes: {},
-    Labels: {},
+  const instructions = changes.map((change) => {
+    const [, name = '', value = ''] = /^\s*(\w+)\s+(.*?)\s*$/s.exec(change) ?? [];
+    if (!SUPPORTED.test(name)) throw unsupported(`change an image by "${change}"`);
+    return { name: name.toUpperCase(), value };
+  });
+  const valuesOf = (wanted: string): string[] =>
+    instructions.filter(({ name }) => name === wanted).map(({ value }) => value);
+  const ports = valuesOf('EXPOSE').map((port) => (port.includes('/') ? port : `${port}/tcp`));
+  const labels = valuesOf('LABEL').map((label) => label.split(/=(.*)/s));
+  return {
+    Env: valuesOf('ENV'),
+    Entrypoint: valuesOf('ENTRYPOINT').map(command).at(-1) ?? null,
+    Cmd: valuesOf('CMD').map(command).at(-1) ?? null,
+    User: valuesOf('USER').at(-1) ?? '',
+    WorkingDir: valuesOf('WORKDIR').at(-1) ?? '',
+    ExposedPorts: Object.fromEntries(ports.map((port) => [port, {}])),
+    Volumes: Object.fromEntries(valuesOf('VOLUME').map((path) => [path, {}])),
+    Labels: Object.fromEntries(labels.map(([name = '', content = '']) => [name, content])),
   };
-  for (const change of changes) {
-    const [, instruction = '', value = ''] = /^\s*(\w+)\s+(.*?)\s*$/s.exec(change) ?? [];
-    const [name = '', content = ''] = value.split(/=(.*)/s);
-    switch (instruction.toUpperCase()) {
-      case 'ENV':
-        config.Env.push(value);
-        break;
-      case 'LABEL':
-        config.Labels[name] = content;
-        break;
-      case 'ENTRYPOINT':
-        config.Entrypoint = command(value);
-        break;
-      case 'CMD':
-        config.Cmd = command(value);
-        break;
-      case 'USER':
-        config.User = value;
-        break;
-      case 'WORKDIR':
-        config.WorkingDir = value;
-        break;
-      case 'EXPOSE':
-        config.ExposedPorts[value.includes('/') ? value : `${value}/tcp`] = {};
-        break;
-      case 'VOLUME':
-        config.Volumes[value] = {};
-        break;
-      default:
-        throw unsupported(`change an image by "${change}"`);
-    }
-  }
-  return config;
 }
 
 const command = (value: string): string[] =>

@@ -2,7 +2,7 @@
 
 import { text } from '../../model/text';
 import { type Content, contentOf } from '../content';
-import { isKnown, isOneValue, spanOf, unknownText, unknownValue } from '../traced';
+import { isKnown, isOneValue, spanOf, type Traced, unknownText, unknownValue } from '../traced';
 import { Unknown, unlistedSyntax } from '../unknown';
 import { matches } from './conditions';
 import { Expander } from './expand';
@@ -93,14 +93,7 @@ function chain({ first, rest }: Of<'chain'>, state: State, context: Context, run
 }
 
 const subshell = (body: Command, state: State, context: Context, run: Run): Outcome =>
-  inProcess(run, state, (exit) =>
-    evaluate(
-      body,
-      state,
-      { ...inChild(context), isLast: true, exit, function: undefined, loop: undefined },
-      run,
-    ),
-  );
+  inProcess(body, state, { ...inChild(context), isLast: true }, run);
 
 /** Its commands run at the same time, so none may write a file that another one uses. */
 function pipeline(commands: readonly Command[], start: State, context: Context, run: Run): Outcome {
@@ -135,12 +128,8 @@ const spanIn = (command: Command) => (command.kind === 'simple' ? command.span :
 /** One round of a loop. @returns the outcome with which the next round begins */
 function round(body: Command, state: State | undefined, context: Context, run: Run, left: Exit): Outcome {
   const next: Exit = { outcome: {} };
-  const outcome = from(
-    state,
-    body,
-    { ...context, isLast: false, loop: { break: left, continue: next } },
-    run,
-  );
+  const inner: Context = { ...context, isLast: false, loop: { break: left, continue: next } };
+  const outcome = from(state, body, inner, run);
   return run.merge.outcomes(outcome, next.outcome);
 }
 
@@ -173,22 +162,15 @@ function forLoop({ name, words, body }: Of<'for'>, start: State, context: Contex
   const span = spanOf(words[0]?.source ?? []);
   const left: Exit = { outcome: {} };
   let outcome: Outcome = { ok: expander.state };
+  const roundWith = (value: Traced, state: State | undefined): Outcome =>
+    round(body, state && withVariable(state, name, { value }, run, span), context, run, left);
   if (values.every(isKnown)) {
-    for (const { chars } of values) {
-      const state = run.merge.either(outcome);
-      outcome = round(
-        body,
-        state && withVariable(state, name, { value: chars }, run, span),
-        context,
-        run,
-        left,
-      );
-    }
+    for (const { chars } of values) outcome = roundWith(chars, run.merge.either(outcome));
     return run.merge.outcomes(outcome, left.outcome);
   }
   const value = values.every(({ chars }) => isOneValue(chars)) ? unknownValue() : unknownText();
   repeat(expander.state, run, (state) => {
-    const own = round(body, withVariable(state, name, { value }, run, span), context, run, left);
+    const own = roundWith(value, state);
     outcome = run.merge.outcomes(outcome, own);
     return run.merge.either(own);
   });

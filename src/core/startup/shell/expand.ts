@@ -147,20 +147,15 @@ export class Expander {
     const pipe = run.pipe(before, 'value');
     // bash turns `set -e` off in here, and the others do not.
     const start: State = { ...pipe.state, exitsOnError: before.exitsOnError === false ? false : undefined };
-    const outcome = inProcess(run, pipe.state, (exit) => {
-      const context: Context = {
-        ...this.context,
-        input: undefined,
-        output: pipe.name,
-        isCondition: false,
-        isLast: false,
-        isInPipeline: true,
-        exit,
-        function: undefined,
-        loop: undefined,
-      };
-      return run.evaluate(body, start, context, run);
-    });
+    const context: Context = {
+      ...this.context,
+      input: undefined,
+      output: pipe.name,
+      isCondition: false,
+      isLast: false,
+      isInPipeline: true,
+    };
+    const outcome = inProcess(body, start, context, run, pipe.state);
     const after = run.merge.either(outcome);
     if (!after) throw wouldFail(spanOf(source));
     this.succeeds = outcome.ok && outcome.failed ? undefined : outcome.ok !== undefined;

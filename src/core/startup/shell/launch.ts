@@ -18,11 +18,11 @@ import { answer, PROGRAMS } from './programs';
 import {
   type Call,
   type Context,
-  type Exit,
   type Handler,
   inProcess,
   printing,
   type ServerLaunch,
+  untilReturn,
 } from './run';
 import { exported, mapOutcome, type Outcome, type State, variablesOf } from './state';
 import type { Dialect } from './syntax';
@@ -203,19 +203,8 @@ function shell(dialect: Dialect, args: readonly Word[], call: Call, extraFlags?:
   const own = hasFlags ? [unknown, unknown] : rest.length > 0 ? rest : [unknown];
   run.budget.spend(chars.length);
   const body = parseScript(chars, dialect);
-  return inProcess(run, state, (exit) => {
-    const inner: Context = {
-      ...context,
-      dialect,
-      input: undefined,
-      isCondition: false,
-      isLast: hasCommand,
-      exit,
-      function: undefined,
-      loop: undefined,
-    };
-    return run.evaluate(body, { ...options.state, args: hasCommand ? own : [source, ...rest] }, inner, run);
-  });
+  const inner: Context = { ...context, dialect, input: undefined, isCondition: false, isLast: hasCommand };
+  return inProcess(body, { ...options.state, args: hasCommand ? own : [source, ...rest] }, inner, run, state);
 }
 
 function scriptContent(path: string, { state, run, span }: Call): Content {
@@ -266,14 +255,5 @@ export function sourceScript(call: Call): Outcome {
   if (context.depth >= LIMITS.calls) throw tooComplex(span);
   const chars = scriptText(run.path(state, file), call);
   run.budget.spend(chars.length);
-  const left: Exit = { outcome: {} };
-  const inner: Context = {
-    ...context,
-    depth: context.depth + 1,
-    isLast: false,
-    function: left,
-    loop: undefined,
-  };
-  const ended = run.evaluate(parseScript(chars, context.dialect), state, inner, run);
-  return run.merge.outcomes(ended, left.outcome);
+  return untilReturn(parseScript(chars, context.dialect), state, { ...context, isLast: false }, run);
 }

@@ -178,10 +178,18 @@ export const inChild = (context: Context): Context => ({
   isBehindShell: context.isBehindShell === true || !context.isLast ? true : undefined,
 });
 
-/** Runs something in another process. Of its state, only the files and the servers remain. */
-export function inProcess(run: Run, parent: State, body: (exit: Exit) => Outcome): Outcome {
+/** Runs a function or a sourced script, which `return` leaves. */
+export function untilReturn(body: Command, state: State, context: Context, run: Run): Outcome {
+  const left: Exit = { outcome: {} };
+  const inner: Context = { ...context, depth: context.depth + 1, function: left, loop: undefined };
+  const ended = run.evaluate(body, state, inner, run);
+  return run.merge.outcomes(ended, left.outcome);
+}
+
+/** Runs commands in another process. Of its state, only the files and the servers get back to its parent. */
+export function inProcess(body: Command, start: State, context: Context, run: Run, parent = start): Outcome {
   const exit: Exit = { outcome: {} };
-  const ended = body(exit);
+  const ended = run.evaluate(body, start, { ...context, exit, function: undefined, loop: undefined }, run);
   const { ok, failed } = run.merge.outcomes(ended, exit.outcome);
   const back = (child: State | undefined): State | undefined => {
     if (!child) return undefined;

@@ -6,7 +6,7 @@ import { doubleBrackets } from './conditions';
 import { Expander, splitFields } from './expand';
 import { runProgram } from './launch';
 import { redirected } from './redirect';
-import { type Call, type Context, type Exit, inChild, type Run } from './run';
+import { type Call, type Context, inChild, type Run, untilReturn } from './run';
 import { mapOutcome, type Outcome, outcomeOf, type State } from './state';
 import { type Assignment, assignmentOf, type Command, type Simple } from './syntax';
 import { variableIn, withVariable } from './variables';
@@ -60,13 +60,8 @@ function assign(
   if (isPrefix && state.variables !== variables) throw unlistedSyntax('${', span);
   const chars: Traced = appends ? (variableIn(state, name, run) ?? []).concat(added) : added;
   run.budget.spend(chars.length);
-  expander.state = withVariable(
-    state,
-    name,
-    isPrefix ? { value: chars, isExported: true } : { value: chars },
-    run,
-    span,
-  );
+  const change = { value: chars, ...(isPrefix && { isExported: true }) };
+  expander.state = withVariable(state, name, change, run, span);
 }
 
 function exporting({ words, span }: Simple, expander: Expander): Outcome {
@@ -94,10 +89,8 @@ function exporting({ words, span }: Simple, expander: Expander): Outcome {
 
 function callFunction(body: Command, { args, state, context, span, run }: Call): Outcome {
   if (context.depth >= LIMITS.calls) throw tooComplex(span);
-  const left: Exit = { outcome: {} };
-  const inner: Context = { ...context, depth: context.depth + 1, function: left, loop: undefined };
-  const ended = run.evaluate(body, { ...state, args: [state.args[0] ?? wordOf([]), ...args] }, inner, run);
-  return mapOutcome(run.merge.outcomes(ended, left.outcome), (after) => ({ ...after, args: state.args }));
+  const called: State = { ...state, args: [state.args[0] ?? wordOf([]), ...args] };
+  return mapOutcome(untilReturn(body, called, context, run), (after) => ({ ...after, args: state.args }));
 }
 
 function replaceShell(words: readonly Word[], call: Call): Outcome {

@@ -39,25 +39,19 @@ export class ChangeDetector {
   }
 
   /**
-   * Compares nodes' answers with their previous ones.
-   * @param nodeIds the nodes with new answers
+   * Compares a node's answer with its previous one.
    * @param isDown whether another source already reported that a node cannot answer
    */
   see(
     snapshot: TopologySnapshot,
-    nodeIds: readonly string[],
+    node: NodeSnapshot,
     at: number,
-    isDown: (nodeId: string) => boolean,
+    isDown: NodeChange['isDown'],
   ): TimelineEvent[] {
-    return nodeIds.flatMap((id) => {
-      const node = snapshot.nodes.find((n) => n.id === id);
-      return node
-        ? [
-            ...this.#seeMachine(node.container ?? {}, snapshot, at),
-            ...this.#seeNode(node, snapshot, at, isDown),
-          ]
-        : [];
-    });
+    return [
+      ...this.#seeMachine(node.container ?? {}, snapshot, at),
+      ...this.#seeNode(node, snapshot, at, isDown),
+    ];
   }
 
   /** Forgets all other nodes. */

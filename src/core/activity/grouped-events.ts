@@ -345,7 +345,7 @@ export function gatheredEntry(id: string, group: EventGroup): TimelineEntry {
   const kind = (event ?? only)?.note.kind ?? 'engine';
   const result = lead?.note.insteadOf?.includes(UNDER_WAY) && { resultAt: Math.round(lead.lastSaid) };
   const loss = event?.note.loss;
-  const entry = {
+  return {
     id,
     at,
     ...result,
@@ -354,9 +354,8 @@ export function gatheredEntry(id: string, group: EventGroup): TimelineEntry {
     ...reports,
     ...(topic && { topic }),
     ...(loss && { loss }),
+    ...(unfolds && { steps: stepsSince(at, steps) }),
   };
-  if (!unfolds) return entry;
-  return { ...entry, steps: stepsSince(at, steps) };
 }
 
 function topicOf({ topic, gathers = [] }: TimelineEvent): Topic | undefined {

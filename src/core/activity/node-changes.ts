@@ -7,7 +7,7 @@ import { eventWords } from '../stored/event-texts';
 import { electionOf, vacancyOf } from './cluster-elections';
 import type { Severity } from './entry';
 import type { Failing, NodeChange, NodeState } from './node-state';
-import { explainLink, LINKED, servedEvents, syncWatchOf } from './resynchronizations';
+import { explainLink, hasRestarted, LINKED, servedEvents, syncWatchOf } from './resynchronizations';
 import { type FailoverPart, nameOf, type TimelineEvent } from './timeline-event';
 
 /** The state shown by a node's answer. What the answer does not say is taken from the previous state. */
@@ -136,14 +136,8 @@ function roleEvents(change: NodeChange): TimelineEvent[] {
   // If the link is up, the event that it follows its new master says more.
   if (now.linkUp) return [];
   const part: FailoverPart = { role: 'follows', shard: shardOf(snapshot, node.id), node: node.id };
-  return [
-    nodeEvent(
-      change,
-      words(about, 'replica', 'info', eventWords('isReplica', node.name)),
-      part,
-      LINES.demoted,
-    ),
-  ];
+  const what = eventWords('isReplica', node.name);
+  return [nodeEvent(change, words(about, 'replica', 'info', what), part, LINES.demoted)];
 }
 
 function asFollower({ node, snapshot, now }: NodeChange): FailoverPart {
@@ -170,7 +164,7 @@ function linkEvents(change: NodeChange): TimelineEvent[] {
   if (!before.linkUp || before.following === undefined) return [];
   // A replica that has just started, or was given another master, has lost nothing.
   const named = masterOf(node, snapshot)?.id ?? before.following;
-  if (before.reach !== 'answers' || runIdIn(before) !== runIdIn(now) || named !== before.following) return [];
+  if (before.reach !== 'answers' || hasRestarted(before, node) || named !== before.following) return [];
   const master = snapshot.nodes.find((n) => n.id === before.following);
   // If the master is down, so is the link: no need to mention it.
   if (master?.answer.kind !== 'data' || change.isDown(master.id)) return [];
@@ -178,9 +172,6 @@ function linkEvents(change: NodeChange): TimelineEvent[] {
   // The master answers, so this is no sign of an outage: links also break when a master hands over.
   return [nodeEvent(change, words(about, 'lost', 'warning', what), part, LINES.unlinked)];
 }
-
-const runIdIn = ({ answer }: NodeState): string | undefined =>
-  answer?.kind === 'data' ? answer.server.runId : undefined;
 
 /** After fewer answers, that of the master may just be older than the request. */
 const REFUSED_AFTER = 3;
@@ -209,71 +200,53 @@ export function clusterViewEvents(
   change: NodeChange,
   roleOf: (nodeId: string) => NodeState['role'],
 ): TimelineEvent[] {
-  const { node, snapshot, before, now, at } = change;
+  const { before, now } = change;
   if (before.clusterState === undefined) return [];
-  const events: TimelineEvent[] = [];
-  const add = (nodes: readonly string[], note: Omit<TimelineEvent, 'at' | 'kind' | 'nodes'>) =>
-    events.push({ at, kind: 'cluster', nodes, ...note });
-  for (const id of new Set([...before.failing.keys(), ...now.failing.keys()])) {
-    const was = before.failing.get(id)?.flag;
-    const is = now.failing.get(id)?.flag;
-    if (was === is) continue;
-    const name = nameOf(id);
-    const peer = before.failing.get(id)?.peer ?? now.failing.get(id)?.peer;
-    const about = is === 'fail' || was === 'fail' ? `agreed ${id}` : `seen ${id}`;
-    const by = is === 'fail' || was === 'fail' ? {} : { by: node.name };
-    const partly = (role: 'suspicion' | 'recovery'): { part?: FailoverPart } =>
-      roleOf(id) === 'master' ? { part: { role, shard: shardOf(snapshot, id), node: id } } : {};
-    if (is === 'fail?')
-      add([id], {
-        about,
-        state: 'down',
-        ...by,
-        severity: 'warning',
-        what: eventWords('suspected', name),
-        ...partly('suspicion'),
-      });
-    else if (is === 'fail')
-      add([id], {
-        about,
-        state: 'down',
-        severity: 'error',
-        what: eventWords('mastersAgree', name),
-        details: [eventWords('afterPfail')],
-        ...partly('suspicion'),
-        ...loggedAs(change, new RegExp(`^(Marking node|FAIL message received from .* about) ${peer}`)),
-      });
-    else
-      add([id], {
-        about,
-        state: 'up',
-        ...by,
-        severity: 'good',
-        what: eventWords('backInCluster', name),
-        ...partly('recovery'),
-        ...loggedAs(change, was === 'fail' ? new RegExp(`^Clear FAIL state for node ${peer}`) : undefined),
-      });
+  const isMaster = (id: string): boolean => roleOf(id) === 'master';
+  const peers = [...new Set([...before.failing.keys(), ...now.failing.keys()])];
+  const events = peers.flatMap((id) => peerEvent(change, id, isMaster(id)) ?? []);
+  const failed = [...now.failing.keys(), ...before.failing.keys()].find(isMaster);
+  return now.clusterState === before.clusterState ? events : [...events, clusterStateEvent(change, failed)];
+}
+
+/** Undefined if the node still thinks the same of that peer. */
+function peerEvent(change: NodeChange, id: string, isMaster: boolean): TimelineEvent | undefined {
+  const { node, snapshot, before, now, at } = change;
+  const was = before.failing.get(id)?.flag;
+  const is = now.failing.get(id)?.flag;
+  if (was === is) return undefined;
+  const name = nameOf(id);
+  const peer = before.failing.get(id)?.peer ?? now.failing.get(id)?.peer;
+  const opinion =
+    is === 'fail' || was === 'fail' ? { about: `agreed ${id}` } : { about: `seen ${id}`, by: node.name };
+  const part: FailoverPart = { role: is ? 'suspicion' : 'recovery', shard: shardOf(snapshot, id), node: id };
+  const event = { at, kind: 'cluster', nodes: [id], ...opinion, ...(isMaster && { part }) } as const;
+  if (is === 'fail?')
+    return { ...event, state: 'down', severity: 'warning', what: eventWords('suspected', name) };
+  if (is === 'fail') {
+    const marked = new RegExp(`^(Marking node|FAIL message received from .* about) ${peer}`);
+    const what = eventWords('mastersAgree', name);
+    const details = [eventWords('afterPfail')];
+    return { ...event, state: 'down', severity: 'error', what, details, ...loggedAs(change, marked) };
   }
-  if (now.clusterState !== before.clusterState) {
-    const fails = now.clusterState === 'fail';
-    const failed = [...now.failing.keys(), ...before.failing.keys()].find((id) => roleOf(id) === 'master');
-    const partIn = (master: string): FailoverPart => {
-      const shard = shardOf(snapshot, master);
-      return fails ? { role: 'suspicion', shard, node: master } : { role: 'step', shard };
-    };
-    const what = fails ? eventWords('clusterDown') : eventWords('clusterUp');
-    const severity = fails ? 'error' : 'good';
-    add([node.id], {
-      about: 'cluster',
-      state: fails ? 'fail' : 'ok',
-      by: node.name,
-      severity,
-      what,
-      ...(failed !== undefined && { part: partIn(failed) }),
-      ...loggedAs(change, fails ? LINES.clusterDown : LINES.clusterUp),
-    });
-  }
-  return events;
+  const cleared = was === 'fail' ? new RegExp(`^Clear FAIL state for node ${peer}`) : undefined;
+  const what = eventWords('backInCluster', name);
+  return { ...event, state: 'up', severity: 'good', what, ...loggedAs(change, cleared) };
+}
+
+/** @param failed id of a master that the node takes for failing, or did before */
+function clusterStateEvent(change: NodeChange, failed: string | undefined): TimelineEvent {
+  const { node, snapshot, now } = change;
+  const shard = shardOf(snapshot, failed);
+  const fails = now.clusterState === 'fail';
+  const said = fails
+    ? words('cluster', 'fail', 'error', eventWords('clusterDown'))
+    : words('cluster', 'ok', 'good', eventWords('clusterUp'));
+  const partOf = (master: string): FailoverPart =>
+    fails ? { role: 'suspicion', shard, node: master } : { role: 'step', shard };
+  const part = failed === undefined ? undefined : partOf(failed);
+  const event = nodeEvent(change, said, part, fails ? LINES.clusterDown : LINES.clusterUp);
+  return { ...event, kind: 'cluster', by: node.name };
 }
 
 /**
@@ -284,8 +257,8 @@ export function slotEvents(
   change: NodeChange,
   owned: ReadonlyMap<string, readonly SlotRange[]>,
 ): TimelineEvent[] {
-  const { node, snapshot, before, now, at } = change;
-  const logged = loggedAs(change, before.role === 'replica' ? LINES.promoted : undefined);
+  const { node, snapshot, before, now } = change;
+  const line = before.role === 'replica' ? LINES.promoted : undefined;
   if (before.clusterState === undefined || now.role !== 'master') return [];
   let gained = slotsWithout(now.slots, before.slots);
   const events: TimelineEvent[] = [];
@@ -296,18 +269,8 @@ export function slotEvents(
     const about = `slots ${from} ${node.id}`;
     const nodes = from === undefined ? [node.id] : [from, node.id];
     const part: FailoverPart = { role: 'step', shard: shardOf(snapshot, node.id) };
-    events.push({
-      at,
-      kind: 'cluster',
-      severity: 'info',
-      what,
-      nodes,
-      about,
-      state: 'moved',
-      moved,
-      part,
-      ...logged,
-    });
+    const event = nodeEvent(change, words(about, 'moved', 'info', what), part, line);
+    events.push({ ...event, kind: 'cluster', nodes, moved });
   };
   for (const [from, slots] of owned) {
     if (from === node.id) continue;

@@ -14,7 +14,7 @@ const SAMPLES = 4;
 const countersOf = (answer: NodeState['answer']): SyncCounters | undefined =>
   answer?.kind === 'data' ? answer.server.syncs : undefined;
 
-const hasRestarted = ({ answer: before }: NodeState, { answer }: NodeSnapshot): boolean =>
+export const hasRestarted = ({ answer: before }: NodeState, { answer }: NodeSnapshot): boolean =>
   before?.kind === 'data' && answer.kind === 'data' && before.server.runId !== answer.server.runId;
 
 export function syncWatchOf(

@@ -18,8 +18,8 @@ export interface MigrationControl {
 interface Running {
   progress: MigrationProgress | undefined;
   readonly cancel: AbortController;
-  paused: boolean;
-  waiting: (() => void)[];
+  /** Set while it is paused, and resolved when the pause ends. */
+  pause?: PromiseWithResolvers<void> | undefined;
 }
 
 /**
@@ -65,12 +65,7 @@ export class Migrations {
   ): Promise<T> {
     if (this.#running.has(topologyId))
       throw new Failure(text('Slots of this topology are already being migrated.'));
-    const running: Running = {
-      progress: undefined,
-      cancel: new AbortController(),
-      paused: false,
-      waiting: [],
-    };
+    const running: Running = { progress: undefined, cancel: new AbortController() };
     const cancel = () => this.cancel(topologyId);
     this.#running.set(topologyId, running);
     this.#ended.delete(topologyId);
@@ -78,13 +73,13 @@ export class Migrations {
     if (signal.aborted) cancel();
     const control: MigrationControl = {
       async pass() {
-        if (running.paused) await new Promise<void>((resolve) => running.waiting.push(resolve));
+        if (running.pause) await running.pause.promise;
         await proveLock();
       },
       proveLock,
       signal: running.cancel.signal,
       get paused() {
-        return running.paused;
+        return running.pause !== undefined;
       },
     };
     try {
@@ -103,13 +98,13 @@ export class Migrations {
   pause(topologyId: string): void {
     const running = this.#running.get(topologyId);
     if (!running || running.cancel.signal.aborted) return;
-    running.paused = true;
+    running.pause ??= Promise.withResolvers();
     this.#show(topologyId, running, 'paused');
   }
 
   continue(topologyId: string): void {
     const running = this.#running.get(topologyId);
-    if (!running?.paused) return;
+    if (!running?.pause) return;
     this.#release(running);
     this.#show(topologyId, running, 'running');
   }
@@ -124,8 +119,8 @@ export class Migrations {
   }
 
   #release(running: Running): void {
-    running.paused = false;
-    for (const go of running.waiting.splice(0)) go();
+    running.pause?.resolve();
+    running.pause = undefined;
   }
 
   #show(topologyId: string, running: Running, state: MigrationProgress['state']): void {

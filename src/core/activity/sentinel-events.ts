@@ -4,7 +4,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { nodeAt, topologyStructure, viewsOf } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
-import type { Severity } from './entry';
 import { explainChoice, explainVotes, nextAttempt } from './sentinel-elections';
 import type { FailoverPart, TimelineEvent } from './timeline-event';
 
@@ -55,47 +54,37 @@ function instanceEvent(heard: MessageContext): TimelineEvent | undefined {
   const { instance, event } = message;
   if (!instance) return undefined;
   const { node, name, nodes } = nodeNameAt(snapshot, instance);
-  const by = sentinel.name;
-  const about = `seen ${name}`;
+  const tells = (about: string, state: string, what: Text, more?: Partial<TimelineEvent>): TimelineEvent =>
+    says(heard, about, state, what, { by: sentinel.name, nodes, ...more });
   const watched = instance.kind !== 'sentinel' && node;
   const part = (role: 'suspicion' | 'recovery') =>
     watched ? { part: { role, shard: SENTINEL_SHARD, node: node.id } as const } : {};
   switch (event) {
     case '+sdown':
-      return says(heard, about, 'down', isDown(heard, name), {
-        by,
-        nodes,
+      return tells(`seen ${name}`, 'down', isDown(heard, name), {
         severity: 'warning',
         ...part('suspicion'),
       });
     case '-sdown':
-      return says(heard, about, 'up', eventWords('responds', name), {
-        by,
-        nodes,
+      return tells(`seen ${name}`, 'up', eventWords('responds', name), {
         severity: 'good',
         ...part('recovery'),
       });
     case '+convert-to-slave':
-      return says(heard, `made replica ${name}`, 'told', eventWords('converted', name), {
-        nodes,
-      });
+      return says(heard, `made replica ${name}`, 'told', eventWords('converted', name), { nodes });
     case '+fix-slave-config':
-      return says(heard, `made replica ${name}`, 'fixed', eventWords('repointed', name), { by, nodes });
+      return tells(`made replica ${name}`, 'fixed', eventWords('repointed', name));
     case '+reboot':
-      return says(heard, `rebooted ${name}`, 'restarted', eventWords('rebooted', name), {
-        by,
-        nodes,
-        severity: 'warning',
-      });
+      return tells(`rebooted ${name}`, 'restarted', eventWords('rebooted', name), { severity: 'warning' });
     case '+reset-master':
-      return says(heard, 'watch', 'reset', eventWords('reset', name), { by, nodes });
+      return tells('watch', 'reset', eventWords('reset', name));
     case '+monitor':
-      return says(heard, 'watch', 'begun', eventWords('monitored', name), { by, nodes });
+      return tells('watch', 'begun', eventWords('monitored', name));
     case '-monitor':
-      return says(heard, 'watch', 'ended', eventWords('unmonitored', name), { by, nodes });
+      return tells('watch', 'ended', eventWords('unmonitored', name));
     case '+slave':
     case '+sentinel':
-      return says(heard, `found ${name}`, event, eventWords('found', name), { by, nodes });
+      return tells(`found ${name}`, event, eventWords('found', name));
     default:
       return undefined;
   }
@@ -108,16 +97,12 @@ function isDown({ sentinel }: MessageContext, name: string) {
 
 function ownEvent(heard: MessageContext): TimelineEvent {
   const by = heard.sentinel.name;
-  const told = (state: string, what: TimelineEvent['what'], severity: Severity) =>
-    says(heard, `tilt ${by}`, state, what, { by, severity });
-  switch (heard.message.event) {
-    case '+tilt':
-      return told('on', eventWords('tilt'), 'warning');
-    case '-tilt':
-      return told('off', eventWords('tiltEnded'), 'good');
-    default:
-      return verbatim(heard);
-  }
+  const { event } = heard.message;
+  if (event === '+tilt')
+    return says(heard, `tilt ${by}`, 'on', eventWords('tilt'), { by, severity: 'warning' });
+  if (event === '-tilt')
+    return says(heard, `tilt ${by}`, 'off', eventWords('tiltEnded'), { by, severity: 'good' });
+  return verbatim(heard);
 }
 
 /** A message that we have no text for, quoted. */
@@ -132,6 +117,8 @@ const SENTINEL_SHARD = 0;
 
 const step: FailoverPart = { role: 'step', shard: SENTINEL_SHARD };
 
+const end: FailoverPart = { role: 'end', shard: SENTINEL_SHARD };
+
 /** Turns a message about a step of a failover into a timeline event; undefined for all others. */
 function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined {
   const { message, snapshot, sentinel } = heard;
@@ -141,6 +128,7 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
   if (event === '+vote-for-leader') return voted(heard, payload);
   if (!instance) return undefined;
   const { node, name, nodes } = nodeNameAt(snapshot, instance);
+  const id = node?.id ?? name;
   const begin: FailoverPart = { role: 'begin', shard: SENTINEL_SHARD, old: node?.id };
   const enters = (what: Text, more?: Partial<TimelineEvent>) =>
     says(heard, 'state', event, what, { ...more, part: step });
@@ -174,14 +162,12 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
     case '+failover-state-wait-promotion':
       return enters(eventWords('awaitingPromotion', name), { nodes });
     case '+promoted-slave': {
-      const promotion: FailoverPart = {
-        role: 'promotion',
-        shard: SENTINEL_SHARD,
-        node: node?.id ?? name,
-        old: undefined,
-      };
-      const said = says(heard, `role ${node?.id ?? name}`, 'master', eventWords('isMaster', name), { nodes });
-      return { ...said, severity: 'good', part: promotion };
+      const part: FailoverPart = { role: 'promotion', shard: SENTINEL_SHARD, node: id, old: undefined };
+      return says(heard, `role ${id}`, 'master', eventWords('isMaster', name), {
+        nodes,
+        severity: 'good',
+        part,
+      });
     }
     case '+failover-state-reconf-slaves':
       return enters(eventWords('replicasTold'));
@@ -191,24 +177,16 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
         part: step,
       });
     case '+slave-reconf-done': {
-      const part: FailoverPart = { role: 'follows', shard: SENTINEL_SHARD, node: node?.id ?? name };
-      return says(heard, `follows ${node?.id ?? name}`, 'new', eventWords('replicaFollows', name), {
-        nodes,
-        severity: 'good',
-        part,
-      });
+      const part: FailoverPart = { role: 'follows', shard: SENTINEL_SHARD, node: id };
+      const what = eventWords('replicaFollows', name);
+      return says(heard, `follows ${id}`, 'new', what, { nodes, severity: 'good', part });
     }
     case '+failover-state-update-config':
       return enters(eventWords('masterSaved'));
     case '+failover-end':
+      return says(heard, 'end', event, eventWords('failoverComplete'), { part: end });
     case '+failover-end-for-timeout':
-      return says(
-        heard,
-        'end',
-        event,
-        eventWords(event === '+failover-end' ? 'failoverComplete' : 'failoverTimedOut'),
-        { part: { role: 'end', shard: SENTINEL_SHARD } },
-      );
+      return says(heard, 'end', event, eventWords('failoverTimedOut'), { part: end });
     default:
       return event.startsWith('-failover-abort') ? aborted(heard, name) : undefined;
   }

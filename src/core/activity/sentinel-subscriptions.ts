@@ -1,16 +1,9 @@
 import { errorMessage } from '../model/failure';
-import type { Log } from '../model/log';
-import type { Store } from '../monitor/store';
+import type { TopologySource } from '../monitor/roles';
 import type { Target } from '../redis/dial';
 import { watchSentinel } from '../redis/sentinel-events';
 
-export interface SentinelSource {
-  readonly now: () => number;
-  readonly store: Store;
-  readonly log: Log;
-  isLookedAt(topologyId: string): boolean;
-  targetTo(nodeId: string): Target | undefined;
-}
+export type SentinelSource = Pick<TopologySource, 'now' | 'store' | 'log' | 'isLookedAt' | 'targetTo'>;
 
 /** @param since when the subscription began, ms since 1970 */
 type OnSentinelMessage = (nodeId: string, channel: string, payload: string, since: number) => void;

@@ -6,6 +6,7 @@ import { createVolume, listActivityVolumes, removeVolume } from '../docker/volum
 import { errorMessage } from '../model/failure';
 import type { TopologySnapshot } from '../model/snapshot';
 import type { EngineMonitor } from '../monitor/engine-monitor';
+import { Turns } from '../monitor/turns';
 import { isKeptEntry } from '../stored/activity';
 import { packRecords, unpackRecords } from '../stored/records';
 import { type KeptEntry, uniteEntries } from './kept-entry';
@@ -49,8 +50,7 @@ export class TimelineVolumes {
   #writeTimer: NodeJS.Timeout | undefined;
   readonly #readTimer: NodeJS.Timeout;
   readonly #unsubscribe: readonly (() => void)[];
-  #running: Promise<void> = Promise.resolve();
-  #next: Promise<void> | undefined;
+  readonly #exchanges = new Turns(() => this.#exchange());
   #trouble = '';
   #isDisposed = false;
 
@@ -58,7 +58,7 @@ export class TimelineVolumes {
     this.#monitor = monitor;
     this.#timelines = timelines;
     const readNew = () => {
-      if (this.#viewed().some(({ id }) => !this.#known.has(id))) void this.#exchange();
+      if (this.#viewed().some(({ id }) => !this.#known.has(id))) void this.#exchanges.next();
     };
     this.#unsubscribe = [
       monitor.store.subscribe(({ kind }) => {
@@ -70,21 +70,21 @@ export class TimelineVolumes {
         this.#writeTimer ??= setTimeout(
           () => {
             this.#writeTimer = undefined;
-            void this.#exchange();
+            void this.#exchanges.next();
           },
           randomInt(...WRITE_MS),
         ).unref();
       }),
     ];
     this.#readTimer = setInterval(() => {
-      if (this.#viewed().length > 0) void this.#exchange();
+      if (this.#viewed().length > 0) void this.#exchanges.next();
     }, READ_MS).unref();
   }
 
   /** Writes pending changes immediately, or waits for the write that has begun. */
   async flush(): Promise<void> {
-    if (this.#hasChanges) await this.#exchange();
-    else if (this.#isWriting) await this.#running;
+    if (this.#hasChanges) await this.#exchanges.next();
+    else if (this.#isWriting) await this.#exchanges.last;
   }
 
   dispose(): void {
@@ -103,25 +103,17 @@ export class TimelineVolumes {
     return this.#ours().filter(({ id }) => this.#monitor.isLookedAt(id));
   }
 
-  /**
-   * Reads what others have written, and then writes what is missing there. Never rejects. Only one exchange runs at a
-   * time; all calls in the meantime share the next one.
-   */
-  #exchange(): Promise<void> {
-    this.#next ??= this.#running.then(async () => {
-      this.#next = undefined;
-      try {
-        await this.#readAndWrite();
-        this.#trouble = '';
-      } catch (error) {
-        this.#hasChanges = true;
-        const trouble = errorMessage(error);
-        if (trouble !== this.#trouble && !this.#isDisposed) this.#monitor.log.warn(`activity: ${trouble}`);
-        this.#trouble = trouble;
-      }
-    });
-    this.#running = this.#next;
-    return this.#next;
+  /** Reads what others have written, and then writes what is missing there. Never rejects. */
+  async #exchange(): Promise<void> {
+    try {
+      await this.#readAndWrite();
+      this.#trouble = '';
+    } catch (error) {
+      this.#hasChanges = true;
+      const trouble = errorMessage(error);
+      if (trouble !== this.#trouble && !this.#isDisposed) this.#monitor.log.warn(`activity: ${trouble}`);
+      this.#trouble = trouble;
+    }
   }
 
   async #readAndWrite(): Promise<void> {

@@ -79,10 +79,6 @@ export class Timeline {
     return this.#revision;
   }
 
-  get size(): number {
-    return this.#items.length;
-  }
-
   /** The newest entries, oldest first. */
   latest(most: number): readonly TimelineEntry[] {
     return inOrder(this.#items)

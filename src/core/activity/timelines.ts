@@ -11,6 +11,7 @@ import { fieldsOf } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { getOrCreate } from '../model/util/cache';
 import { Emitter } from '../model/util/emitter';
+import type { TopologySource } from '../monitor/roles';
 import type { StoreChange } from '../monitor/store';
 import type { NodeConnection } from '../redis/connection';
 import { ChangeDetector } from './change-detector';
@@ -27,12 +28,10 @@ import type { TimelineEvent } from './timeline-event';
 type Rules = typeof import('./timeline-rules');
 
 /** Where timelines get their data. */
-interface TimelineSource extends SentinelSource {
+interface TimelineSource extends SentinelSource, Pick<TopologySource, 'onAttention' | 'askAll'> {
   /** Only an engine has logs and events. */
   connect?(): Promise<Engine>;
   onEvent?(listener: (event: EngineEvent) => void): () => void;
-  onAttention(listener: () => void): () => void;
-  askAll(topologyId: string): Promise<TopologySnapshot | undefined>;
   connectionTo?(nodeId: string): Promise<NodeConnection>;
 }
 
@@ -220,7 +219,7 @@ export class Timelines {
       const sightings = getOrCreate(this.#sightings, topology.id, () => new ChangeDetector());
       const events = topology.nodes
         .filter(({ id }) => change.kind === 'list' || change.nodes.includes(id))
-        .flatMap((node) => sightings.see(topology, [node.id], this.#answeredAt(node), isDown));
+        .flatMap((node) => sightings.see(topology, node, this.#answeredAt(node), isDown));
       this.#observe(topology.id, events);
       if (change.kind !== 'list') this.#closeIfCalm(topology);
     }

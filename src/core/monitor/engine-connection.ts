@@ -173,10 +173,7 @@ export class EngineConnection {
   }
 
   #unavailable(name: string, error: unknown): Failure {
-    const failure =
-      error instanceof Failure
-        ? error
-        : engineFailure({ name }, text('The Docker engine {0} cannot be used', name), error);
+    const failure = engineFailure({ name }, text('The Docker engine {0} cannot be used', name), error);
     this.#options.store.setEngine({ kind: 'unavailable', name, failure });
     return failure;
   }

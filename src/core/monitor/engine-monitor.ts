@@ -25,6 +25,7 @@ import { Polling } from './polling';
 import type { Provisioner } from './roles';
 import { connectionKey, serverTarget } from './server-target';
 import { type AdvanceExercise, Store } from './store';
+import { Viewers } from './viewers';
 
 /** How often to list everything again in case an event was lost, ms. */
 const SAFETY_MS = 60_000;
@@ -43,6 +44,7 @@ export class EngineMonitor implements Provisioner {
   /** Called when anyone starts or stops viewing something. */
   readonly onAttention = this.#attentionChanged.subscribe;
   readonly #connections = new Connections();
+  readonly #viewers = new Viewers();
   readonly #polling: Polling;
   readonly #listing: Listing;
   readonly #others: OtherOperations;
@@ -63,6 +65,7 @@ export class EngineMonitor implements Provisioner {
     this.containerSettings = options.containers ?? (() => USUAL_CONTAINERS);
     this.#polling = new Polling({
       store: this.store,
+      viewers: this.#viewers,
       connectionTo: (nodeId) => this.#connection(nodeId),
       now: this.now,
       intervalMs: options.intervalMs ?? (() => 1000),
@@ -77,17 +80,13 @@ export class EngineMonitor implements Provisioner {
       now: this.now,
       onChange: () => this.#listing.soon(),
     });
-    this.credentials = new Credentials({
-      store: this.store,
-      discovery: this.discovery,
-      connect: () => this.connect(),
-    });
+    this.credentials = new Credentials(this);
     this.#listing = new Listing({
       store: this.store,
       log: this.log,
       now: this.now,
       discovery: this.discovery,
-      isLookedAt: () => this.#polling.hasViewers,
+      isLookedAt: () => this.#viewers.areAny,
       onListed: () => {
         const up = new Set(this.store.topologies.flatMap((t) => t.nodes.filter(isUp).map(connectionKey)));
         this.#connections.keepOnly((key) => up.has(key) || this.discovery.isUsing(key));
@@ -97,7 +96,7 @@ export class EngineMonitor implements Provisioner {
     this.#others = new OtherOperations({
       store: this.store,
       log: this.log,
-      engine: () => (this.#polling.hasViewers ? this.#link.engine : undefined),
+      engine: () => (this.#viewers.areAny ? this.#link.engine : undefined),
       refresh: async (topologyId) => {
         await this.#listing.containers();
         await this.askAll(topologyId);
@@ -108,7 +107,7 @@ export class EngineMonitor implements Provisioner {
       store: this.store,
       log: this.log,
       foreign: () => this.discovery.enabled,
-      isLookedAt: () => this.#polling.hasViewers,
+      isLookedAt: () => this.#viewers.areAny,
       use: (engine) => this.#use(engine),
       list: () => this.#listing.everything(),
       onEvent: (event) => {
@@ -148,9 +147,7 @@ export class EngineMonitor implements Provisioner {
   /** Lists the engine's containers and queries every node. Resolves when both are done. */
   async refresh(): Promise<void> {
     await this.relist();
-    await this.#polling.askNow(
-      this.store.topologies.flatMap((topology) => topology.nodes.map((node) => ({ topology, node }))),
-    );
+    await this.#polling.askNow(this.store.topologies);
   }
 
   /** Lists the engine's containers again without querying the nodes. */
@@ -184,7 +181,7 @@ export class EngineMonitor implements Provisioner {
   async askAll(topologyId: string): Promise<TopologySnapshot | undefined> {
     await this.#listing.settle(this.store.topologies.filter(({ id }) => id === topologyId));
     const topology = this.store.get(topologyId);
-    if (topology) await this.#polling.askNow(topology.nodes.map((node) => ({ topology, node })));
+    if (topology) await this.#polling.askNow([topology]);
     return this.store.get(topologyId);
   }
 
@@ -202,10 +199,11 @@ export class EngineMonitor implements Provisioner {
     return this.#polling.hadAppendOnlyFile(containerId);
   }
 
-  /** {@inheritDoc Polling.attention} */
+  /** Sets what `who` is viewing: a topology's id, `all`, or undefined for nothing. */
   attention(who: string, what: string | undefined): void {
-    const first = !this.#polling.hasViewers;
-    this.#polling.attention(who, what);
+    const first = !this.#viewers.areAny;
+    this.#viewers.set(who, what);
+    this.#polling.kick();
     // Containers that appeared while no one was looking have not been examined yet.
     if (first && this.#link.engine && this.discovery.enabled) this.#listing.soon();
     if (first) this.#others.look();
@@ -213,7 +211,7 @@ export class EngineMonitor implements Provisioner {
   }
 
   isLookedAt(topologyId: string): boolean {
-    return this.#polling.isLookedAt(topologyId);
+    return this.#viewers.see(topologyId);
   }
 
   /** The routes to a node's server. Undefined if the engine is not connected or the node does not exist. */
@@ -262,29 +260,36 @@ export class EngineMonitor implements Provisioner {
 
   /** Call when an operation starts to create a topology. Its secrets are stored, so that they need not be read back. */
   beginMaking(topologyId: string, secrets: Secrets): void {
-    this.#listing.beginMaking(topologyId);
+    this.#listing.marks.making.add(topologyId);
     this.credentials.remember(topologyId, secrets);
   }
 
   /** Call when the creation has ended. `proven` says whether the topology was verified to be ready. */
   endMaking(topologyId: string, proven: boolean): void {
-    this.#listing.endMaking(topologyId, proven);
+    const { making, complete, failed } = this.#listing.marks;
+    making.delete(topologyId);
+    if (proven) complete.add(topologyId);
+    else failed.add(topologyId);
     if (!proven) this.credentials.forget(topologyId);
   }
 
   /** Call when an operation starts to add nodes to a topology. `addition` is the id in their labels. */
   beginAdding(addition: string): void {
-    this.#listing.beginAdding(addition);
+    this.#listing.marks.adding.add(addition);
   }
 
   /** Call when the addition has ended, with the ids of the containers that were verified to have joined. */
   endAdding(addition: string, joined: readonly string[]): void {
-    this.#listing.endAdding(addition, joined);
+    const { marks } = this.#listing;
+    marks.adding.delete(addition);
+    if (joined.length === 0) marks.failed.add(addition);
+    for (const id of joined) marks.joined.add(id);
   }
 
   dispose(): void {
     this.#link.dispose();
     this.#polling.dispose();
+    this.#viewers.clear();
     this.#events.dispose();
     this.#attentionChanged.dispose();
   }
@@ -298,7 +303,7 @@ export class EngineMonitor implements Provisioner {
       return;
     }
     this.#safety = setInterval(() => {
-      const listing = this.#listing.everything(this.#polling.hasViewers);
+      const listing = this.#listing.everything(this.#viewers.areAny);
       listing.catch((error: unknown) => this.log.debug(`list: ${errorMessage(error)}`));
     }, SAFETY_MS);
     this.#safety.unref();

@@ -6,6 +6,7 @@ import { isStopped } from '../model/capabilities';
 import { errorMessage } from '../model/failure';
 import type { Log } from '../model/log';
 import type { Store } from './store';
+import { Turns } from './turns';
 
 interface OtherOperationsOptions {
   readonly store: Store;
@@ -28,8 +29,14 @@ export class OtherOperations {
     string,
     { readonly topology: string; readonly end: (settles: boolean) => void }
   >();
-  #reading: Promise<void> = Promise.resolve();
-  #isQueued = false;
+  readonly #readings = new Turns(async () => {
+    clearTimeout(this.#timer);
+    await this.#read().catch((error: unknown) => {
+      this.#options.log.debug(`the leases could not be read: ${errorMessage(error)}`);
+      this.#giveUp();
+    });
+    if (this.#running.size > 0) this.#timer = setTimeout(() => this.look(), POLL_MS).unref();
+  });
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: OtherOperationsOptions) {
@@ -38,17 +45,7 @@ export class OtherOperations {
 
   /** Reads the leases. Readings take turns, so that an older one never replaces a newer one. */
   look(): void {
-    if (this.#isQueued) return;
-    this.#isQueued = true;
-    this.#reading = this.#reading.then(async () => {
-      this.#isQueued = false;
-      clearTimeout(this.#timer);
-      await this.#read().catch((error: unknown) => {
-        this.#options.log.debug(`the leases could not be read: ${errorMessage(error)}`);
-        this.#giveUp();
-      });
-      if (this.#running.size > 0) this.#timer = setTimeout(() => this.look(), POLL_MS).unref();
-    });
+    void this.#readings.next();
   }
 
   async #read(): Promise<void> {

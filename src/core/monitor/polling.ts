@@ -8,10 +8,11 @@ import type { NodeConnection } from '../redis/connection';
 import { queryNode, type ServerKind } from '../redis/queries/query-node';
 import { timeLimits } from '../time-limits';
 import type { Store } from './store';
-import { Viewers } from './viewers';
+import type { Viewers } from './viewers';
 
 interface PollingOptions {
   readonly store: Store;
+  readonly viewers: Viewers;
   readonly connectionTo: (nodeId: string) => NodeConnection | undefined;
   readonly now: () => number;
   /** Time between rounds, ms. */
@@ -28,7 +29,6 @@ interface PollingOptions {
  */
 export class Polling {
   readonly #options: PollingOptions;
-  readonly #viewers = new Viewers();
   readonly #outstanding = new Map<string, Promise<void>>();
   readonly #appendOnly = new Map<string, boolean>();
   #timer: NodeJS.Timeout | undefined;
@@ -38,37 +38,24 @@ export class Polling {
     this.#options = options;
   }
 
-  /** Sets what `who` is viewing: a topology's id, `all`, or undefined for nothing. */
-  attention(who: string, what: string | undefined): void {
-    this.#viewers.set(who, what);
-    this.kick();
-  }
-
-  get hasViewers(): boolean {
-    return this.#viewers.areAny;
-  }
-
-  isLookedAt(topologyId: string): boolean {
-    return this.#viewers.see(topologyId);
-  }
-
   /** Starts a round now if anything is being viewed. */
   kick(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    if (!this.#disposed && this.hasViewers) this.#round();
+    if (!this.#disposed && this.#options.viewers.areAny) this.#round();
   }
 
   /**
-   * Queries the given nodes now, whether or not they are being viewed, and waits for their answers. If a query is
+   * Queries the nodes of these topologies now, whether or not they are being viewed, and waits for their answers. If a query is
    * already in progress, the node is queried again afterwards, since the first answer may reflect an earlier state.
    */
-  async askNow(nodes: readonly { topology: TopologySnapshot; node: NodeSnapshot }[]): Promise<void> {
+  async askNow(topologies: readonly TopologySnapshot[]): Promise<void> {
+    const askAnew = async (topology: TopologySnapshot, node: NodeSnapshot): Promise<void> => {
+      await this.#outstanding.get(node.id);
+      await this.#ask(topology, node);
+    };
     await Promise.all(
-      nodes.map(async ({ topology, node }) => {
-        await this.#outstanding.get(node.id);
-        await this.#ask(topology, node);
-      }),
+      topologies.flatMap((topology) => topology.nodes.map((node) => askAnew(topology, node))),
     );
   }
 
@@ -82,14 +69,13 @@ export class Polling {
 
   dispose(): void {
     this.#disposed = true;
-    this.#viewers.clear();
     clearTimeout(this.#timer);
   }
 
   #round(): void {
     let nodes = 0;
     for (const topology of this.#options.store.topologies) {
-      if (!this.isLookedAt(topology.id)) continue;
+      if (!this.#options.viewers.see(topology.id)) continue;
       for (const node of topology.nodes) void this.#ask(topology, node);
       nodes += topology.nodes.length;
     }

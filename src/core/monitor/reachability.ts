@@ -5,7 +5,7 @@
  */
 import { createServer } from 'node:net';
 import type { Engine } from '../docker/engine';
-import { isNotFound } from '../docker/engine-errors';
+import { ignoreNotFound } from '../docker/engine-errors';
 import { networkAddresses } from '../docker/networks/networks';
 import { runsInContainerOf } from '../docker/networks/own-container';
 import type { Place } from '../model/addresses/server-url';
@@ -50,13 +50,9 @@ export const publishesOnLoopback = (monitor: Surroundings, engine: Engine): bool
 
 /** This machine is in the engine's networks only if it can listen on their gateway's address. */
 async function mayBeInNetworksOf(engine: Engine): Promise<boolean> {
-  try {
-    return await canListenOn((await networkAddresses(engine, 'bridge')).gateway);
-  } catch (error) {
-    // An engine without a default network offers nothing to try.
-    if (isNotFound(error)) return true;
-    throw error;
-  }
+  const bridge = await networkAddresses(engine, 'bridge').catch(ignoreNotFound);
+  // An engine without a default network offers nothing to try.
+  return !bridge || canListenOn(bridge.gateway);
 }
 
 function canListenOn(host: string): Promise<boolean> {

@@ -144,15 +144,10 @@ export class Store {
     this.#changes.emit({ kind: 'list' });
   }
 
-  setInterruptedDrills(drills: readonly InterruptedDrill[]): void {
-    if (deepEqual(drills, this.#interruptedDrills)) return;
-    this.#interruptedDrills = drills;
-    this.#changes.emit({ kind: 'list' });
-  }
-
-  setLiveDrills(drills: readonly InterruptedDrill[]): void {
-    if (deepEqual(drills, this.#liveDrills)) return;
-    this.#liveDrills = drills;
+  setDrills(interrupted: readonly InterruptedDrill[], live: readonly InterruptedDrill[]): void {
+    if (deepEqual(interrupted, this.#interruptedDrills) && deepEqual(live, this.#liveDrills)) return;
+    this.#interruptedDrills = interrupted;
+    this.#liveDrills = live;
     this.#changes.emit({ kind: 'list' });
   }
 

@@ -22,10 +22,6 @@ export class Ring implements Iterable<Point> {
   #next = 0;
   #length = 0;
 
-  get length(): number {
-    return this.#length;
-  }
-
   get last(): Point | undefined {
     return this.#length === 0 ? undefined : this.#point(this.#length - 1);
   }

@@ -26,6 +26,8 @@ export class CompletionMarks {
   readonly making = new Set<string>();
   /** Ids of the additions that are in progress in this window. */
   readonly adding = new Set<string>();
+  /** Ids of the topologies and additions that this window has abandoned. */
+  readonly failed = new Set<string>();
   /** When the marker file of a container was last found to be missing, ms. */
   readonly #unmarked = new Map<string, number>();
 

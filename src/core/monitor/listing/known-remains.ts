@@ -27,7 +27,7 @@ export class KnownRemains {
   /** The volumes of nodes that had no container in the last listing. */
   #leftVolumes: readonly string[] = [];
   /** When each topology was first seen without containers, ms. During removal, this is normal for a moment. */
-  readonly #bareSince = new Map<string, number>();
+  #bareSince: ReadonlyMap<string, number> = new Map();
 
   /** @param making ids of the topologies that this window is creating */
   constructor(
@@ -77,10 +77,7 @@ export class KnownRemains {
   withoutContainers(rows: Rows, gaps: ReadonlyMap<string, Gaps>): TopologyLabels[] {
     const bare = this.#bare(rows);
     const now = Date.now();
-    for (const id of [...this.#bareSince.keys()]) {
-      if (!bare.some((r) => r.topology === id)) this.#bareSince.delete(id);
-    }
-    for (const { topology } of bare) if (!this.#bareSince.has(topology)) this.#bareSince.set(topology, now);
+    this.#bareSince = new Map(bare.map(({ topology }) => [topology, this.#bareSince.get(topology) ?? now]));
     const lasting = bare.filter(
       ({ topology }) => gaps.has(topology) || now - (this.#bareSince.get(topology) ?? now) >= BARE_MS,
     );

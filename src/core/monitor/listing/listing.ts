@@ -24,6 +24,7 @@ import type { TopologySnapshot } from '../../model/snapshot';
 import { readDrillRecord } from '../../stored/drill-record';
 import type { Discoverer } from '../discoverer';
 import type { Store } from '../store';
+import { Turns } from '../turns';
 import { CompletionMarks } from './completion-marks';
 import { ContainerExits } from './container-exits';
 import { readExercises } from './exercise-records';
@@ -69,9 +70,7 @@ type Rows = readonly ContainerRow[];
 /** Lists the topologies on one engine and puts them into the store. Only one listing runs at a time. */
 export class Listing {
   readonly #options: ListingOptions;
-  readonly #marks: CompletionMarks;
-  /** Ids of topologies and additions that this window has abandoned. */
-  readonly #failed = new Set<string>();
+  readonly marks: CompletionMarks;
   readonly #work: WorkInProgress;
   readonly #remains: KnownRemains;
   readonly #exits = new ContainerExits();
@@ -90,16 +89,15 @@ export class Listing {
   #unwatchedTimer: NodeJS.Timeout | undefined;
   /** The containers that this window has been creating or removing since the last listing. */
   readonly #ownContainers = new Set<string>();
-  #running: Promise<void> | undefined;
-  #next: Promise<void> | undefined;
+  readonly #listings = new Turns(() => this.#once());
   /** Whether the next listing may examine containers even if nothing is being viewed. */
   #curious = false;
 
   constructor(options: ListingOptions) {
     this.#options = options;
-    this.#marks = new CompletionMarks(options.log);
+    this.marks = new CompletionMarks(options.log);
     this.#work = new WorkInProgress(options.log);
-    this.#remains = new KnownRemains(this.#marks.making, options.now, (afterMs) => this.soon(afterMs));
+    this.#remains = new KnownRemains(this.marks.making, options.now, (afterMs) => this.soon(afterMs));
   }
 
   /** Sets the engine to list. Undefined for none, which also drops everything known. */
@@ -108,32 +106,11 @@ export class Listing {
     this.#clearPending();
     this.#due = Number.POSITIVE_INFINITY;
     this.#engine = engine;
-    this.#marks.clear();
+    this.marks.clear();
     this.#exits.clear();
     this.#remains.clear();
     this.#areVolumesDue = true;
     this.#options.discovery.use(engine);
-  }
-
-  beginAdding(addition: string): void {
-    this.#marks.adding.add(addition);
-  }
-
-  /** @param joined ids of the containers that were verified to have joined */
-  endAdding(addition: string, joined: readonly string[]): void {
-    this.#marks.adding.delete(addition);
-    if (joined.length === 0) this.#failed.add(addition);
-    for (const id of joined) this.#marks.joined.add(id);
-  }
-
-  beginMaking(topologyId: string): void {
-    this.#marks.making.add(topologyId);
-  }
-
-  endMaking(topologyId: string, proven: boolean): void {
-    this.#marks.making.delete(topologyId);
-    if (proven) this.#marks.complete.add(topologyId);
-    else this.#failed.add(topologyId);
   }
 
   /** Handles an engine event: its effects are listed soon. */
@@ -147,7 +124,7 @@ export class Listing {
   #isOfOwnWork({ topology = '', containerId, action }: EngineEvent): boolean {
     // Network events name no topology, but follow an event of their container.
     if (action.startsWith('network')) return this.#ownContainers.has(containerId);
-    const isOwn = this.#marks.making.has(topology) || this.#options.store.activities.isRemoving(topology);
+    const isOwn = this.marks.making.has(topology) || this.#options.store.activities.isRemoving(topology);
     if (isOwn) this.#ownContainers.add(containerId);
     return isOwn;
   }
@@ -164,7 +141,7 @@ export class Listing {
   /** Lists the containers and the changed specs soon, unless a listing begins before then. */
   catchUp(): void {
     this.#areVolumesDue = true;
-    this.#marks.retryMissing();
+    this.marks.retryMissing();
     this.#catchUpTimer ??= setTimeout(() => {
       this.#catchUpTimer = undefined;
       this.soon(0);
@@ -199,23 +176,17 @@ export class Listing {
     this.#curious ||= mayAsk;
     this.#mayHaveTemporary = true;
     this.#areVolumesDue = true;
-    this.#marks.retryMissing();
+    this.marks.retryMissing();
     await this.containers();
     if (await this.#options.discovery.settle(EXAMINED_WITHIN_MS)) await this.containers();
   }
 
   /**
-   * Lists the containers. Changes during a listing are covered by the next one, which all callers in the meantime
-   * share. So no one waits for more than two listings.
+   * Lists the containers. Changes during a listing are covered by the next one.
    * @throws Failure
    */
   containers(): Promise<void> {
-    if (!this.#running) return this.#begin();
-    this.#next ??= this.#running.then(
-      () => this.#begin(),
-      () => this.#begin(),
-    );
-    return this.#next;
+    return this.#listings.next();
   }
 
   /**
@@ -231,15 +202,6 @@ export class Listing {
   async endedWork(engine: Engine, topologyId: string): Promise<(lease: string) => boolean> {
     await this.#work.decideAll(engine, topologyId);
     return (lease) => this.#work.hasEnded(lease);
-  }
-
-  #begin(): Promise<void> {
-    this.#next = undefined;
-    const running = this.#once().finally(() => {
-      if (this.#running === running) this.#running = undefined;
-    });
-    this.#running = running;
-    return running;
   }
 
   async #once(): Promise<void> {
@@ -258,18 +220,18 @@ export class Listing {
       await volumes;
     }
     const listVolumes = (): Promise<VolumeRow[]> => (volumes ??= listTopologyVolumes(engine));
-    const listed = await markStranded(engine, containers, this.#marks.making);
+    const listed = await markStranded(engine, containers, this.marks.making);
     const temporary = await this.#readTemporary(engine, listed, listVolumes);
     // Leases are read before marks. A creation writes its mark and then releases its lease,
     // so in the other order we could miss both, and take a finished creation for a killed one.
     const changes = [...this.#applied].flatMap(([topology, { unfinished }]) =>
       unfinished?.creator ? [{ topology, creator: unfinished.creator }] : [],
     );
-    if (await this.#work.update(engine, [...this.#marks.unfinished(listed), ...changes], this.#restores))
-      this.#marks.retryMissing();
+    if (await this.#work.update(engine, [...this.marks.unfinished(listed), ...changes], this.#restores))
+      this.marks.retryMissing();
     // Likewise, a change may have finished since its record was read.
     if (changes.some(({ creator }) => this.#work.hasEnded(creator))) await this.#readVolumes(engine);
-    await this.#marks.read(engine, listed);
+    await this.marks.read(engine, listed);
     await readExercises(listVolumes, store, listed);
     const gaps = await this.#remains.findGaps(engine, listed);
     const partitions = await readPartitions(engine, this.#partitionVolumes, listed);
@@ -281,12 +243,12 @@ export class Listing {
     const { absentMachines } = engine;
     const topologies = topologiesOf(rows, {
       previous,
-      complete: this.#marks.complete,
-      making: this.#marks.making,
-      joined: this.#marks.joined,
-      adding: this.#marks.adding,
+      complete: this.marks.complete,
+      making: this.marks.making,
+      joined: this.marks.joined,
+      adding: this.marks.adding,
       isAbandoned: ({ topology, addition, creator }) =>
-        this.#failed.has(addition ?? topology) || this.#work.hasEnded(creator),
+        this.marks.failed.has(addition ?? topology) || this.#work.hasEnded(creator),
       engine: engine.id,
       unseenMachines: absentMachines.flatMap(({ name, state }) => (state === 'down' ? [name] : [])),
       now: now(),
@@ -308,8 +270,8 @@ export class Listing {
       })),
       !discovery.busy,
     );
-    store.setInterruptedDrills(drillsIn(rows.filter(hasExitedByItself)));
-    store.setLiveDrills(drillsIn(rows.filter(({ facts }) => facts.state === 'running')));
+    const running = rows.filter(({ facts }) => facts.state === 'running');
+    store.setDrills(drillsIn(rows.filter(hasExitedByItself)), drillsIn(running));
     onListed();
     if (this.#exits.pending) this.soon(BEHIND_MS);
     if (all.some((t) => this.#isElsewhere(t) || this.#work.isPending(t))) this.soon(MAKING_MS);
@@ -349,8 +311,8 @@ export class Listing {
 
   /** Whether another window is creating a topology or adding nodes to it. */
   #isElsewhere({ id, state, joining }: TopologySnapshot): boolean {
-    if (state === 'creating' && !this.#marks.making.has(id)) return true;
-    return joining?.some((n) => n.state === 'joining' && !this.#marks.adding.has(n.addition)) ?? false;
+    if (state === 'creating' && !this.marks.making.has(id)) return true;
+    return joining?.some((n) => n.state === 'joining' && !this.marks.adding.has(n.addition)) ?? false;
   }
 }
 

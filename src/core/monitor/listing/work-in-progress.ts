@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import type { Engine } from '../../docker/engine';
 import type { NodeLabels } from '../../docker/labels';
 import { type RestoreRecord, readRestoreRecords } from '../../docker/records/restore-records';
@@ -18,7 +19,7 @@ type Work = Pick<NodeLabels, 'topology' | 'creator'>;
 export class WorkInProgress {
   readonly #log: Log;
   readonly #leases = new LeaseWatch();
-  #reading: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
   #nodes: readonly Work[] = [];
   #restores: readonly RestoreRecord[] = [];
 
@@ -107,13 +108,10 @@ export class WorkInProgress {
 
   /** Readings take turns, so that an older one never replaces a newer one. */
   #read(engine: Engine): Promise<void> {
-    const read = async (): Promise<void> => {
+    return this.#inTurn(async () => {
       const now = Date.now();
       this.#leases.observe(await listAllLeaseVolumes(engine), now);
-    };
-    const reading = this.#reading.then(read, read);
-    this.#reading = reading;
-    return reading;
+    });
   }
 
   #leasesOn(topology: TopologySnapshot): string[] {

@@ -28,7 +28,8 @@ async function resynchronized(log: readonly string[] | undefined, at?: number): 
       observed(0, counting(master(), round)),
       observed(1, counting(replica(0), 0, round * 2048)),
     ];
-    return detector.see(topology('replication', nodes), ['t/n0', 't/n1'], 1000 * (round + 1), () => false);
+    const snapshot = topology('replication', nodes);
+    return nodes.flatMap((node) => detector.see(snapshot, node, 1000 * (round + 1), () => false));
   });
   const logs = log ? { 't/n0': log, 't/n1': ['MASTER <-> REPLICA sync: Finished with success'] } : {};
   const told = await Promise.all(events.map((event) => event.explain?.(event, witness(logs, at)) ?? event));

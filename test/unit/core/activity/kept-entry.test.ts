@@ -117,7 +117,7 @@ test('two operations are two entries, even if they say the same; so are entries 
   if (!entry) throw new Error('no entry');
   other.join([entryAlone({ ...entry, id: 'old', at: 1 })]);
   expect(other.latest(50)[0]?.id).toBe('old');
-  expect(other.size).toBe(3);
+  expect(other.latest(50).length).toBe(3);
 });
 
 test('an entry survives storage; anything else is refused', () => {

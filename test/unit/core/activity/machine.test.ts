@@ -22,8 +22,8 @@ function watch() {
       const timed = answer.kind === 'data' ? { ...answer, at } : answer;
       return observed(n, timed, { container: { machine, machineIsAway: machine === away } });
     });
-    const ids = nodes.map(({ id }) => id);
-    for (const event of detector.see(topology('replication', nodes), ids, at, () => false))
+    const snapshot = topology('replication', nodes);
+    for (const event of nodes.flatMap((node) => detector.see(snapshot, node, at, () => false)))
       timeline.add(event);
     return timeline.latest(50).flatMap(read);
   };

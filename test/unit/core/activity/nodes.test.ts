@@ -20,9 +20,10 @@ function watch(shape: Shape = 'replication', shards: readonly number[] = []) {
         const n = Number(number);
         const timed = answer.kind === 'data' ? { ...answer, at: now } : answer;
         const state = answer.kind === 'notRunning' ? 'exited' : 'running';
-        nodes.set(n, observed(n, timed, { shard: shards[n] ?? 0, container: { state } }));
+        const node = observed(n, timed, { shard: shards[n] ?? 0, container: { state } });
+        nodes.set(n, node);
         const snapshot = topology(shape, [...nodes.values()]);
-        for (const event of sightings.see(snapshot, [`t/n${n}`], now, () => false)) timeline.add(event);
+        for (const event of sightings.see(snapshot, node, now, () => false)) timeline.add(event);
       }
       return timeline.latest(50).flatMap(read);
     },
@@ -279,13 +280,10 @@ test.each([
   ['was still on its way', 5020, 30],
 ])('roles from the time of creation are ignored if the answer %s', (_, at, tookMs) => {
   const detector = new ChangeDetector(5000);
-  const see = (answer: Answer, times: object) =>
-    detector.see(
-      topology('cluster', [observed(0, master()), observed(1, { ...answer, ...times })]),
-      ['t/n1'],
-      6000,
-      () => false,
-    );
+  const see = (answer: Answer, times: object) => {
+    const node = observed(1, { ...answer, ...times });
+    return detector.see(topology('cluster', [observed(0, master()), node]), node, 6000, () => false);
+  };
   see(replica(0), { at, tookMs });
   expect(see(master(), { at: 6000 })).toEqual([]);
 });

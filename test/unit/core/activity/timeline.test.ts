@@ -33,7 +33,7 @@ describe('what is kept', () => {
     const [oldest] = timeline.latest(MAX_ENTRIES);
     const { revision } = timeline;
     timeline.add(note(MAX_ENTRIES));
-    expect(timeline.size).toBe(MAX_ENTRIES);
+    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ENTRIES);
     const change = timeline.since(revision);
     expect(change.removed).toEqual([oldest?.id]);
     expect(change.changed.map((e) => render(e.what))).toEqual([`number ${MAX_ENTRIES}`]);
@@ -59,7 +59,7 @@ describe('what is kept', () => {
       undefined,
     ]);
     for (let n = 0; n < MAX_ENTRIES; n++) timeline.add(note(n, { at: KEPT_MS * 7 + n }));
-    expect(timeline.size).toBe(MAX_ENTRIES);
+    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ENTRIES);
     expect(timeline.latest(MAX_ENTRIES).filter((entry) => entry.drill)).toHaveLength(MAX_DRILLS);
   });
 
@@ -67,7 +67,7 @@ describe('what is kept', () => {
     const timeline = new Timeline();
     const part = { role: 'begin', shard: 0, old: 't/n0' } as const;
     for (let n = 0; n < 5000; n++) timeline.add(note(n, { at: n, part }));
-    expect(timeline.size).toBe(1);
+    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(1);
     expect(timeline.latest(1)[0]?.steps?.length).toBeLessThanOrEqual(150);
   });
 });
@@ -94,7 +94,7 @@ describe('putting together', () => {
     timeline.add(note(2, { part: { role: 'recovery', shard: 0, node: 't/n0' } }));
     timeline.add(begin(3));
     expect(timeline.latest(10).at(-1)?.steps?.length).toBe(1);
-    expect(timeline.size).toBe(3);
+    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(3);
   });
 
   test('the next failover of a shard is another one', () => {
@@ -136,7 +136,7 @@ describe('following along', () => {
       for (const id of removed) page.delete(id);
       for (const e of changed) page.set(e.id, e);
       expect([...page.values()]).toEqual(expect.arrayContaining([...timeline.latest(200)]));
-      expect(page.size).toBe(timeline.size);
+      expect(page.size).toBe(timeline.latest(Number.POSITIVE_INFINITY).length);
     }
   });
 

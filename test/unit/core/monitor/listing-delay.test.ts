@@ -16,7 +16,7 @@ function delayAfter(events: { action: string; topology?: string }[], isLookedAt:
   const listing = new Listing({ store, log: silentLog, isLookedAt: () => isLookedAt } as never);
   const listed = vi.spyOn(listing, 'containers').mockResolvedValue();
   const start = Date.now();
-  listing.beginMaking('new');
+  listing.marks.making.add('new');
   for (const event of events)
     listing.hear({ containerId: 'c1', containerName: 'node-1', at: start, ...event });
   vi.runAllTimers();

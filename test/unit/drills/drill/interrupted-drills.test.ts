@@ -9,9 +9,10 @@ import { contextWith } from '../../ui/commands/context';
 test('while another operation has the topology, a drill is left alone without a word, and undone later', async () => {
   const context = contextWith();
   const node = context.monitor.store.topologies[0]?.nodes[0]?.id ?? '';
-  context.monitor.store.setInterruptedDrills([
-    { id: 'record', node, container: 'c', fault: 'kill', networks: [], keys: [] },
-  ]);
+  context.monitor.store.setDrills(
+    [{ id: 'record', node, container: 'c', fault: 'kill', networks: [], keys: [] }],
+    [],
+  );
   const whileLocked = vi.fn(async () => {
     throw new TopologyBusy(text('busy'));
   });

@@ -38,7 +38,7 @@ test('a drill of another process is shown, but the record of one that has ended 
   store.setTopologies([snapshot]);
   const shown = new ShownDrill(store, snapshot.id);
   const list = (id: string) =>
-    store.setLiveDrills([{ id, node: node.id, container: 'c', fault: 'freeze', networks: [], keys: [] }]);
+    store.setDrills([], [{ id, node: node.id, container: 'c', fault: 'freeze', networks: [], keys: [] }]);
   list('first');
   expect(shown.current()).toEqual({ fault: 'freeze', victim: node.name, pausesInstead: false });
   await runningDrills.track(snapshot.id, { stage: 'fault', fault: 'freeze' }, async () => {

@@ -6,7 +6,7 @@ test('keeps the newest points, in order', () => {
   expect([...ring]).toEqual([]);
   expect(ring.last).toBeUndefined();
   for (let i = 1; i <= CAPACITY + 7; i++) ring.push(i * 1000, i);
-  expect(ring.length).toBe(CAPACITY);
+  expect([...ring].length).toBe(CAPACITY);
   expect([...ring][0]).toEqual({ at: 8000, value: 8 });
   expect(ring.last).toEqual({ at: (CAPACITY + 7) * 1000, value: CAPACITY + 7 });
   expect([...ring].every((p, i, all) => i === 0 || p.at > (all[i - 1]?.at ?? 0))).toBe(true);

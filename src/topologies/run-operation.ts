@@ -16,6 +16,7 @@ import { type Text, text } from '../core/model/text';
 import type { NodeControl } from '../core/monitor/roles';
 import { rest } from '../core/wait';
 import { endLeftLockouts } from './backup/lockout/admit-clients';
+import { warnOf } from './nodes/node-handle';
 import { refreshTimeSeries } from './nodes/refresh-time-series';
 import { closeSentinels } from './servers/close-sentinels';
 import { keepTopology } from './temporary/keep-topology';
@@ -128,9 +129,7 @@ export async function runOperation<O extends OperationContext, T>(
     const work = await monitor
       .connect()
       .then((engine) => beginWork(engine, topology.id, monitor.log, undefined, announcement))
-      .catch((error: unknown) =>
-        monitor.log.warn(`announcing an operation on ${topology.name}: ${errorMessage(error)}`),
-      );
+      .catch(warnOf(monitor.log, `announcing an operation on ${topology.name}`));
     return told(own).finally(() => work?.release());
   };
   if (!exclusive) return unlocked(operation);

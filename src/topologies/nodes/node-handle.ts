@@ -1,4 +1,5 @@
 import { errorMessage, Failure } from '../../core/model/failure';
+import type { Log } from '../../core/model/log';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { OperationContext } from '../../core/model/operation-context';
 import { clusterView } from '../../core/model/parse/cluster-nodes';
@@ -66,6 +67,22 @@ export async function roleOf(
 /** Whether a server could not be reached, did not reply, or refused a command. */
 export const isServerTrouble = (error: unknown): error is NoRoute | NoReply | ServerError =>
   error instanceof NoRoute || error instanceof NoReply || error instanceof ServerError;
+
+export const isFailure = (error: unknown): error is Failure => error instanceof Failure;
+
+/** Whether an error is neither a cancellation nor a defect. */
+export const isForeseen = (error: unknown): boolean => isFailure(error) || isServerTrouble(error);
+
+/**
+ * The argument of `catch` for a step that an operation can do without.
+ * @param isTolerated the errors that are only logged; by default, all
+ */
+export const warnOf =
+  (log: Log, subject: string, isTolerated: (error: unknown) => boolean = () => true) =>
+  (error: unknown): undefined => {
+    if (!isTolerated(error)) throw error;
+    log.warn(`${subject}: ${errorMessage(error)}`);
+  };
 
 /**
  * Wraps a connection or server error in a Failure that names the interrupted operation: such errors say what went

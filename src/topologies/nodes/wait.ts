@@ -27,27 +27,21 @@ interface WaitOptions {
  * @throws Failure on timeout, with what was awaited and the last NotYet
  * @throws Cancelled as soon as the signal is aborted
  */
-export function waitUntil<T>(what: Text, test: () => Promise<T | NotYet>, options: WaitOptions): Promise<T> {
-  const { step, shown = what } = options;
-  return step
-    ? reportingWait(step, shown, (because) => pollOrFail(what, test, options, because))
-    : pollOrFail(what, test, options);
-}
-
-async function pollOrFail<T>(
+export async function waitUntil<T>(
   what: Text,
   test: () => Promise<T | NotYet>,
-  options: WaitOptions,
-  because?: (cause: string) => void,
+  { signal, timeoutMs, everyMs = 25, next, step, shown = what }: WaitOptions,
 ): Promise<T> {
-  const { signal, timeoutMs, everyMs = 25, next } = options;
-  const look = async (): Promise<T | NotYet> => {
-    throwIfCancelled(signal);
-    const found = await test();
-    if (found instanceof NotYet) because?.(found.because);
-    return found;
+  const wait = (because?: (cause: string) => void): Promise<T | NotYet> => {
+    const look = async (): Promise<T | NotYet> => {
+      throwIfCancelled(signal);
+      const found = await test();
+      if (found instanceof NotYet) because?.(found.because);
+      return found;
+    };
+    return poll(look, (found) => !(found instanceof NotYet), { timeoutMs, everyMs, signal });
   };
-  const last = await poll(look, (found) => !(found instanceof NotYet), { timeoutMs, everyMs, signal });
+  const last = await (step ? reportingWait(step, shown, wait) : wait());
   if (!(last instanceof NotYet)) return last;
   throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(timeoutMs / 1000)), {
     why: last.because,

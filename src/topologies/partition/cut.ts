@@ -1,8 +1,7 @@
 /** Makes and removes a partition, and leaves all else to the servers. The caller holds the topology's lock. */
 
+import { editFile } from '../../core/docker/containers/start-server';
 import { type Engine, isBuiltIn } from '../../core/docker/engine';
-import { replaceFile } from '../../core/docker/files/file-owners';
-import { readPlainFile } from '../../core/docker/files/files';
 import {
   hasSavedCut,
   isSameRun,
@@ -17,7 +16,7 @@ import {
 } from '../../core/docker/records/partition-records';
 import { withSetting } from '../../core/model/config/edit';
 import { DATA_CONF } from '../../core/model/config/node-paths';
-import { errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { existing, Failure, throwIfCancelled } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import { areSeparated } from '../../core/model/observed/partition';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
@@ -27,7 +26,7 @@ import { text } from '../../core/model/text';
 import { containerOf, hostOf, isUp, masterOf, observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { explained, failWith, isServerTrouble, ownConnection } from '../nodes/node-handle';
+import { explained, failWith, isServerTrouble, ownConnection, warnOf } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import type { PartitionPlan } from './plan-partition';
 import { assertRoutable, removeRouteSetters, setRoutes } from './routes';
@@ -82,8 +81,8 @@ export async function cutOff(
     await markPartitionComplete(engine, topology);
   } catch (error) {
     if (!(error instanceof LockLost))
-      await reconnect(monitor, topology.id, operation).catch((failed: unknown) =>
-        monitor.log.warn(`undoing the partition of ${topology.name}: ${errorMessage(failed)}`),
+      await reconnect(monitor, topology.id, operation).catch(
+        warnOf(monitor.log, `undoing the partition of ${topology.name}`),
       );
     throw explained(what, error);
   } finally {
@@ -168,17 +167,9 @@ async function restoreBind(
     await onOwnConnection(monitor, node, (connection) =>
       connection.run(['CONFIG', 'SET', 'bind', bind]),
     ).catch(failWith(text('{0} could not be reconnected', node.name)));
-  const file = await readPlainFile(engine, id, DATA_CONF);
-  // latin1 preserves every byte: a password may not be valid UTF-8.
-  const conf = file?.content.toString('latin1') ?? '';
-  if (file && hasSavedCut(conf))
-    await replaceFile(
-      engine,
-      id,
-      DATA_CONF,
-      file,
-      Buffer.from(withSetting(conf, { name: 'bind', value: bind }), 'latin1'),
-    );
+  const withoutCut = (conf: string): string =>
+    hasSavedCut(conf) ? withSetting(conf, { name: 'bind', value: bind }) : conf;
+  await editFile(engine, id, DATA_CONF, withoutCut, undefined);
 }
 
 /**
@@ -192,14 +183,11 @@ function deadConnections(
   return settleAll(
     topology.nodes.filter(observedRole).map(async (node) => {
       // They also end by themselves, so a node that stops responding is no reason to keep the partition.
-      const skip = (error: unknown): string => {
-        if (!isServerTrouble(error)) throw error;
-        monitor.log.warn(`${node.name}: closing connections across the partition: ${errorMessage(error)}`);
-        return '';
-      };
+      const subject = `${node.name}: closing connections across the partition`;
+      const skip = warnOf(monitor.log, subject, isServerTrouble);
       const across = topology.nodes.filter((other) => areSeparated(topology, node, other)).map(hostOf);
       const connection = await monitor.connectionTo(node.id);
-      const kills = parseClientList(String(await connection.run(['CLIENT', 'LIST']).catch(skip)))
+      const kills = parseClientList(String((await connection.run(['CLIENT', 'LIST']).catch(skip)) ?? ''))
         .map(addressOf)
         .filter((address) => across.some((ip) => address.startsWith(`${ip}:`)))
         .map((address) => ['CLIENT', 'KILL', 'ADDR', address]);

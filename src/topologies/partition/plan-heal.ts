@@ -2,7 +2,7 @@
 
 import { hasAllWritesOf } from '../../core/model/copies/compare-replies';
 import { areSeparated } from '../../core/model/observed/partition';
-import type { SlotRange } from '../../core/model/slot-ranges';
+import { type SlotRange, slotsInBoth } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import {
   dataNodes,
@@ -71,7 +71,7 @@ function winnerFor(node: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot
   if (topology.shape === 'replication') return rootMaster(node, topology);
   if (topology.shape === 'cluster')
     return mastersOf(topology)
-      .filter((master) => overlap(slotsOfShard(master), slotsOfShard(node)))
+      .filter((master) => slotsInBoth(slotsOfShard(master), slotsOfShard(node)).length > 0)
       .sort((a, b) => epochOf(b) - epochOf(a))[0];
   const [view] = topology.nodes.flatMap(viewsOf).sort((a, b) => b.configEpoch - a.configEpoch);
   // The leader has the new epoch from this step on, but lists the old address until its last one.
@@ -89,9 +89,6 @@ function slotsOfShard(node: NodeSnapshot): readonly SlotRange[] {
   const self = selfPeer(node);
   return peersOf(node).find(({ id }) => id === (self?.masterId ?? self?.id))?.slots ?? [];
 }
-
-const overlap = (a: readonly SlotRange[], b: readonly SlotRange[]): boolean =>
-  a.some(([from, to]) => b.some(([first, last]) => from <= last && first <= to));
 
 /** Whether a node is a master, and the other side has both a replica to elect and the majority to do it. */
 function mayBeReplaced(node: NodeSnapshot, topology: TopologySnapshot): boolean {

@@ -4,13 +4,12 @@ import type { Check, Exchange } from '../../core/model/checks';
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import { parseInfo } from '../../core/model/parse/info';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { fieldsOf, records } from '../../core/model/parse/sentinel';
 import { countSlots, type SlotRange } from '../../core/model/slot-ranges';
 import { keyInSlots } from '../../core/model/slots/key-slot';
 import type { ClusterView } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { Reply } from '../../core/redis/reply';
-import { ServerError } from '../../core/redis/reply';
+import { type Reply, ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { addressForPeers, isAt, type NodeHandle, viewIn } from '../nodes/node-handle';
 
@@ -42,6 +41,22 @@ export async function checkUntil(
   const pace = { timeoutMs: patienceMs, everyMs: 25 };
   const { passed, evidence, exchanges } = await poll(look, (found) => found.passed, pace);
   return { what, outcome: passed ? 'passed' : 'failed', evidence, exchanges };
+}
+
+type NodeTest = (node: NodeHandle, transcript: Transcript) => Promise<{ ok: boolean; line: string }>;
+
+/** {@link checkUntil} for a test that all nodes have to pass, with a line of evidence for each. */
+export function checkEach(
+  what: Text,
+  nodes: readonly NodeHandle[],
+  patienceMs: number,
+  signal: AbortSignal,
+  test: NodeTest,
+): Promise<Check> {
+  return checkUntil(what, patienceMs, signal, async (transcript) => {
+    const found = await Promise.all(nodes.map(async (node) => ({ node, ...(await test(node, transcript)) })));
+    return { passed: found.every((f) => f.ok), evidence: found.map((f) => `${f.node.name}: ${f.line}`) };
+  });
 }
 
 /** Checks that all nodes report a working cluster, agree, and cover all slots, and that writes reach the replicas. */
@@ -154,25 +169,13 @@ export function proveLinks(
   patienceMs: number,
   signal: AbortSignal,
 ): Promise<Check> {
-  return checkUntil(
-    text('Every replica is connected to {0}', master.name),
-    patienceMs,
-    signal,
-    async (transcript) => {
-      const found = await Promise.all(
-        replicas.map(async (r) => {
-          const info = parseInfo(String(await transcript.run(r, ['INFO', 'replication'])));
-          const of = `${info.get('master_host')}:${info.get('master_port')}`;
-          const linked = info.get('master_link_status') === 'up' && isAt(master, of);
-          return {
-            linked,
-            line: `${r.name}: ${info.get('role')} of ${of}, link ${info.get('master_link_status') ?? '-'}`,
-          };
-        }),
-      );
-      return { passed: found.every((f) => f.linked), evidence: found.map((f) => f.line) };
-    },
-  );
+  const what = text('Every replica is connected to {0}', master.name);
+  return checkEach(what, replicas, patienceMs, signal, async (replica, transcript) => {
+    const info = parseInfo(String(await transcript.run(replica, ['INFO', 'replication'])));
+    const of = `${info.get('master_host')}:${info.get('master_port')}`;
+    const link = info.get('master_link_status') ?? '-';
+    return { ok: link === 'up' && isAt(master, of), line: `${info.get('role')} of ${of}, link ${link}` };
+  });
 }
 
 /**
@@ -264,78 +267,57 @@ export function proveSentinels(
   signal: AbortSignal,
   writes = true,
 ): Promise<Check[]> {
-  const onEach = (
-    what: Check['what'],
-    test: (s: NodeHandle, transcript: Transcript) => Promise<{ ok: boolean; line: string }>,
-  ) =>
-    checkUntil(what, patienceMs, signal, async (transcript): Promise<CheckResult> => {
-      const found = await Promise.all(sentinels.map(async (s) => ({ s, ...(await test(s, transcript)) })));
-      // Without any sentinels the check fails.
-      const passed = found.length > 0 && found.every((f) => f.ok);
-      return { passed, evidence: found.map((f) => `${f.s.name}: ${f.line}`) };
-    });
+  const onEach = (what: Text, test: NodeTest): Promise<Check> =>
+    sentinels.length > 0
+      ? checkEach(what, sentinels, patienceMs, signal, test)
+      : // Without any sentinels the check fails.
+        checkUntil(what, patienceMs, signal, async () => ({ passed: false, evidence: [] }));
   const others = count - 1;
-  return Promise.all([
-    ...(master
-      ? [
-          onEach(
-            text('Every sentinel monitors “{0}” at {1}', name, addressForPeers(master)),
-            async (s, transcript) => {
-              const at = await transcript.run(s, ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name]);
-              const line = Array.isArray(at) ? at.join(':') : String(at);
-              // With a wrong password, a sentinel knows the master's address but considers it down.
-              const flags =
-                fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]))?.get('flags') ?? '';
-              const isDown = /\b[so]_down\b/.test(flags);
-              return { ok: isAt(master, line) && !isDown, line: isDown ? `${line} (${flags})` : line };
-            },
-          ),
-        ]
-      : []),
+  const monitors = (expected: NodeHandle): Promise<Check> =>
     onEach(
-      text('Every sentinel knows {0} replicas and {1} other sentinels', replicas, others),
+      text('Every sentinel monitors “{0}” at {1}', name, addressForPeers(expected)),
       async (s, transcript) => {
-        const f = fieldsOf(await transcript.run(s, ['SENTINEL', 'MASTER', name]));
-        const r = Number(f?.get('num-slaves'));
-        const o = Number(f?.get('num-other-sentinels'));
-        const knows = async (listed: number, expected: number, list: string): Promise<boolean> =>
-          listed === expected ||
-          (!isExact &&
-            listed > expected &&
-            countReachable(await transcript.run(s, ['SENTINEL', list, name])) === expected);
-        const ok = (await knows(r, replicas, 'REPLICAS')) && (await knows(o, others, 'SENTINELS'));
-        return { ok, line: `${r}, ${o}` };
+        const at = await transcript.run(s, ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name]);
+        const line = Array.isArray(at) ? at.join(':') : String(at);
+        // With a wrong password, a sentinel knows the master's address but considers it down.
+        const flags = fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]))?.get('flags') ?? '';
+        const isDown = /\b[so]_down\b/.test(flags);
+        return { ok: isAt(expected, line) && !isDown, line: isDown ? `${line} (${flags})` : line };
       },
-    ),
-    onEach(text('Every sentinel can reach a quorum'), (s, transcript) =>
-      runForOk(transcript, s, ['SENTINEL', 'CKQUORUM', name]),
-    ),
-    ...(writes
-      ? [
-          onEach(text('Every sentinel can save its configuration'), (s, transcript) =>
-            runForOk(transcript, s, ['SENTINEL', 'FLUSHCONFIG']),
-          ),
-        ]
-      : []),
+    );
+  const knowsAll: NodeTest = async (s, transcript) => {
+    const f = fieldsOf(await transcript.run(s, ['SENTINEL', 'MASTER', name]));
+    const r = Number(f?.get('num-slaves'));
+    const o = Number(f?.get('num-other-sentinels'));
+    const knows = async (listed: number, expected: number, list: string): Promise<boolean> =>
+      listed === expected ||
+      (!isExact &&
+        listed > expected &&
+        countReachable(await transcript.run(s, ['SENTINEL', list, name])) === expected);
+    const ok = (await knows(r, replicas, 'REPLICAS')) && (await knows(o, others, 'SENTINELS'));
+    return { ok, line: `${r}, ${o}` };
+  };
+  const saves = repliesOk(['SENTINEL', 'FLUSHCONFIG']);
+  return Promise.all([
+    ...(master ? [monitors(master)] : []),
+    onEach(text('Every sentinel knows {0} replicas and {1} other sentinels', replicas, others), knowsAll),
+    onEach(text('Every sentinel can reach a quorum'), repliesOk(['SENTINEL', 'CKQUORUM', name])),
+    ...(writes ? [onEach(text('Every sentinel can save its configuration'), saves)] : []),
   ]);
 }
 
 /** Sentinels never forget a node by themselves: one that was removed stays in their lists as down. */
 const countReachable = (list: unknown): number =>
-  (Array.isArray(list) ? list : []).filter(
-    (entry) => !/\b(s_down|disconnected)\b/.test(fieldsOf(entry)?.get('flags') ?? ''),
-  ).length;
+  records(list).filter((entry) => !/\b(s_down|disconnected)\b/.test(entry.get('flags') ?? '')).length;
 
-/** Runs a command whose reply starts with OK on success. */
-async function runForOk(
-  transcript: Transcript,
-  node: NodeHandle,
-  command: readonly string[],
-): Promise<{ ok: boolean; line: string }> {
-  const [reply] = await transcript.batch(node, [command]);
-  const line = reply instanceof ServerError ? reply.message : String(reply);
-  return { ok: line.startsWith('OK'), line };
-}
+/** The test of a command whose reply starts with OK on success. */
+const repliesOk =
+  (command: readonly string[]): NodeTest =>
+  async (node, transcript) => {
+    const [reply] = await transcript.batch(node, [command]);
+    const line = reply instanceof ServerError ? reply.message : String(reply);
+    return { ok: line.startsWith('OK'), line };
+  };
 
 /** Sends the commands of a check and keeps the replies, so that a report can quote what the verdict rests on. */
 export class Transcript {

@@ -7,7 +7,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
-import type { EngineAccess, NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { isLoading, ServerError } from '../../core/redis/reply';
 import { isUntrusted } from '../../core/redis/tls';
 import { poll } from '../../core/wait';
@@ -111,27 +111,21 @@ async function whySilent(monitor: ServerAccess, { id }: NodeSnapshot): Promise<s
 
 type State = Awaited<ReturnType<typeof inspectContainer>>['State'];
 
-/** @returns undefined if the container is gone, as one that was started with `--rm` is after it has stopped */
-async function waitForState(
-  monitor: EngineAccess,
-  node: NodeSnapshot,
-  what: Text,
+/** A container that is gone passes: one that was started with `--rm` is deleted when it stops. */
+const reaches = (
+  what: (node: string) => Text,
   isReached: (state: State) => boolean,
-  signal: AbortSignal,
-): Promise<State | undefined> {
-  const engine = await monitor.connect();
-  const look = async (): Promise<State | NotYet | undefined> => {
-    const found = await inspectContainer(engine, containerOf(node).id, signal).catch(ignoreNotFound);
-    const state = found?.State;
-    return !state || isReached(state) ? state : new NotYet(`its container is ${state.Status}`);
-  };
-  return waitUntil(what, look, { signal, timeoutMs: WITHIN_MS, everyMs: 200 });
-}
-
-const reaches = (what: (node: string) => Text, isReached: (state: State) => boolean): Confirmation =>
+  remarkOn?: (node: NodeSnapshot, state: State) => Text | undefined,
+): Confirmation =>
   onEach(async (monitor, node, { signal }) => {
-    await waitForState(monitor, node, what(node.name), isReached, signal);
-    return undefined;
+    const engine = await monitor.connect();
+    const look = async (): Promise<State | NotYet | undefined> => {
+      const found = await inspectContainer(engine, containerOf(node).id, signal).catch(ignoreNotFound);
+      const state = found?.State;
+      return !state || isReached(state) ? state : new NotYet(`its container is ${state.Status}`);
+    };
+    const reached = await waitUntil(what(node.name), look, { signal, timeoutMs: WITHIN_MS, everyMs: 200 });
+    return reached && remarkOn?.(node, reached);
   });
 
 export const confirmPaused = reaches(
@@ -150,14 +144,11 @@ export const confirmKilled = reaches(
 );
 
 /** The containers have exited. A data node that did not exit cleanly gets a remark. */
-export const confirmStopped: Confirmation = onEach(async (monitor, node, { signal }) => {
-  const state = await waitForState(
-    monitor,
-    node,
-    text('Stopping {0}', node.name),
-    ({ Running }) => !Running,
-    signal,
-  );
-  if (!state || state.ExitCode === 0 || node.intended === 'sentinel') return undefined;
-  return text('{0} exited with code {1}, so it may not have saved its data', node.name, state.ExitCode);
-});
+export const confirmStopped = reaches(
+  (node) => text('Stopping {0}', node),
+  ({ Running }) => !Running,
+  ({ name, intended }, { ExitCode }) =>
+    ExitCode === 0 || intended === 'sentinel'
+      ? undefined
+      : text('{0} exited with code {1}, so it may not have saved its data', name, ExitCode),
+);

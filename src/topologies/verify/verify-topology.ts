@@ -5,11 +5,11 @@ import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
-import { render, text } from '../../core/model/text';
+import { render, type Text, text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { isData, type NodeHandle, nodeHandles } from '../nodes/node-handle';
 import { searchFaults } from '../nodes/search-faults';
-import { checkUntil, proveCluster, proveLinks, proveSentinels, proveWrite } from './checks';
+import { checkEach, checkUntil, proveCluster, proveLinks, proveSentinels, proveWrite } from './checks';
 
 /** A healthy topology passes at once; after this time a failed check counts. In ms. */
 const PATIENCE_MS = 3000;
@@ -35,11 +35,13 @@ export async function verifyTopology(
   return [checkRunning({ nodes: allNodesOf(topology) }), ...checks, ...ofCluster];
 }
 
+/** A check that is listed only if it has failed. */
+const failedBy = (what: Text, evidence: readonly string[]): Check[] =>
+  evidence.length === 0 ? [] : [{ what, outcome: 'failed', evidence }];
+
 async function checkSearch(monitor: ServerAccess, topology: TopologySnapshot): Promise<Check[]> {
   const evidence = (await searchFaults(monitor, topology)).map((fault) => render(fault));
-  return evidence.length === 0
-    ? []
-    : [{ what: text('Searches find each document once'), outcome: 'failed', evidence }];
+  return failedBy(text('Searches find each document once'), evidence);
 }
 
 /** A cluster with partly migrated slots serves clients and so is ready, but `redis-cli --cluster check` fails it too. */
@@ -48,9 +50,7 @@ function checkOpenSlots({ nodes }: TopologySnapshot): Check[] {
     const open = (answer.kind === 'data' && answer.cluster?.open) || [];
     return open[0] ? [`${name}: ${open.length} open, such as ${open[0].slot} (${open[0].kind})`] : [];
   });
-  return evidence.length === 0
-    ? []
-    : [{ what: text('No slot is partly migrated'), outcome: 'failed', evidence }];
+  return failedBy(text('No slot is partly migrated'), evidence);
 }
 
 /**
@@ -130,24 +130,19 @@ async function proveAnswering(
   nodes: readonly NodeHandle[],
   signal: AbortSignal,
 ): Promise<{ readonly check: Check; readonly answering: readonly NodeHandle[] }> {
-  let answering: readonly NodeHandle[] = [];
-  const check = await checkUntil(text('All running nodes respond'), PATIENCE_MS, signal, async () => {
-    const said = await Promise.all(nodes.map(async (node) => ({ member: node, ...(await ping(node)) })));
-    answering = said.flatMap(({ member: node, answers }) => (answers ? [node] : []));
-    return {
-      passed: answering.length === nodes.length,
-      evidence: said.map(({ member: node, words }) => `${node.name}: ${words}`),
-    };
+  const silent = new Set<NodeHandle>();
+  const what = text('All running nodes respond');
+  const check = await checkEach(what, nodes, PATIENCE_MS, signal, async (node) => {
+    try {
+      const line = String(await node.connection.run(['PING']));
+      silent.delete(node);
+      return { ok: true, line };
+    } catch (error) {
+      silent.add(node);
+      return { ok: false, line: errorMessage(error) };
+    }
   });
-  return { check, answering };
-}
-
-async function ping({ connection }: NodeHandle): Promise<{ answers: boolean; words: string }> {
-  try {
-    return { answers: true, words: String(await connection.run(['PING'])) };
-  } catch (error) {
-    return { answers: false, words: errorMessage(error) };
-  }
+  return { check, answering: nodes.filter((node) => !silent.has(node)) };
 }
 
 /** Number of nodes of each kind, including those that cannot be asked. */

@@ -1,7 +1,7 @@
 import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
-import { errorMessage } from '../../core/model/failure';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import type { NodeControl } from '../../core/monitor/roles';
+import { warnOf } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
 import { topologiesOf } from './newest-copy/find-shards';
@@ -83,8 +83,7 @@ export async function runReturns(
     await startAll(others.filter((id) => !demoted.includes(id)));
     for (const one of returns) await one.finishRoles();
   } catch (error) {
-    if (!(error instanceof LockLost))
-      await end(0).catch((failed: unknown) => monitor.log.warn(`releasing holds: ${errorMessage(failed)}`));
+    if (!(error instanceof LockLost)) await end(0).catch(warnOf(monitor.log, 'releasing holds'));
     throw error;
   }
   return end(BACK_MS);

@@ -81,19 +81,17 @@ export async function createOrStart(
     // A node that starts with the lockout of a restore would never pass the checks below.
     for (const what of await endLeftLockouts(monitor, there.id)) remarks.push({ node: ids[0] ?? '', what });
   }
-  if ((await readSentinelPauses(engine, there)).length > 0) {
-    const resume = (own: OperationContext) => resumeSentinels(monitor, there.id, own);
-    remarks.push(...(await (operation.withLock ? operation.withLock(resume) : resume(operation))));
-  }
+  const locked = <T>(act: (own: OperationContext) => Promise<T>): Promise<T> =>
+    operation.withLock ? operation.withLock(act) : act(operation);
+  if ((await readSentinelPauses(engine, there)).length > 0)
+    remarks.push(...(await locked((own) => resumeSentinels(monitor, there.id, own))));
   if (there.exercise) assertPossible(await monitor.query(there.id), 'wait');
   await refuseWhileRestoring(monitor, there);
   operation.step(text('Waiting until {0} is ready', there.name));
   await waitUntilVerified(monitor, there.id, READY_MS, operation);
   // It is not ready for a failover while an interrupted restart still holds that off.
-  if (holdsIn(await readTakeDownRecords(engine, there.id)).length > 0) {
-    const release = (own: OperationContext) => releaseHolds(monitor, there.id, own);
-    await (operation.withLock ? operation.withLock(release) : release(operation));
-  }
+  if (holdsIn(await readTakeDownRecords(engine, there.id)).length > 0)
+    await locked((own) => releaseHolds(monitor, there.id, own));
   return { id: there.id, made: false, ...(remarks.length > 0 && { remarks }) };
 }
 

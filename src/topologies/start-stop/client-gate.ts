@@ -1,7 +1,6 @@
 import { isBuiltIn } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
 import { type Freeze, forgetEndedAbsences } from '../../core/docker/records/absence-records';
-import { errorMessage } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -10,7 +9,7 @@ import { containerOf, isPaused, isUp, serversBeside } from '../../core/model/top
 import type { NodeControl } from '../../core/monitor/roles';
 import type { Startup } from '../../core/startup/read-startup';
 import { pauseCommands, RELEASE } from '../failover/failover-plan';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isServerTrouble, warnOf } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { endIsolation, isolate } from './isolation';
 import { freezeOf } from './newest-copy/read-member';
@@ -105,12 +104,8 @@ export class ClientGate {
       await monitor.relist();
     }
     if (!this.#freezes.delete(node.id)) return;
-    try {
-      await (await monitor.connectionTo(node.id)).run(RELEASE);
-    } catch (error) {
-      if (!isServerTrouble(error)) throw error;
-      monitor.log.warn(`${node.name} resumes its writes by itself: ${errorMessage(error)}`);
-    }
+    const lapses = warnOf(monitor.log, `${node.name} resumes its writes by itself`, isServerTrouble);
+    await (await monitor.connectionTo(node.id)).run(RELEASE).catch(lapses);
   }
 
   /** Runs at the end, whatever happened. @throws Failure */

@@ -19,7 +19,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { containerOf, observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isServerTrouble, warnOf } from '../nodes/node-handle';
 import { presentValue } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';
 
@@ -67,6 +67,12 @@ export async function postponeFailover(monitor: NodeControl, topology: TopologyS
   return watching.length > 0 && watching.every(({ view }) => others < view.quorum);
 }
 
+const recordOf = (
+  { id }: TopologySnapshot,
+  node: string,
+  what: Pick<Hold, 'setting' | 'masterName' | 'value'>,
+): Hold => ({ kind: 'hold', topology: id, node, ...what });
+
 async function hold(
   monitor: NodeControl,
   topology: TopologySnapshot,
@@ -78,7 +84,7 @@ async function hold(
     const value = await presentValue(connection, what);
     // Either the user has set it, or an earlier hold has the value to go back to.
     if (value === HELD[what.setting]) return undefined;
-    const record: Hold = { kind: 'hold', topology: topology.id, node: node.id, ...what, value };
+    const record = recordOf(topology, node.id, { ...what, value });
     await writeTakeDownRecord(await monitor.connect(), topology, record);
     await connection.run(setCommand(record, HELD[what.setting]));
     return undefined;
@@ -108,13 +114,7 @@ export async function holdAtStart(
   if (configFile === undefined || value === HELD[setting]) return;
   // The value of an earlier hold may have been set at run time, and so be newer than that in the file.
   if (!holdsIn(await readTakeDownRecords(engine, topology.id)).some((one) => one.node === node.id))
-    await writeTakeDownRecord(engine, topology, {
-      kind: 'hold',
-      topology: topology.id,
-      node: node.id,
-      setting,
-      value,
-    });
+    await writeTakeDownRecord(engine, topology, recordOf(topology, node.id, { setting, value }));
   const edit = (conf: string): string => withSetting(conf, { name: setting, value: HELD[setting] });
   await editFile(engine, id, configFile, edit, undefined);
 }
@@ -127,19 +127,12 @@ export interface HoldRecords {
 }
 
 export function clusterHoldRecords(monitor: NodeControl, topology: TopologySnapshot): HoldRecords {
+  const usual = { setting: 'cluster-replica-no-failover', value: 'no' } as const;
   const change = (act: (engine: Engine, record: Hold) => Promise<void>) => (node: string) =>
     monitor
       .connect()
-      .then((engine) =>
-        act(engine, {
-          kind: 'hold',
-          topology: topology.id,
-          node,
-          setting: 'cluster-replica-no-failover',
-          value: 'no',
-        }),
-      )
-      .catch((error: unknown) => monitor.log.warn(`the record of a held replica: ${errorMessage(error)}`));
+      .then((engine) => act(engine, recordOf(topology, node, usual)))
+      .catch(warnOf(monitor.log, 'the record of a held replica'));
   return {
     add: change((engine, record) => writeTakeDownRecord(engine, topology, record)),
     remove: change(removeTakeDownRecord),

@@ -31,15 +31,16 @@ export async function resumeLeftSentinels(
   );
   if (!isConcerned) return [];
   const doing = text('Unpausing the sentinels of {0}', topology.name);
-  try {
-    return await runOperation(app, topology, { doing }, operation, (own) =>
-      resumeSentinels(app.monitor, topology.id, own, wanted),
-    );
-  } catch (error) {
-    // Scripts start nodes side by side. The operation that is at work ends its own pause.
-    if (error instanceof TopologyBusy && !wanted) return [];
-    throw error;
-  }
+  const resuming = runOperation(app, topology, { doing }, operation, (own) =>
+    resumeSentinels(app.monitor, topology.id, own, wanted),
+  );
+  return wanted ? resuming : resuming.catch(noneIfBusy);
+}
+
+/** Scripts start nodes side by side. The operation that is at work ends its own pauses and holds. */
+function noneIfBusy(error: unknown): Remark[] {
+  if (error instanceof TopologyBusy) return [];
+  throw error;
 }
 
 /**
@@ -54,15 +55,9 @@ export async function releaseLeftHolds(
 ): Promise<Remark[]> {
   if (holdsIn(await readTakeDownRecords(await app.monitor.connect(), topology.id)).length === 0) return [];
   const doing = text('Allowing failovers in {0} again', topology.name);
-  try {
-    return await runOperation(app, topology, { doing }, operation, (own) =>
-      releaseHolds(app.monitor, topology.id, own, { waitMs: ACCEPTED_MS }),
-    );
-  } catch (error) {
-    // The holds are those of the operation that is at work.
-    if (error instanceof TopologyBusy) return [];
-    throw error;
-  }
+  return runOperation(app, topology, { doing }, operation, (own) =>
+    releaseHolds(app.monitor, topology.id, own, { waitMs: ACCEPTED_MS }),
+  ).catch(noneIfBusy);
 }
 
 /** By then sentinels and cluster nodes have noticed that a master is back. In ms. */

@@ -56,6 +56,8 @@ const WAVE = 16;
 
 type Act = (engine: Engine, containerId: string, signal: AbortSignal) => Promise<void>;
 
+const idsOf = (nodes: readonly NodeSnapshot[]): string[] => nodes.map(({ id }) => id);
+
 /** The nodes that still exist. */
 const nodesOf = ({ store }: TopologyReader, ids: readonly string[]): NodeSnapshot[] =>
   ids.flatMap((id) => store.findNode(id)?.node ?? []);
@@ -207,17 +209,9 @@ export async function rebuild(
       userAction('startAll'),
     ),
   );
-  if (stranded.length > 0)
-    await stopNodes(
-      monitor,
-      stranded.map(({ id }) => id),
-      operation,
-    );
+  if (stranded.length > 0) await stopNodes(monitor, idsOf(stranded), operation);
   // This needs their logs, which go with containers that are created again.
-  await discardSyncSnapshots(
-    monitor,
-    topology.nodes.map(({ id }) => id),
-  );
+  await discardSyncSnapshots(monitor, idsOf(topology.nodes));
   await rebuildTopology(monitor, topology, operation, suggestedImage);
 }
 
@@ -300,6 +294,7 @@ export async function stopNodes(
       containers.slice(i * WAVE, (i + 1) * WAVE),
     );
   });
+  const step = (name: string) => text('Stopping {0}, which may save its data first', name);
   let awaitsFailover = false;
   const stopped: string[] = [];
   try {
@@ -307,28 +302,13 @@ export async function stopNodes(
       // A node that is still listed as running would be asked, which takes until its connection times out.
       if (stopped.length > 0) await notRunning(monitor, stopped, operation.signal);
       const servers = await serversIn(monitor, wave);
-      await each(
-        monitor,
-        nodes.filter((node) => wave.includes(containerOf(node).id)).map(({ id }) => id),
-        operation,
-        (name) => text('Stopping {0}, which may save its data first', name),
-        async (_, id) => {
-          if (
-            await stopContainerOf(
-              monitor,
-              id,
-              { alsoDown, mayLoseData },
-              operation,
-              remarks,
-              undefined,
-              servers,
-            )
-          )
-            awaitsFailover = true;
-          stopped.push(...nodes.filter(({ container }) => container?.id === id).map((node) => node.id));
-        },
-        WAVE,
-      );
+      const stop: Act = async (_, id) => {
+        if (await stopContainerOf(monitor, id, servers, { alsoDown, mayLoseData }, operation, remarks))
+          awaitsFailover = true;
+        stopped.push(...idsOf(nodes.filter(({ container }) => container?.id === id)));
+      };
+      const ids = idsOf(nodes.filter((node) => wave.includes(containerOf(node).id)));
+      await each(monitor, ids, operation, step, stop, WAVE);
     }
   } catch (error) {
     // The sentinels may still be waiting for a master that was stopped before the failure.
@@ -420,7 +400,8 @@ export async function restartNodes(
     };
     const policy = { alsoDown: withNeighbors(monitor, nodesOf(monitor, [id])), mayLoseData, isFault };
     await each(monitor, [id], operation, step, async (_, containerId) => {
-      await stopContainerOf(monitor, containerId, policy, operation, remarks, start);
+      const servers = await serversIn(monitor, [containerId]);
+      await stopContainerOf(monitor, containerId, servers, policy, operation, remarks, start);
     });
   };
   const done: string[] = [];

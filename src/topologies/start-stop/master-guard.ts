@@ -1,6 +1,5 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { writeTakeDownRecord } from '../../core/docker/records/take-down-records';
-import { errorMessage } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { refuseLoss } from '../../core/model/loss';
 import type { NodeRef } from '../../core/model/node-ref';
@@ -16,7 +15,7 @@ import { rest } from '../../core/wait';
 import { DROP_CLIENTS, replicaOfCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
 import { newMasterRef } from '../failover/master-address';
 import { failingOver } from '../failover/plan-failover';
-import { failWith } from '../nodes/node-handle';
+import { failWith, warnOf } from '../nodes/node-handle';
 import { NotYet, reportingWait, settleAll, waitUntil } from '../nodes/wait';
 import type { LastState } from './confirm-data';
 import { FAILED_OVER_MS } from './elections';
@@ -55,7 +54,7 @@ export class MasterGuard {
 
   constructor(
     private readonly monitor: NodeControl,
-    private readonly topology: TopologySnapshot,
+    readonly topology: TopologySnapshot,
     readonly node: NodeSnapshot,
     private readonly policy: Policy,
     private readonly operation: OperationContext,
@@ -132,10 +131,8 @@ export class MasterGuard {
 
   /** For a master that was not stopped after all. If it has been replaced meanwhile, it must accept no more writes. */
   async resume(): Promise<void> {
-    const successor = await this.#successor().catch((error: unknown) => {
-      this.monitor.log.warn(`the successor of ${this.node.name}: ${errorMessage(error)}`);
-      return undefined;
-    });
+    const unknown = warnOf(this.monitor.log, `the successor of ${this.node.name}`);
+    const successor = await this.#successor().catch(unknown);
     await this.#server.resume(successor ? [replicaOfCommand(successor), DROP_CLIENTS] : []);
     this.#server.close();
   }

@@ -32,7 +32,7 @@ import { DROP_CLIENTS, nodeRef, replicaOfCommand } from '../failover/failover-pl
 import { keepOverwritten } from '../failover/keep-overwritten';
 import { newMasterRef } from '../failover/master-address';
 import { tellSentinels } from '../failover/sentinel-failover';
-import { connectNodes, explained, isServerTrouble } from '../nodes/node-handle';
+import { connectNodes, explained, isForeseen } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
@@ -166,7 +166,7 @@ export async function informSentinels(
     const { outcome, evidence } = await tellSentinels(monitor, topology, sentinels, to, operation);
     return outcome === 'passed' ? undefined : remark(evidence.join('; '));
   } catch (error) {
-    if (error instanceof LockLost || !(error instanceof Failure || isServerTrouble(error))) throw error;
+    if (error instanceof LockLost || !isForeseen(error)) throw error;
     return remark(errorMessage(error));
   }
 }

@@ -52,7 +52,7 @@ interface NodeAction {
   readonly effects?: (topology: TopologySnapshot, nodeIds: readonly string[]) => Effects | undefined;
   readonly gathers: readonly EngineAction[];
   /** Whether the topology is locked while the action runs. */
-  readonly isExclusive: (monitor: EngineMonitor, nodes: readonly ChosenNode[]) => boolean | 'ifNeeded';
+  readonly isExclusive: (monitor: EngineMonitor, nodeIds: readonly string[]) => boolean | 'ifNeeded';
 }
 
 export const NODE_ACTIONS = {
@@ -68,11 +68,7 @@ export const NODE_ACTIONS = {
     done: (who) => text('Started {0}', who),
     effects: starting,
     gathers: ['start'],
-    isExclusive: (monitor, nodes) =>
-      toRebuild(
-        monitor,
-        nodes.map(({ node }) => node.id),
-      ).length > 0 || 'ifNeeded',
+    isExclusive: (monitor, nodeIds) => toRebuild(monitor, nodeIds).length > 0 || 'ifNeeded',
   },
   /** Graceful: servers may save first. */
   stop: {
@@ -175,11 +171,12 @@ export async function actOnNodes(
   for (const topology of topologies.values()) {
     const inner = inAll;
     const here = chosen.filter((one) => one.topology.id === topology.id);
+    const nodes = here.map(({ node }) => node.id);
     const { doing, done } = describeAction(name, here, (names) =>
       names.length === 1 ? text('{0}', names.join()) : text('{0} nodes', names.length),
     );
     const ended = (remarks: readonly Remark[]) => {
-      const ours = remarks.filter((remark) => here.some(({ node }) => node.id === remark.node));
+      const ours = remarks.filter((remark) => nodes.includes(remark.node));
       return {
         severity: ours.length > 0 ? ('warning' as const) : ('info' as const),
         what: joinTexts([done, ...ours.map(({ what }) => what)], '. ') ?? done,
@@ -188,9 +185,9 @@ export async function actOnNodes(
     const shown = {
       doing,
       effects: effects?.(topology, ids),
-      exclusive: isExclusive(app.monitor, here),
+      exclusive: isExclusive(app.monitor, nodes),
       startsNodes: gathers.includes('start'),
-      entry: { nodes: here.map(({ node }) => node.id), gathers, ended },
+      entry: { nodes, gathers, ended },
     };
     inAll = (own) => runOperation(app, topology, shown, own, inner);
   }

@@ -9,7 +9,7 @@ import { ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { compactAppendOnlyFile } from '../backup/snapshots/data-files';
 import { pauseCommands, type RedisCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
-import { ownConnection } from '../nodes/node-handle';
+import { ownConnection, warnOf } from '../nodes/node-handle';
 import { pauseWrites, type WritePause } from '../nodes/pause-writes';
 import { readSettings } from '../nodes/server-settings';
 import { pauseForStop, STOPPED_MS } from './master-data';
@@ -109,10 +109,7 @@ export class QuietServer {
     const pause = this.#pause;
     this.#pause = undefined;
     this.#pauseCommands = [];
-    if (first.length > 0)
-      await this.#connection
-        .batch(first)
-        .catch((error: unknown) => this.#log.warn(`${this.node.name}: ${errorMessage(error)}`));
+    if (first.length > 0) await this.#connection.batch(first).catch(warnOf(this.#log, this.node.name));
     await pause?.release();
   }
 

@@ -21,7 +21,7 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { rest } from '../../core/wait';
 import { REWRITE } from '../failover/failover-plan';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isServerTrouble, warnOf } from '../nodes/node-handle';
 import { presentValue, provesToHave } from '../nodes/node-state';
 import type { Remark } from '../nodes/remark';
 import { reportingWait, settleAll } from '../nodes/wait';
@@ -90,12 +90,8 @@ export async function releaseAfterFailure(
   topologyId: string,
   operation: OperationContext,
 ): Promise<Remark[]> {
-  try {
-    return await releaseHolds(monitor, topologyId, operation);
-  } catch (error) {
-    monitor.log.warn(`what holds off a failover was not set back: ${errorMessage(error)}`);
-    return [];
-  }
+  const warn = warnOf(monitor.log, 'what holds off a failover was not set back');
+  return (await releaseHolds(monitor, topologyId, operation).catch(warn)) ?? [];
 }
 
 /** Whether a stopped master is back or gone, or has been replaced by a replica that had all its writes. */

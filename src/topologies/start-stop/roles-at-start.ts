@@ -1,6 +1,6 @@
 /** A server starts in the role that its command or file gives it, which may be from before a failover. */
 
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage } from '../../core/model/failure';
 import { sentinelViews } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
@@ -22,7 +22,7 @@ import { newMasterRef } from '../failover/master-address';
 import { failingOver, promotions, shardFor } from '../failover/plan-failover';
 import { promote } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isForeseen } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { FAILED_OVER_MS } from './elections';
@@ -111,7 +111,7 @@ export async function handBack(
       from.name,
     );
   } catch (error) {
-    if (error instanceof LockLost || !(error instanceof Failure || isServerTrouble(error))) throw error;
+    if (error instanceof LockLost || !isForeseen(error)) throw error;
     return text(
       '{0} had lost data, so {1} was promoted. Giving the role back failed ({2}). Use {3} to try again.',
       to.name,

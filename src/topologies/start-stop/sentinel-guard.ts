@@ -1,5 +1,4 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { errorMessage } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -7,7 +6,7 @@ import { containerOf, dataNodes, isPresent, isUp, observedRole, viewsOf } from '
 import type { NodeControl } from '../../core/monitor/roles';
 import { rest } from '../../core/wait';
 import { isNeverElected } from '../failover/plan-failover';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isServerTrouble, warnOf } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { afterFailover, outlastsHold } from './elections';
 import { holdReplica, NOTICED_MS, postponeFailover } from './holds';
@@ -87,10 +86,8 @@ export class SentinelGuard {
       now.nodes.map(async (node) => {
         const [view] = viewsOf(node);
         if (!view) return;
-        await awaitReconnection(monitor, node, view.masterName, this.operation).catch((error: unknown) => {
-          if (!isServerTrouble(error)) throw error;
-          monitor.log.warn(`${node.name}: ${errorMessage(error)}`);
-        });
+        const unasked = warnOf(monitor.log, node.name, isServerTrouble);
+        await awaitReconnection(monitor, node, view.masterName, this.operation).catch(unasked);
       }),
     );
   }

@@ -27,23 +27,21 @@ export async function serversIn(monitor: NodeControl, containerIds: readonly str
 
 /**
  * Stops a container in such a way that its servers start again in the roles that they have now.
+ * @param asked what {@link serversIn} has just found, also in the containers that stop together with this one
  * @param start starts it again
- * @param asked what {@link serversIn} has just found, for containers that stop together
  * @returns whether a replica stays held back until another one has taken over
  */
 export async function stopContainerOf(
   monitor: NodeControl,
   containerId: string,
+  asked: readonly Server[],
   policy: Omit<Policy, 'comesBack'>,
   operation: OperationContext,
   remarks: Remark[],
   start?: () => Promise<void>,
-  asked?: readonly Server[],
 ): Promise<boolean> {
   const engine = await monitor.connect();
-  const servers = (asked ?? (await serversIn(monitor, [containerId]))).filter(
-    ({ node }) => node.container?.id === containerId,
-  );
+  const servers = asked.filter(({ node }) => node.container?.id === containerId);
   for (const { node } of servers) await saveRoleBeforeStop(monitor, node.id);
   const stop = async (beforeStop: () => Promise<void>): Promise<void> => {
     await beforeStop();

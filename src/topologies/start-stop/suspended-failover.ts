@@ -25,7 +25,7 @@ import {
 import type { NodeControl } from '../../core/monitor/roles';
 import { MAX_LOOKUP_MS } from '../../core/redis/lookup-stalls';
 import { isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isForeseen } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
@@ -57,7 +57,7 @@ export async function cancelSuspendedFailovers(
       const act = (own: OperationContext): Promise<Text> => cancel(monitor, sentinel, view, own);
       return await (operation.withLock ? operation.withLock(act) : act(operation));
     } catch (error) {
-      if (error instanceof LockLost || !(error instanceof Failure || isServerTrouble(error))) throw error;
+      if (error instanceof LockLost || !isForeseen(error)) throw error;
       return mayGoOn(sentinel, errorMessage(error));
     }
   };

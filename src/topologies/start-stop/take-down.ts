@@ -1,16 +1,14 @@
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained, isServerTrouble } from '../nodes/node-handle';
+import { explained, failWith, isServerTrouble } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
 import { assertStoppable, type Server } from './assert-stoppable';
 import { confirmData } from './confirm-data';
-import type { Policy } from './master-guard';
-import { MasterGuard } from './master-guard';
+import { MasterGuard, type Policy } from './master-guard';
 import { saveUnpaused } from './quiet-server';
 import { releaseAfterFailure, releaseHolds } from './release-holds';
 
@@ -56,32 +54,31 @@ export async function takeDown(
   if (policy.comesBack) await assertStoppable(monitor, nodes, operation);
   const guards = nodes
     .filter(({ node }) => observedRole(node) === 'master')
-    .map(({ node, topology }) => ({
-      id: topology.id,
-      guard: new MasterGuard(monitor, topology, node, policy, operation),
-    }));
-  const topologies = new Set(guards.map(({ id }) => id));
+    .map(({ node, topology }) => new MasterGuard(monitor, topology, node, policy, operation));
+  const topologies = new Set(guards.map(({ topology }) => topology.id));
   let isStopped = false;
   try {
-    for (const { guard } of guards) await guarded(guard, () => guard.prepare());
-    if (policy.saves) for (const { node } of nodes) await saveReplica(monitor, node);
+    for (const guard of guards) await guarded(guard, () => guard.prepare());
+    for (const { node } of nodes)
+      if (policy.saves && observedRole(node) === 'replica')
+        await saveUnpaused(monitor, node).catch(failWith(text('{0} could not save its data', node.name)));
     await stopUnlessStuck();
     isStopped = true;
-    for (const { guard } of guards) guard.stopped();
+    for (const guard of guards) guard.stopped();
     if (!steps.start) {
-      for (const { guard } of guards)
-        if (guard.withoutSuccessor) remarks.push({ node: guard.node.id, what: guard.withoutSuccessor });
-      return guards.some(({ guard }) => guard.awaitsFailover);
+      for (const { node, withoutSuccessor } of guards)
+        if (withoutSuccessor) remarks.push({ node: node.id, what: withoutSuccessor });
+      return guards.some((guard) => guard.awaitsFailover);
     }
     await steps.start();
-    for (const { id, guard } of guards) {
-      const what = guard.last && (await confirmData(monitor, id, guard.node, guard.last, operation));
-      if (what) remarks.push({ node: guard.node.id, what });
+    for (const { topology, node, last } of guards) {
+      const what = last && (await confirmData(monitor, topology.id, node, last, operation));
+      if (what) remarks.push({ node: node.id, what });
     }
   } catch (error) {
-    if (error instanceof LockLost) for (const { guard } of guards) guard.abandon();
+    if (error instanceof LockLost) for (const guard of guards) guard.abandon();
     else {
-      if (!isStopped) await settleAll(guards.map(({ guard }) => guard.resume()));
+      if (!isStopped) await settleAll(guards.map((guard) => guard.resume()));
       for (const id of topologies) remarks.push(...(await releaseAfterFailure(monitor, id, operation)));
     }
     throw error;
@@ -96,11 +93,11 @@ export async function takeDown(
       await steps.stop(async () => {
         // The look at the masters can save their data, which only the holder of the lock may do.
         await operation.proveLock?.();
-        for (const { guard } of guards) await guarded(guard, () => guard.beforeStop());
+        for (const guard of guards) await guarded(guard, () => guard.beforeStop());
         await operation.proveLock?.();
         throwIfCancelled(operation.signal);
         if (!policy.saves)
-          timer = setTimeout(() => void settleAll(guards.map(({ guard }) => guard.resume())), STUCK_MS);
+          timer = setTimeout(() => void settleAll(guards.map((guard) => guard.resume())), STUCK_MS);
       });
     } finally {
       clearTimeout(timer);
@@ -122,15 +119,5 @@ export async function takeDown(
       if (!remarks.some((one) => one.node === node.id && one.what.key === what.key))
         remarks.push({ node: node.id, what });
     }
-  }
-}
-
-/** @throws Failure */
-async function saveReplica(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
-  if (observedRole(node) !== 'replica') return;
-  try {
-    await saveUnpaused(monitor, node);
-  } catch (error) {
-    throw explained(text('{0} could not save its data', node.name), error);
   }
 }

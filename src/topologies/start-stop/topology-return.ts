@@ -180,7 +180,7 @@ export class Return {
       for (const replica of stepsOf(steps, 'hold').map(({ node }) => reader.node(node))) {
         await operation.proveLock?.();
         this.#hasRecords = true;
-        const hold = async (): Promise<undefined> => void (await holdReplica(monitor, topology, replica));
+        const hold = () => holdReplica(monitor, topology, replica);
         if (this.nodeIds.includes(replica.id)) {
           if (!isUp(replica)) await holdAtStart(monitor, topology, replica);
           // It answers the questions that have waited for it before we can hold it back.
@@ -188,26 +188,24 @@ export class Return {
             this.#postponesElection = true;
             await postponeFailover(monitor, topology);
           }
-          this.#afterStart.push([replica.id, hold]);
+          this.#whenStarted(replica.id, hold);
         } else await hold();
       }
     }
     // A server rejects PING until it has loaded its data.
     for (const { node } of [...stepsOf(this.#steps, 'keepMaster'), ...stepsOf(this.#steps, 'promote')])
-      this.#afterStart.push([
-        node,
-        async () => void (await (await monitor.connectionTo(node)).run(['PING'])),
-      ]);
+      this.#whenStarted(node, async () => (await monitor.connectionTo(node)).run(['PING']));
     if (this.topology.shape === 'cluster' && !this.#isLesson)
       for (const { reader } of this.#plans)
         for (const node of reader.shard.nodes) {
           const wasMaster = reader.judged(node.id)?.get('role') === 'master';
           if (wasMaster && this.#gate.isClosed(node.id) && reader.shard.named !== node.id)
-            this.#afterStart.push([
-              node.id,
-              async () => void (await this.#gate.untilDemoted(node, operation)),
-            ]);
+            this.#whenStarted(node.id, () => this.#gate.untilDemoted(node, operation));
         }
+  }
+
+  #whenStarted(nodeId: string, act: () => Promise<unknown>): void {
+    this.#afterStart.push([nodeId, async () => void (await act())]);
   }
 
   /** Runs when only the masters that come first have started. @throws LossRefused, Failure, Cancelled */
@@ -225,17 +223,10 @@ export class Return {
           const old = reader.node(step.other);
           elected = await takeOver(monitor, id, node, old, operation);
           if (this.topology.shape === 'sentinel') this.#promoted = elected;
+          const names = [old.name, elected.name];
           const what = reader.wasCutShort
-            ? text(
-                '{0} may have lost data that its replicas still have, so {1} is now master',
-                old.name,
-                elected.name,
-              )
-            : text(
-                '{0} lost data that its replicas still have, so {1} is now master',
-                old.name,
-                elected.name,
-              );
+            ? text('{0} may have lost data that its replicas still have, so {1} is now master', ...names)
+            : text('{0} lost data that its replicas still have, so {1} is now master', ...names);
           if (stepsOf(steps, 'handOver').length === 0) this.#remarks.push({ node: old.id, what });
         } else if (step.kind === 'follow') {
           // An exercise is about what the servers do by themselves.
@@ -313,34 +304,24 @@ export class Return {
 
   /** Runs when all nodes have started. @throws Failure, Cancelled */
   async finishRoles(): Promise<void> {
+    const { monitor, topology, nodeIds, operation } = this;
     const master = this.#promoted;
-    const misled = master && (await informSentinels(this.monitor, this.topology.id, master, this.operation));
+    const misled = master && (await informSentinels(monitor, topology.id, master, operation));
     if (misled) this.#remarks.push({ node: master.id, what: misled });
     for (const { reader, steps } of this.#plans)
       for (const { node, other } of stepsOf(steps, 'handOver')) {
-        const what = await handBack(
-          this.monitor,
-          this.topology.id,
-          reader.node(node),
-          reader.node(other),
-          this.operation,
-        );
+        const what = await handBack(monitor, topology.id, reader.node(node), reader.node(other), operation);
         this.#remarks.push({ node: other, what });
       }
-    if (
-      this.topology.shape !== 'cluster' &&
-      !this.#isLesson &&
-      dataNodes({ ...this.topology, nodes: this.#starting }).some(isAbsent)
-    ) {
-      const now = await this.monitor.query(this.topology.id, { retry: true });
-      for (const node of now.nodes.filter(({ id }) => this.nodeIds.includes(id)))
-        await leaveOldMaster(this.monitor, now, node, this.operation);
+    const wasAbsent = dataNodes({ ...topology, nodes: this.#starting }).some(isAbsent);
+    if (topology.shape !== 'cluster' && !this.#isLesson && wasAbsent) {
+      const now = await monitor.query(topology.id, { retry: true });
+      for (const node of now.nodes.filter(({ id }) => nodeIds.includes(id)))
+        await leaveOldMaster(monitor, now, node, operation);
     }
     if (this.#postponesElection) await rest(NOTICED_MS);
     if (this.#underSentinels().length > 0)
-      this.#remarks.push(
-        ...(await cancelSuspendedFailovers(this.monitor, this.topology, this.nodeIds, this.operation)),
-      );
+      this.#remarks.push(...(await cancelSuspendedFailovers(monitor, topology, nodeIds, operation)));
   }
 
   /** Runs at the end, whatever happened. @returns all remarks @throws Failure */

@@ -9,7 +9,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, isAt, isPaused, observedRole, peersOf, serversBeside } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained, failWith } from '../nodes/node-handle';
+import { failWith } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
 import { confirmKilled } from '../verify/node-states';
@@ -145,12 +145,7 @@ export async function endReplacedMaster(
 async function saveInIsolation(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
   await unpauseContainer(await monitor.connect(), containerOf(node).id);
   await monitor.relist();
-  try {
-    await saveUnpaused(monitor, node);
-  } catch (error) {
-    throw explained(
-      text('{0} could not save its data, so it stays cut off from its network', node.name),
-      error,
-    );
-  }
+  await saveUnpaused(monitor, node).catch(
+    failWith(text('{0} could not save its data, so it stays cut off from its network', node.name)),
+  );
 }

@@ -1,6 +1,6 @@
 import { readFile } from '../../../core/docker/files/files';
 import { hasLastCommands } from '../../../core/model/copies/file-contents';
-import { Cancelled, errorMessage, Failure } from '../../../core/model/failure';
+import { Cancelled, errorMessage } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
@@ -14,7 +14,7 @@ import {
   reading,
 } from '../../compare-data/compare-contents';
 import { infoOf, type Server } from '../../compare-data/keyspace';
-import { isServerTrouble } from '../../nodes/node-handle';
+import { isForeseen } from '../../nodes/node-handle';
 import { reportingWait, settleAll } from '../../nodes/wait';
 import type { TemporaryServer } from '../../servers/temporary-server';
 import { keysIn } from '../master-data';
@@ -126,7 +126,7 @@ export class ContentReader {
     try {
       return await read();
     } catch (error) {
-      if (!(error instanceof Failure) && !isServerTrouble(error)) throw error;
+      if (!isForeseen(error)) throw error;
       this.monitor.log.warn(`${what}: ${errorMessage(error)}`);
       return unknown;
     }

@@ -3,7 +3,6 @@ import { readStopRecords, writeStopRecord } from '../../../core/docker/records/s
 import { writeTakeDownRecord } from '../../../core/docker/records/take-down-records';
 import { listFiles } from '../../../core/model/copies/examined-copy';
 import { recordAbout, recordOfStop } from '../../../core/model/copies/stop-record';
-import { errorMessage, Failure } from '../../../core/model/failure';
 import { type Info, parseInfo } from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { containerOf, dataNodes, observedRole, serversBeside } from '../../../core/model/topology';
@@ -11,7 +10,7 @@ import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup } from '../../../core/startup/read-startup';
 import { timeLimits } from '../../../core/time-limits';
 import { pauseCommands } from '../../failover/failover-plan';
-import { isServerTrouble } from '../../nodes/node-handle';
+import { isForeseen, warnOf } from '../../nodes/node-handle';
 import { findDataFiles } from './data-files';
 import { examine } from './read-member';
 
@@ -26,10 +25,7 @@ export async function withStopRecord(
   how: 'stop' | 'kill',
   end: () => Promise<void>,
 ): Promise<void> {
-  const warnUnrecorded = (error: unknown): undefined => {
-    if (!(error instanceof Failure) && !isServerTrouble(error)) throw error;
-    monitor.log.warn(`the position of ${node.name} was not recorded: ${errorMessage(error)}`);
-  };
+  const warnUnrecorded = warnOf(monitor.log, `the position of ${node.name} was not recorded`, isForeseen);
   const isOfUse =
     node.answer.kind === 'data' &&
     node.container?.state === 'running' &&

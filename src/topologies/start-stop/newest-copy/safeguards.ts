@@ -42,7 +42,7 @@ export async function backUpDoubtful(
     const say = (what: Text): void =>
       void remarks.push({ node: node.id, what: text('{0} {1}', doubt, what), isAboutData: true });
     try {
-      const loaded = isUp(node) && !isPaused(node) ? undefined : await reader.loaded(node);
+      const loaded = isUp(node) && !isPaused(node) ? undefined : await reader.contents.loaded(node);
       if (isPaused(node) && !loaded)
         refuseLoss(
           operation,
@@ -102,7 +102,7 @@ export async function backUpStrandedKeys(
       includesSlot(self.slots, slot) || view.open.some((open) => open.slot === slot);
     const reader = new ShardReader(monitor, topology, { nodes: [node], named: undefined }, operation);
     try {
-      const server = await reader.loaded(node);
+      const server = await reader.contents.loaded(node);
       const version = server && versionOf(serverFacts(await infoOf(server, 'server')));
       if (!server || (version && !DELETES_STRANDED_KEYS.start(version))) continue;
       let stranded = 0;

@@ -5,7 +5,7 @@ import { impliedByFarewell, runningCopy } from '../../../core/model/copies/exami
 import { versionOf } from '../../../core/model/copies/running-copy';
 import { recordAbout, type StopRecord } from '../../../core/model/copies/stop-record';
 import { stoppedMastersIn, type TakeDownRecord } from '../../../core/model/copies/take-down-record';
-import { errorMessage, existing, throwIfCancelled } from '../../../core/model/failure';
+import { existing, throwIfCancelled } from '../../../core/model/failure';
 import { someNames } from '../../../core/model/node-names';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { Info } from '../../../core/model/parse/info';
@@ -16,10 +16,9 @@ import { getOrCreate } from '../../../core/model/util/cache';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup } from '../../../core/startup/read-startup';
 import { rest } from '../../../core/wait';
-import { isServerTrouble } from '../../nodes/node-handle';
+import { isServerTrouble, warnOf } from '../../nodes/node-handle';
 import { persistenceOf } from '../../nodes/persistence';
 import { reportingWait, settleAll } from '../../nodes/wait';
-import type { TemporaryServer } from '../../servers/temporary-server';
 import { hasReached, positionIn } from '../master-data';
 import { knowsOpenSlots } from '../succession';
 import { ContentReader } from './content-reader';
@@ -74,6 +73,7 @@ const NO_HINTS: Hints = {
 export class ShardReader {
   /** Whether the last plan takes two copies to differ only because comparing them would have taken too long. */
   wasCutShort = false;
+  readonly contents: ContentReader;
   readonly #members = new Map<string, Member>();
   readonly #infos = new Map<string, Info>();
   /** What the nodes that are paused or cut off have, as far as a start depends on that. */
@@ -86,7 +86,6 @@ export class ShardReader {
   readonly #stopped = new Map<string, Partial<Member>>();
   readonly #examined = new Map<string, Promise<Examined>>();
   readonly #keepsData = new Map<string, Promise<boolean>>();
-  readonly #contents: ContentReader;
   #records: Promise<TakeDownRecord[]> | undefined;
   #stopRecords: Promise<StopRecord[]> | undefined;
 
@@ -96,7 +95,7 @@ export class ShardReader {
     readonly shard: ShardNodes,
     private readonly operation: OperationContext,
   ) {
-    this.#contents = new ContentReader(monitor, operation, async (node) => ({
+    this.contents = new ContentReader(monitor, operation, async (node) => ({
       ...(await this.#examine(node)),
       isEmpty: this.#members.has(node.id) && !mayHaveData(this.member(node.id)),
     }));
@@ -176,13 +175,8 @@ export class ShardReader {
     );
   }
 
-  /** {@inheritDoc ContentReader.loaded} */
-  loaded(node: NodeSnapshot): Promise<TemporaryServer | undefined> {
-    return this.#contents.loaded(node);
-  }
-
   close(): Promise<void> {
-    return this.#contents.close();
+    return this.contents.close();
   }
 
   #hasMaster(): boolean {
@@ -238,14 +232,9 @@ export class ShardReader {
     await settleAll(nodes.filter((node) => observedRole(node) !== 'master').map(read));
   }
 
-  async #infoOf(node: NodeSnapshot): Promise<Info | undefined> {
-    try {
-      return await readFullInfo(this.monitor, node);
-    } catch (error) {
-      if (!isServerTrouble(error)) throw error;
-      this.monitor.log.warn(`${node.name} does not tell what it has: ${errorMessage(error)}`);
-      return undefined;
-    }
+  #infoOf(node: NodeSnapshot): Promise<Info | undefined> {
+    const untold = warnOf(this.monitor.log, `${node.name} does not tell what it has`, isServerTrouble);
+    return readFullInfo(this.monitor, node).catch(untold);
   }
 
   #isCatchingUp(nodeId: string): boolean {
@@ -372,7 +361,7 @@ export class ShardReader {
   }
 
   async #count(node: NodeSnapshot, { isUrgent }: ReadOptions): Promise<void> {
-    const keys = isUrgent ? Number.NaN : await this.#contents.count(node);
+    const keys = isUrgent ? Number.NaN : await this.contents.count(node);
     const copy = { ...this.member(node.id).copy, keys };
     if (!isUrgent) this.#stopped.set(node.id, { ...this.#stopped.get(node.id), copy });
     this.#update(node.id, { copy });
@@ -384,7 +373,7 @@ export class ShardReader {
     const versions = [node, of].map((id) => this.#infos.get(id)).map((info) => info && versionOf(info));
     const key = [keyOf(question), ...versions].join();
     if (!this.#compared.has(key) && !isUrgent && ![node, of].some((id) => this.member(id).isCatchingUp)) {
-      const result = await this.#contents.compare(about, this.node(node), this.node(of), isHurried);
+      const result = await this.contents.compare(about, this.node(node), this.node(of), isHurried);
       if (result === undefined) this.wasCutShort = true;
       else this.#compared.set(key, result);
     }

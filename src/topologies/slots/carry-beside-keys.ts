@@ -33,8 +33,6 @@ type Way = Pick<Move, 'from' | 'to'>;
 
 type Operation = Pick<OperationContext, 'signal' | 'step' | 'proveLock' | 'acceptLoss'>;
 
-export type CarryingContext = Pick<MigrationContext, 'nodes' | 'counter' | 'control' | 'step' | 'acceptLoss'>;
-
 /** The coordinator of valkey-search announces its indexes about every 30 s (metadata_manager.cc). In ms. */
 const INDEXES_MS = 60_000;
 
@@ -90,11 +88,10 @@ export async function carry(nodes: Nodes, plan: CarryingPlan, operation: Operati
  * @throws LossRefused, Failure, Cancelled, and connection errors
  */
 export async function carryAgain(
-  { nodes, counter, control, step, acceptLoss }: CarryingContext,
+  { nodes, counter, operation }: MigrationContext,
   ways: readonly Way[],
   method: MoveMethod,
 ): Promise<void> {
-  const operation = { signal: control.signal, proveLock: control.proveLock, step, acceptLoss };
   for (const remark of await carry(nodes, await planForMoves(nodes, ways, method), operation))
     counter.remark(remark);
 }

@@ -4,7 +4,7 @@ import type { Move } from '../../core/model/slots/move';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained } from '../nodes/node-handle';
+import { failWith } from '../nodes/node-handle';
 import { assertAcceptWrites } from './accepts-writes';
 import { carry, inheritBesideKeys, planForMoves } from './carry-beside-keys';
 import type { MigrationContext } from './migrate';
@@ -38,9 +38,9 @@ export async function checkInheritance(
   leaving: readonly { readonly id: string }[],
   operation: OperationContext,
 ): Promise<void> {
-  await inheritBesideKeys(monitor, topology, leaving, operation, 'check').catch((error: unknown) => {
-    throw explained(text('{0} could not be checked', topology.name), error);
-  });
+  await inheritBesideKeys(monitor, topology, leaving, operation, 'check').catch(
+    failWith(text('{0} could not be checked', topology.name)),
+  );
 }
 
 /**
@@ -51,10 +51,8 @@ export async function prepareMoves(
   migration: MigrationContext,
   moves: readonly CountedMove[],
   carrying: CarryingPlan,
-  acceptLoss: boolean = migration.acceptLoss,
 ): Promise<void> {
-  const { nodes, counter, control, step } = migration;
-  const operation = { signal: control.signal, proveLock: control.proveLock, step, acceptLoss };
+  const { nodes, counter, operation } = migration;
   const rules = await refuseLosses(migration, moves, carrying.losses, operation);
   for (const remark of [...rules, ...(await carry(nodes, carrying, operation))]) counter.remark(remark);
 }

@@ -14,11 +14,11 @@ import { assertAcceptWrites } from './accepts-writes';
 import { planForMoves } from './carry-beside-keys';
 import { prepareMoves } from './check-moves';
 import { closeEmptySlots } from './close-slots';
-import { assertOneDatabase, moveKeyByKey, type SlotTransfer } from './key-by-key';
+import { assertOneDatabase, LISTED, moveKeyByKey, type TransferKind } from './key-by-key';
 import { KeysMissing } from './key-ledger';
 import { awaitGossip } from './late-gossip';
 import { listKeys } from './list-keys';
-import { type MigrationContext, migrate } from './migrate';
+import { ignoreCancelled, type MigrationContext, migrate } from './migrate';
 import { MigrateConnections } from './migrate-connections';
 import { CircuitBreaker, KeyConflict, migrateKeys } from './migrate-keys';
 import {
@@ -30,12 +30,14 @@ import {
   monitoredOwners,
   ownsAny,
   type SlotState,
+  setSlotCommand,
   setSlots,
 } from './migration-node';
-import { DEFAULT_BUDGET_MS, slotTransfers } from './move-slots';
+import { DEFAULT_BUDGET_MS } from './move-slots';
 import { CallSize, type CountedSlot, GENTLE } from './plans/migration-method';
 import { movesOfSlots } from './plans/moves';
 import { type Closing, planClosing, replacedImporters, unfinishedSlots } from './plans/open-migration';
+import { allKeysIn } from './target-limits';
 
 /**
  * Commands sent by a process that has just died may be executed after the first check (Valkey delays a SETSLOT until
@@ -48,11 +50,7 @@ const BETWEEN_MS = 500;
 const MAX_POLLS = 8;
 
 /** Closes slots that are open on both sides. @returns the longest time that a source was blocked, in ms */
-type CloseWays = (
-  migration: MigrationContext,
-  ways: readonly CountedMove[],
-  budgetMs: number,
-) => Promise<number>;
+type CloseWays = (migration: MigrationContext, ways: readonly CountedMove[]) => Promise<number>;
 
 /**
  * Closes every open slot of a topology, based only on what its nodes report. Slots whose owner is certain come first.
@@ -68,7 +66,7 @@ async function closeOpenSlots(
   operation: OperationContext,
   budgetMs = DEFAULT_BUDGET_MS,
 ): Promise<MigrationResult> {
-  const topology = await withCurrentRoles(monitor, topologyId, operation.signal, operation);
+  const topology = await withCurrentRoles(monitor, topologyId, operation);
   const closings = closingsOf(topology);
   const slots = openIn(closings);
   operation.step(text('{0}: {1} open slots in {2}', what, slots, topology.name));
@@ -76,13 +74,13 @@ async function closeOpenSlots(
     countMoves(movesOfSlots(forward), monitoredOwners(monitor, topology));
   const ways = await count(closings);
   const size = { method: 'keyByKey', slots, keys: keysIn(ways) } as const;
-  return migrate(monitor, migrations, topology, size, operation, async (migration) => {
+  return migrate(monitor, migrations, topology, size, budgetMs, operation, async (migration) => {
     let longestMs = 0;
     const closed = new Set<number>();
     const close = async (found: Closings, counted: readonly CountedMove[]) => {
       await migration.control.proveLock();
       await clearOpenSlots(found.settle, closed, migration);
-      longestMs = Math.max(longestMs, await closeWays(migration, counted, budgetMs));
+      longestMs = Math.max(longestMs, await closeWays(migration, counted));
       for (const { slot } of found.forward) closed.add(slot);
       assertNoneStuck(found, topology);
     };
@@ -90,13 +88,7 @@ async function closeOpenSlots(
     let silent: string[] = [];
     let isOpen = false;
     for (let look = 0, quiet = 0; look < MAX_POLLS && !migration.control.signal.aborted; look++) {
-      const now = await withCurrentRoles(monitor, topologyId, migration.control.signal, operation).catch(
-        (error: unknown) => {
-          // A canceled migration returns what it has done.
-          if (error instanceof Cancelled) return undefined;
-          throw error;
-        },
-      );
+      const now = await withCurrentRoles(monitor, topologyId, migration.operation).catch(ignoreCancelled);
       if (!now) break;
       migration.nodes.update(now);
       const found = closingsOf(now);
@@ -127,15 +119,14 @@ const HEARD_MS = 15_000;
 function withCurrentRoles(
   monitor: TopologyReader,
   topologyId: string,
-  signal: AbortSignal,
-  operation: Pick<OperationContext, 'step'>,
+  { signal, step }: OperationContext,
 ): Promise<TopologySnapshot> {
   let isWaiting = false;
   const look = async () => {
     const topology = await monitor.query(topologyId, { retry: true });
     const [replaced] = replacedImporters(topology);
     if (!replaced) return topology;
-    if (!isWaiting) operation.step(text('Waiting for {0} to become a replica', replaced.name));
+    if (!isWaiting) step(text('Waiting for {0} to become a replica', replaced.name));
     isWaiting = true;
     return new NotYet(`${replaced.name} claims slots that another master has taken over`);
   };
@@ -195,14 +186,10 @@ function assertNoneStuck({ stuck }: Closings, topology: TopologySnapshot): void 
  */
 export const finishMigration = closeOpenSlots.bind(undefined, text('Finishing the migration'), moveOn);
 
-async function moveOn(
-  migration: MigrationContext,
-  ways: readonly CountedMove[],
-  budgetMs: number,
-): Promise<number> {
+async function moveOn(migration: MigrationContext, ways: readonly CountedMove[]): Promise<number> {
   await prepareMoves(migration, ways, await planForMoves(migration.nodes, ways, 'keyByKey'));
   await assertAcceptWrites(migration.nodes, ways, 'keyByKey');
-  return moveKeyByKey(slotTransfers(migration, ways, 'resumed'), { ...migration, budgetMs });
+  return moveKeyByKey(migration, ways, 'resumed');
 }
 
 /**
@@ -216,12 +203,7 @@ export const undoMigration = closeOpenSlots.bind(undefined, text('Undoing the mi
  * that the keys on the other side do not exist. If the target rejects a key, the slot's direction is reversed instead.
  * A key with different values on both sides leaves the slot open, with its owner.
  */
-async function undo(
-  migration: MigrationContext,
-  ways: readonly CountedMove[],
-  budgetMs: number,
-): Promise<number> {
-  const options = { ...migration, budgetMs };
+async function undo(migration: MigrationContext, ways: readonly CountedMove[]): Promise<number> {
   const parted: CountedMove[] = [];
   for (const way of ways) {
     const slots = await returnSlots(migration, way);
@@ -239,11 +221,12 @@ async function undo(
   await prepareMoves(migration, moved, { deliveries: [], losses: [] });
   await assertAcceptWrites(migration.nodes, moved, 'keyByKey');
   // We finish the migration only to move the slots back. That never justifies a loss.
+  const safely = { ...migration, operation: { ...migration.operation, acceptLoss: false } };
   const finish = async (): Promise<number> => {
-    await prepareMoves(migration, parted, await planForMoves(migration.nodes, parted, 'keyByKey'), false);
-    return moveKeyByKey(slotTransfers(migration, parted, 'resumed'), { ...options, acceptLoss: false });
+    await prepareMoves(safely, parted, await planForMoves(migration.nodes, parted, 'keyByKey'));
+    return moveKeyByKey(safely, parted, 'resumed');
   };
-  let kind: SlotTransfer['kind'] = 'new';
+  let kind: TransferKind = 'new';
   const before = migration.counter.slotsDone;
   const forth = await finish().catch(async (error: unknown) => {
     // With the slot reversed, clients would see the target's value of a key that differs.
@@ -261,7 +244,7 @@ async function undo(
   // Slots only count as done once they are back.
   migration.counter.slotsDone = before;
   const back = parted.map(({ from, to, slots }) => ({ from: to, to: from, slots }));
-  return Math.max(forth, await moveKeyByKey(slotTransfers(migration, back, kind), options));
+  return Math.max(forth, await moveKeyByKey(migration, back, kind));
 }
 
 /**
@@ -285,22 +268,17 @@ async function turnAround({ nodes, doubts, control }: MigrationContext, way: Cou
     await countKeys(target, [slot]);
     await doubts.settle(slot, owner, target);
     await control.proveLock();
-    const set = (state: string, { clusterId }: MigrationNode) => [
-      'CLUSTER',
-      'SETSLOT',
-      String(slot),
-      state,
-      clusterId,
-    ];
+    const set = (state: Exclude<SlotState['state'], 'stable'>, { clusterId }: MigrationNode): string[] =>
+      setSlotCommand(slot, { state, peer: clusterId });
     // A node raises its epoch only for a slot that it imports. With the lower epoch, it could lose the slot and its keys.
     if (!(await ownsAny(target, [slot])))
       await setSlots(target, [slot], { state: 'importing', peer: owner.clusterId });
     await sendAll(owner, [
       ['CLUSTER', 'DELSLOTS', String(slot)],
-      set('NODE', target),
-      ...(owner.replicatesSlots ? [] : [set('IMPORTING', target)]),
+      set('node', target),
+      ...(owner.replicatesSlots ? [] : [set('importing', target)]),
     ]);
-    await sendAll(target, [set('NODE', target), set('MIGRATING', owner)]);
+    await sendAll(target, [set('node', target), set('migrating', owner)]);
   }
   if (!owner.replicatesSlots) return;
   await awaitGossip(target, owner, NEVER);
@@ -316,8 +294,6 @@ async function sendAll({ name, control }: MigrationNode, commands: readonly stri
   if (refusal)
     throw new Failure(text('{0} rejected the new state of its slots', name), { why: refusal.message });
 }
-
-const LISTED = 1000;
 
 /**
  * Closes the open slots in which the target has no keys, in favor of their owner. The owner is changed first: from then
@@ -364,8 +340,7 @@ async function fetchBack(
   const back = { source: target, target: owner, slot, connections, breaker, doubts, login };
   await awaitGossip(owner, target, NEVER);
   await setSlots(target, [slot], { state: 'importing', peer: owner.clusterId });
-  const [listed] = await listKeys(target, [slot], LISTED, size.bigBytes);
-  const keys = [...(listed?.keys ?? []), ...(listed?.big ?? []).map((b) => b.key)];
+  const keys = (await listKeys(target, [slot], LISTED, size.bigBytes)).flatMap(allKeysIn);
   // Any others are in a numbered database.
   if (keys.length === 0) await assertOneDatabase(target);
   for (const key of keys) await migrateKeys(back, [key]);

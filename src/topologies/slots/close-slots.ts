@@ -33,16 +33,12 @@ export class SlotTakeover {
   ) {}
 
   /** @throws Failure, LockLost */
-  async run(
-    slots: readonly number[],
-    proveLock: () => Promise<void>,
-    onWait: (node: MigrationNode) => void,
-  ): Promise<void> {
+  async run(slots: readonly number[], onWait: (node: MigrationNode) => void): Promise<void> {
     const { source, target } = this;
     const end = performance.now() + RECOVERED_MS;
     // A slow network needs a later deadline.
     for (let allowedMs = SAFE_MS; performance.now() < end; await sleep(100)) {
-      await proveLock();
+      await target.proveLock();
       const now = await clockOf(target);
       if (now - this.#confirmedAt > SAFE_MS && !(await this.#isUndisputed())) continue;
       this.#confirmedAt = Math.max(this.#confirmedAt, now);

@@ -61,20 +61,14 @@ export async function slotHeat(monitor: ServerAccess, topologyId: string): Promi
     metrics[metric] ??= new Array<number>(SLOT_COUNT).fill(UNTOLD);
     metrics[metric][slot] = value;
   };
-  const told = await Promise.all(masters.map((master) => ask(monitor, master, put)));
-  return { at, metrics, silent: told.filter((s) => s !== undefined) };
-}
-
-async function ask(
-  monitor: ServerAccess,
-  master: NodeSnapshot,
-  put: Parameters<typeof readSlotStats>[1],
-): Promise<SlotStats['silent'][number] | undefined> {
-  try {
-    const connection = await monitor.connectionTo(master.id);
-    readSlotStats(await connection.run(ALL_SLOTS, timeLimits.reply), put);
-    return undefined;
-  } catch (error) {
-    return { node: master.name, why: errorMessage(error) };
-  }
+  const ask = async ({ id, name }: NodeSnapshot): Promise<SlotStats['silent']> => {
+    try {
+      readSlotStats(await (await monitor.connectionTo(id)).run(ALL_SLOTS, timeLimits.reply), put);
+      return [];
+    } catch (error) {
+      return [{ node: name, why: errorMessage(error) }];
+    }
+  };
+  const silent = await Promise.all(masters.map(ask));
+  return { at, metrics, silent: silent.flat() };
 }

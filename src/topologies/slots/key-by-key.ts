@@ -1,7 +1,6 @@
 import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
 import { nothingChanged } from '../../core/model/partly-done';
-import type { Login } from '../../core/model/secrets';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -15,36 +14,36 @@ import {
   type Send,
 } from '../backup/restore/eviction-protection';
 import { forEachLimit, settleAll } from '../nodes/wait';
-import { type CarryingContext, carryAgain } from './carry-beside-keys';
+import { carryAgain } from './carry-beside-keys';
 import { SlotTakeover } from './close-slots';
-import type { KeyLedger } from './key-ledger';
-import type { KeysInDoubt } from './keys-in-doubt';
 import { awaitGossip } from './late-gossip';
 import { listKeys } from './list-keys';
+import type { MigrationContext } from './migrate';
 import { MigrateConnections } from './migrate-connections';
 import {
-  type CircuitBreaker,
+  CircuitBreaker,
   differs,
   type KeyTransfer,
   migrateKeys,
   printableKey,
   sameValue,
 } from './migrate-keys';
-import { countKeys, type MigrationNode, ownsAny, replicatesSlots, setSlots } from './migration-node';
-import type { MigrationRoom } from './migration-room';
+import {
+  type CountedMove,
+  countKeys,
+  type MigrationNode,
+  ownsAny,
+  replicatesSlots,
+  setSlots,
+} from './migration-node';
 import { batchesOf, CallSize, type CountedSlot, paceFor, splitTrial } from './plans/migration-method';
-import { type Listed, readLimits, refuseUnmovable, type TargetLimits } from './target-limits';
+import { allKeysIn, type Listed, readLimits, refuseUnmovable, type TargetLimits } from './target-limits';
 
-interface KeyByKey extends CarryingContext {
-  readonly room: Pick<MigrationRoom, 'isCache'>;
-  readonly login: Login | undefined;
-  /** The longest that one call may block a source, in ms. */
-  readonly budgetMs: number;
-  readonly doubts: KeysInDoubt;
-  readonly ledger: KeyLedger;
-  /** Shows whether other clients use its nodes, which sets the pace. */
-  readonly topology: TopologySnapshot;
-}
+/**
+ * `resumed`: the slots are already open, and the target may have some of their keys. `returned`: the same, but the
+ * target had the keys before, so its limits are not checked.
+ */
+export type TransferKind = 'new' | 'resumed' | 'returned';
 
 /**
  * Moves slots key by key, from all sources at once, beginning with one slot for each target. On cancellation or failure nothing new is started, and slots that
@@ -53,29 +52,23 @@ interface KeyByKey extends CarryingContext {
  * @throws Failure, the first one
  */
 export async function moveKeyByKey(
-  flows: readonly SlotTransfer[],
-  { budgetMs, topology, acceptLoss, room, ...context }: KeyByKey,
+  migration: MigrationContext,
+  moves: readonly CountedMove[],
+  kind: TransferKind,
 ): Promise<number> {
-  const sources = [...new Set(flows.map((transfer) => transfer.source))];
+  const { topology, nodes, control, room, operation, budgetMs } = migration;
+  const ways = moves.map(({ from, to, slots }) => ({ source: nodes.of(from), target: nodes.of(to), slots }));
+  const sources = [...new Set(ways.map(({ source }) => source))];
   await Promise.all(sources.map(assertOneDatabase));
-  const limits = new Map(
-    await Promise.all(
-      flows
-        .filter(({ kind }) => kind !== 'returned')
-        .map(
-          async (transfer) =>
-            [
-              transfer,
-              await readLimits(
-                transfer.source,
-                transfer.target,
-                acceptLoss || room.isCache(transfer.target.id),
-              ),
-            ] as const,
-        ),
-    ),
+  const flows = await Promise.all(
+    ways.map(async ({ source, target, slots }): Promise<SlotTransfer> => {
+      const mayEvict = operation.acceptLoss === true || room.isCache(target.id);
+      const limit = kind === 'returned' ? undefined : await readLimits(source, target, mayEvict);
+      const takeover = new SlotTakeover(source, target);
+      return { source, target, slots, kind, limit, takeover, breaker: new CircuitBreaker() };
+    }),
   );
-  await settleAll(flows.map(({ source, target }) => awaitGossip(source, target, context.control.signal)));
+  await settleAll(flows.map(({ source, target }) => awaitGossip(source, target, control.signal)));
   let failed = false;
   const longest = await settleAll(
     sources.map(async (source) => {
@@ -86,21 +79,19 @@ export async function moveKeyByKey(
       const connections = new MigrateConnections(source, size, pace);
       const protects = await hasProtectedKeys(source.control);
       const mayExpire = /\bexpires=[1-9]/.test(String(await source.control.run(['INFO', 'keyspace'])));
-      const shared = { ...context, connections, size, protects, mayExpire };
+      const shared = { ...migration, connections, size, protects, mayExpire };
       const plans = mine.map((transfer) => {
         const { trial, rest } = splitTrial(transfer.slots);
-        const takeover = new SlotTakeover(source, transfer.target);
         const plan = (slots: readonly CountedSlot[]) =>
-          batchesOf(slots).map((batch) => ({ transfer, batch, takeover }));
+          batchesOf(slots).map((batch) => ({ transfer, batch }));
         return { trials: plan(trial), batches: plan(rest) };
       });
       const trials = plans.flatMap((plan) => plan.trials);
       const batches = interleaved(plans.map((plan) => plan.batches));
-      const move = async ({ transfer, batch, takeover }: (typeof batches)[number], byGossip = false) => {
-        await context.control.pass();
-        if (failed || context.control.signal.aborted) return;
-        const limit = limits.get(transfer);
-        await moveBatch(transfer, batch, { ...shared, limit, byGossip, takeover }).catch((error: unknown) => {
+      const move = async ({ transfer, batch }: (typeof batches)[number], byGossip = false) => {
+        await control.pass();
+        if (failed || control.signal.aborted) return;
+        await moveBatch(transfer, batch, { ...shared, byGossip }).catch((error: unknown) => {
           failed = true;
           throw error;
         });
@@ -110,10 +101,10 @@ export async function moveKeyByKey(
       await forEachLimit(trials, pace.batches, move);
       await forEachLimit(batches, pace.batches, move);
       if (!last) return connections.longestMs;
-      await context.control.pass();
-      if (failed || context.control.signal.aborted) return connections.longestMs;
-      const ways = mine.map(({ target }) => ({ from: source.id, to: target.id }));
-      await carryAgain({ ...context, acceptLoss }, ways, 'keyByKey');
+      await control.pass();
+      if (failed || control.signal.aborted) return connections.longestMs;
+      const draining = moves.filter(({ from }) => from === source.id);
+      await carryAgain(migration, draining, 'keyByKey');
       await move(last, mustEndByGossip(drained));
       return connections.longestMs;
     }),
@@ -173,36 +164,32 @@ function interleaved<T>(lists: readonly (readonly T[])[]): T[] {
 }
 
 /** Keys listed at a time per slot. */
-const LISTED = 1000;
+export const LISTED = 1000;
 
 /** If a slot still has keys after this many lists, it will not become empty. */
 const MAX_LISTS = 10_000;
 
 /** What moving a batch needs besides source and target. */
-interface BatchContext extends Pick<KeyByKey, 'ledger' | 'login' | 'counter' | 'control' | 'doubts'> {
+interface BatchContext extends MigrationContext {
   readonly connections: MigrateConnections;
   readonly size: CallSize;
-  readonly limit: TargetLimits | undefined;
   /** See {@link mustEndByGossip}. */
   readonly byGossip: boolean;
   /** Whether the source has keys that are protected from eviction. */
   readonly protects: boolean;
   /** Whether the source has keys with an expiry. */
   readonly mayExpire: boolean;
-  readonly takeover: SlotTakeover;
 }
 
 /** Slots to move from one master to another. */
-export interface SlotTransfer {
+interface SlotTransfer {
   readonly source: MigrationNode;
   readonly target: MigrationNode;
   readonly breaker: CircuitBreaker;
   readonly slots: readonly CountedSlot[];
-  /**
-   * `resumed`: the slots are already open, and the target may have some of their keys. `returned`: the same, but the
-   * target had the keys before, so its limits are not checked.
-   */
-  readonly kind: 'new' | 'resumed' | 'returned';
+  readonly kind: TransferKind;
+  readonly limit: TargetLimits | undefined;
+  readonly takeover: SlotTakeover;
 }
 
 /**
@@ -237,7 +224,7 @@ async function moveBatch(
     if (transfer.kind !== 'new') keys[i] = (keys[i] ?? 0) - 1;
   };
   await empty(transfer, batch, { ...context, onReplaced }, movable);
-  await context.takeover.run(slots, context.control.proveLock, wait);
+  await transfer.takeover.run(slots, wait);
   if (context.byGossip) await waitForGossip(source, slots);
   await setSlots(source, slots, { state: 'node', peer: target.clusterId }, wait);
   counter.end(source.id, target.id, slots, true);
@@ -260,8 +247,9 @@ async function keysToArrive(
 async function listMovable(
   transfer: SlotTransfer,
   slots: readonly CountedSlot[],
-  { size, limit, mayExpire }: BatchContext,
+  { size, mayExpire }: BatchContext,
 ): Promise<Listed[]> {
+  const { limit } = transfer;
   const numbers = slots.map(({ slot }) => slot);
   const bigBytes = Math.min(size.bigBytes, limit?.valueBytes ?? size.bigBytes);
   const lists = await listKeys(transfer.source, numbers, LISTED, bigBytes, mayExpire);
@@ -373,8 +361,7 @@ async function compareStrays(
   slot: number,
   { size, counter }: BatchContext,
 ): Promise<void> {
-  const [found] = await listKeys(target, [slot], LISTED, size.bigBytes);
-  for (const key of [...(found?.keys ?? []), ...(found?.big ?? []).map((b) => b.key)]) {
+  for (const key of (await listKeys(target, [slot], LISTED, size.bigBytes)).flatMap(allKeysIn)) {
     const [here] = await source.control.batchBytes([['EXISTS', key]]);
     if (here === 0) {
       counter.remark(

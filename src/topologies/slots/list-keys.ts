@@ -1,6 +1,7 @@
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
+import { listOf } from '../compare-data/keyspace';
 import { retryable } from '../nodes/node-handle';
 import type { MigrationNode } from './migration-node';
 import type { Listed } from './target-limits';
@@ -67,13 +68,13 @@ async function plain(source: MigrationNode, slot: number, most: number): Promise
     timeLimits.slowReply,
   );
   if (keys instanceof ServerError) throw keys;
-  return { keys: list(keys).filter(Buffer.isBuffer), big: [], averageBytes: 0 };
+  return { keys: listOf(keys).filter(Buffer.isBuffer), big: [], averageBytes: 0 };
 }
 
 function read(reply: BytesReply): Listed {
-  const [found, places, rest] = list(reply);
-  const all = list(found).filter(Buffer.isBuffer);
-  const pairs = list(places).map(Number);
+  const [found, places, rest] = listOf(reply);
+  const all = listOf(found).filter(Buffer.isBuffer);
+  const pairs = listOf(places).map(Number);
   const bytes = new Map<number, number>();
   for (let i = 0; i < pairs.length; i += 2) bytes.set((pairs[i] ?? 0) - 1, pairs[i + 1] ?? 0);
   const keys = all.filter((_, i) => !bytes.has(i));
@@ -83,5 +84,3 @@ function read(reply: BytesReply): Listed {
     averageBytes: keys.length > 0 ? Number(rest ?? 0) / keys.length : 0,
   };
 }
-
-const list = (reply: BytesReply | undefined): BytesReply[] => (Array.isArray(reply) ? reply : []);

@@ -3,8 +3,7 @@ import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { type BytesReply, type Command, ConnectionLost, type ServerError } from '../../core/redis/reply';
 import { retryable } from '../nodes/node-handle';
-import type { MigrationNode } from './migration-node';
-import { MAX_REPEATS } from './migration-node';
+import { MAX_REPEATS, type MigrationNode } from './migration-node';
 import type { CallSize, Pace } from './plans/migration-method';
 
 type Replies = readonly (BytesReply | ServerError)[];

@@ -2,8 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { MigrationControl, Migrations } from '../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import type { OperationContext } from '../../core/model/operation-context';
-import { LockLost } from '../../core/model/operation-context';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import type { Login } from '../../core/model/secrets';
 import { rangesOf } from '../../core/model/slot-ranges';
@@ -27,8 +26,7 @@ import { KeysInDoubt } from './keys-in-doubt';
 import { printableKey } from './migrate-keys';
 import { MigrationNodes } from './migration-node';
 import { MigrationRoom } from './migration-room';
-import { unconfirmedMove } from './plans/check-migration';
-import { movesOfSlots } from './plans/moves';
+import { movesOfSlots, unconfirmedMove } from './plans/moves';
 
 /** How often progress is reported, in ms. */
 const TELL_MS = 250;
@@ -46,8 +44,10 @@ export interface MigrationContext {
   readonly holdRecords: HoldRecords;
   readonly login: Login | undefined;
   readonly room: MigrationRoom;
-  readonly acceptLoss: boolean;
-  readonly step: OperationContext['step'];
+  /** Has the signal and the lock of `control`. */
+  readonly operation: OperationContext;
+  /** The longest that one call may block a source, in ms. */
+  readonly budgetMs: number;
 }
 
 interface MigrationSize {
@@ -68,13 +68,15 @@ export function migrate(
   migrations: Migrations,
   topology: TopologySnapshot,
   size: MigrationSize,
-  operation: OperationContext,
+  budgetMs: number,
+  outer: OperationContext,
   act: (migration: MigrationContext) => Promise<number | undefined>,
 ): Promise<MigrationResult> {
-  return migrations.run(topology.id, operation, async (control, tell) => {
+  return migrations.run(topology.id, outer, async (control, tell) => {
+    const operation = { ...outer, signal: control.signal, proveLock: control.proveLock };
     const counter = new MigrationCounter(size.method, size.slots, size.keys, monitor.now);
     const nodes = new MigrationNodes(monitor, topology, control.proveLock);
-    const room = new MigrationRoom(monitor, topology, nodes, { ...operation, signal: control.signal });
+    const room = new MigrationRoom(monitor, topology, nodes, operation);
     const doubts = new KeysInDoubt(control.proveLock);
     let isConfirmed = false;
     const telling = setInterval(() => tell(counter.progress(control)), TELL_MS);
@@ -82,7 +84,6 @@ export function migrate(
     try {
       const login = await monitor.credentials.loginOf(topology.id, 'admin');
       const ledger = new KeyLedger();
-      const acceptLoss = operation.acceptLoss === true;
       const longestMs = await act({
         topology,
         nodes,
@@ -93,13 +94,9 @@ export function migrate(
         holdRecords: clusterHoldRecords(monitor, topology),
         login,
         room,
-        acceptLoss,
-        step: (what) => operation.step(what),
-      }).catch((error: unknown) => {
-        // A canceled migration returns what it has done.
-        if (error instanceof Cancelled) return undefined;
-        throw error;
-      });
+        operation,
+        budgetMs,
+      }).catch(ignoreCancelled);
       const outcome = control.signal.aborted && counter.slotsDone < size.slots ? 'cancelled' : 'done';
       const slotsOpen = await confirmOwners(monitor, topology.id, counter, outcome);
       await ledger.confirmAll();
@@ -121,6 +118,11 @@ export function migrate(
       await monitor.askAll(topology.id);
     }
   });
+}
+
+/** A canceled migration returns what it has done. */
+export function ignoreCancelled(error: unknown): undefined {
+  if (!(error instanceof Cancelled)) throw error;
 }
 
 /** Nothing can stop a frozen target from reading what was sent to it, and only this migration knows which keys. */
@@ -215,7 +217,6 @@ const MAX_REMARKS = 20;
 
 /** Progress of a migration: what is done, which slots are in progress, and remarks for the user. */
 export class MigrationCounter {
-  method: MoveMethod;
   slotsDone = 0;
   keysDone = 0;
   readonly #startedAt: number;
@@ -226,12 +227,11 @@ export class MigrationCounter {
   readonly #samples: { at: number; keys: number }[] = [];
 
   constructor(
-    method: MoveMethod,
+    public method: MoveMethod,
     private readonly slotsTotal: number,
     private keysTotal: number,
     private readonly now: () => number,
   ) {
-    this.method = method;
     this.#startedAt = now();
   }
 

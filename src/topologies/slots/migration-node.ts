@@ -11,7 +11,13 @@ import { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';
 import { countSlotKeys, type DatabaseCounts, sumOf } from '../../core/redis/queries/query-evidence';
 import { headOf, isQuestion } from '../../core/redis/queries/questions';
-import { type BytesReply, ConnectionLost, type Reply, ServerError } from '../../core/redis/reply';
+import {
+  type BytesReply,
+  type Command,
+  ConnectionLost,
+  type Reply,
+  ServerError,
+} from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Server } from '../compare-data/keyspace';
 import { explained, retryable } from '../nodes/node-handle';
@@ -197,7 +203,7 @@ async function tell(
     // between the proof and the commands.
     await connection.connect(timeLimits.stalledReply).catch(unanswered);
     await node.proveLock();
-    const commands = left.map((slot) => command(slot, state));
+    const commands = left.map((slot) => setSlotCommand(slot, state));
     const replies = await connection.batch(commands, timeLimits.stalledReply).catch(unanswered);
     const refused = replies.flatMap((r, i) =>
       r instanceof ServerError && !gaveItsLast(node, state, r) ? [{ error: r, slot: left[i] ?? 0 }] : [],
@@ -235,7 +241,7 @@ function gaveItsLast(node: MigrationNode, state: SlotState, refusal: ServerError
   );
 }
 
-function command(slot: number, state: SlotState): string[] {
+export function setSlotCommand(slot: number, state: SlotState): string[] {
   const peer = state.state === 'stable' ? [] : [state.peer];
   return ['CLUSTER', 'SETSLOT', String(slot), state.state.toUpperCase(), ...peer];
 }
@@ -301,8 +307,6 @@ export const monitoredOwners =
     control: await monitor.connectionTo(id),
   });
 
-type Commands = readonly (readonly (string | Buffer)[])[];
-
 /** Commands that leave the same state if they are executed twice in a row. So does every script of a migration. */
 const REPEATABLE =
   /^(EVAL|CLUSTER (SETSLOT|MIGRATION CANCEL)|CLIENT (KILL ID|PAUSE|UNPAUSE)|CONFIG SET)( |$)/;
@@ -334,13 +338,13 @@ class ControlConnection extends NodeConnection {
   }
 
   override batchBytes(
-    commands: Commands,
+    commands: readonly Command[],
     timeoutMs = timeLimits.stalledReply,
   ): Promise<(BytesReply | ServerError)[]> {
     return this.#repeating(commands, timeoutMs, () => super.batchBytes(commands, timeoutMs));
   }
 
-  async #repeating<T>(commands: Commands, timeoutMs: number, send: () => Promise<T>): Promise<T> {
+  async #repeating<T>(commands: readonly Command[], timeoutMs: number, send: () => Promise<T>): Promise<T> {
     for (let repeats = 0; ; repeats++) {
       try {
         return await send();

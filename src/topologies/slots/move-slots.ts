@@ -12,9 +12,8 @@ import { assertAcceptWrites } from './accepts-writes';
 import { moveAtomically } from './atomic';
 import { awaitIndexes, planForMoves } from './carry-beside-keys';
 import { prepareMoves } from './check-moves';
-import { moveKeyByKey, type SlotTransfer } from './key-by-key';
+import { moveKeyByKey } from './key-by-key';
 import { type MigrationContext, migrate } from './migrate';
-import { CircuitBreaker } from './migrate-keys';
 import { type CountedMove, countMoves, keysIn, monitoredOwners } from './migration-node';
 import { movesProblem } from './plans/moves';
 import type { CarryingPlan } from './plans/plan-carrying';
@@ -55,23 +54,18 @@ export async function moveSlots(
   const slots = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
   const budgetMs = options.budgetMs ?? DEFAULT_BUDGET_MS;
   operation.step(text('Moving {0} slots of {1}', slots, topology.name));
+  const size = { method, slots, keys: keysIn(counted) };
   let moved: readonly Move[] = [];
-  const result = await migrate(
-    monitor,
-    migrations,
-    topology,
-    { method, slots, keys: keysIn(counted) },
-    operation,
-    async (migration) => {
-      if (isForced) migration.counter.remark(why);
-      const carrying = await planForMoves(migration.nodes, moves, method);
-      await prepareMoves(migration, counted, carrying);
-      const left = method === 'atomic' ? await moveWithIndexes(migration, counted, carrying) : counted;
-      const longestMs = left.length > 0 ? await checkAndMoveKeys(migration, left, budgetMs) : undefined;
-      moved = migration.counter.moved;
-      return longestMs;
-    },
-  );
+  const move = async (migration: MigrationContext): Promise<number | undefined> => {
+    if (isForced) migration.counter.remark(why);
+    const carrying = await planForMoves(migration.nodes, moves, method);
+    await prepareMoves(migration, counted, carrying);
+    const left = method === 'atomic' ? await moveWithIndexes(migration, counted, carrying) : counted;
+    const longestMs = left.length > 0 ? await checkAndMoveKeys(migration, left) : undefined;
+    moved = migration.counter.moved;
+    return longestMs;
+  };
+  const result = await migrate(monitor, migrations, topology, size, budgetMs, operation, move);
   const faults = await searchFaults(monitor, monitor.store.get(topologyId) ?? topology);
   return { ...result, moves: moved, remarks: [...result.remarks, ...faults] };
 }
@@ -82,37 +76,19 @@ async function moveWithIndexes(
   moves: readonly CountedMove[],
   { deliveries }: CarryingPlan,
 ): Promise<CountedMove[]> {
-  const { nodes, counter, control, step } = migration;
+  const { nodes, counter, operation } = migration;
   const left = await moveAtomically(migration, moves);
   for (const delivery of deliveries)
     if (counter.moved.some(({ from, to }) => from === delivery.from.id && to === delivery.to.id))
-      await awaitIndexes(nodes, delivery, { signal: control.signal, step });
+      await awaitIndexes(nodes, delivery, operation);
   // A migration that the servers have aborted may not have brought the indexes.
   await prepareMoves(migration, [], await planForMoves(nodes, left, 'keyByKey'));
   return left;
 }
 
 /** @returns the longest time that a source was blocked, in ms. @throws Failure, Cancelled */
-async function checkAndMoveKeys(
-  migration: MigrationContext,
-  moves: readonly CountedMove[],
-  budgetMs: number,
-): Promise<number> {
+async function checkAndMoveKeys(migration: MigrationContext, moves: readonly CountedMove[]): Promise<number> {
   await assertAcceptWrites(migration.nodes, moves, 'keyByKey');
   migration.counter.method = 'keyByKey';
-  return moveKeyByKey(slotTransfers(migration, moves), { ...migration, budgetMs });
+  return moveKeyByKey(migration, moves, 'new');
 }
-
-/** Adds the connections to counted moves. @throws Failure when a node no longer responds */
-export const slotTransfers = (
-  { nodes }: Pick<MigrationContext, 'nodes'>,
-  moves: readonly CountedMove[],
-  kind: SlotTransfer['kind'] = 'new',
-): SlotTransfer[] =>
-  moves.map(({ from, to, slots }) => ({
-    source: nodes.of(from),
-    target: nodes.of(to),
-    breaker: new CircuitBreaker(),
-    slots,
-    kind,
-  }));

@@ -29,6 +29,8 @@ export interface Listed {
   readonly averageBytes: number;
 }
 
+export const allKeysIn = ({ keys, big }: Listed): Buffer[] => [...keys, ...big.map(({ key }) => key)];
+
 /**
  * Reads the limits of a target. A setting it does not report counts as no limit; the target will then reject the key
  * itself.
@@ -106,7 +108,7 @@ export async function refuseUnmovable(
       );
   }
   if (lackingModules.length === 0) return;
-  const keys = lists.flatMap((list) => [...list.keys, ...list.big.map((big) => big.key)]);
+  const keys = lists.flatMap(allKeysIn);
   const types = await source.control.batchBytes(
     keys.map((key) => ['TYPE', key]),
     timeLimits.slowReply,

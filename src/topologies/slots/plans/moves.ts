@@ -122,6 +122,23 @@ export function movesProblem(snapshot: TopologySnapshot, moves: readonly Move[])
   return undefined;
 }
 
+/** What contradicts that these slots have moved; undefined if every target claims them and no source does. */
+export function unconfirmedMove({ nodes }: TopologySnapshot, moves: readonly Move[]): Text | undefined {
+  for (const { from, to, slots } of moves) {
+    const [source, target] = [from, to].map((id) => nodes.find((node) => node.id === id));
+    if (!target || observedRole(target) === undefined)
+      return text('{0} is not responding', target?.name ?? to);
+    const owned = new Set(eachSlot(ownSlots(target)));
+    const missing = [...eachSlot(slots)].filter((slot) => !owned.has(slot));
+    if (missing.length > 0)
+      return text('{0} does not own slots {1}', target.name, formatSlots(rangesOf(missing)));
+    const kept = source ? [...eachSlot(ownSlots(source))].filter((slot) => owned.has(slot)) : [];
+    if (kept.length > 0)
+      return text('Nodes disagree about the owner of slots {0}', formatSlots(rangesOf(kept)));
+  }
+  return undefined;
+}
+
 /** Why no slots of a topology can be moved safely right now; undefined if they can. */
 export function movingObstacle(snapshot: TopologySnapshot): Text | undefined {
   if (snapshot.shape !== 'cluster') return text('Only a cluster has slots.');

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { Answer } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { unconfirmedMove } from '../../../../src/topologies/slots/plans/check-migration';
+import { unconfirmedMove } from '../../../../src/topologies/slots/plans/moves';
 import { master, observed, topology, view } from '../../../fixtures/offline/observed';
 
 const owning = (slots: SlotRange): Answer => master(0, [], view('me', { me: [slots] }));

@@ -3,8 +3,7 @@ import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failur
 import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
 import { nothingChanged } from '../../core/model/partly-done';
-import type { Text } from '../../core/model/text';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { poll, rest } from '../../core/wait';
 import type { FailoverNode } from '../nodes/node-handle';
 import { pauseWrites, type WritePause } from '../nodes/pause-writes';
@@ -12,7 +11,7 @@ import { positionIn } from '../start-stop/master-data';
 import type { PauseMethod } from './failover-plan';
 
 /**
- * Waits until a replica has applied its master's replication stream up to an offset.
+ * Waits until a replica has applied its master's replication stream up to an offset. Never throws.
  * @param forMs how long to wait, in ms; a replica that does not respond within this time has not caught up
  * @returns undefined when it has caught up, else what it lacks, worded for a failure's cause
  */
@@ -93,23 +92,14 @@ export async function pauseUntilSynced(
   for (let attempt = 1; ; attempt++) {
     await waitUntilNear(master, replica, withinMs / 2, signal);
     const pause = await pauseWrites(master, how, log);
-    let equal = false;
-    try {
-      const lacks = await waitUntilCaughtUp(replica, pause, withinMs);
-      throwIfCancelled(signal);
-      equal = lacks === undefined;
-      if (equal) return pause;
-      log.info(`paused writes for ${withinMs} ms without success: ${lacks}`);
-      if (attempt >= TRIES) {
-        const what = text(
-          '{0} did not catch up within {1} ms, so it was not promoted',
-          replica.name,
-          withinMs,
-        );
-        throw stillMaster(master, what, lacks);
-      }
-    } finally {
-      if (!equal) await pause.release();
+    const lacks = await waitUntilCaughtUp(replica, pause, withinMs);
+    if (lacks === undefined && !signal.aborted) return pause;
+    await pause.release();
+    throwIfCancelled(signal);
+    log.info(`paused writes for ${withinMs} ms without success: ${lacks}`);
+    if (attempt >= TRIES) {
+      const what = text('{0} did not catch up within {1} ms, so it was not promoted', replica.name, withinMs);
+      throw stillMaster(master, what, lacks);
     }
     await rest(PAUSE_BETWEEN_MS, signal);
   }

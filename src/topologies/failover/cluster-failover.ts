@@ -6,7 +6,7 @@ import { configSignature } from '../../core/model/parse/cluster-nodes';
 import { nothingChanged } from '../../core/model/partly-done';
 import { majorityOf } from '../../core/model/sizes';
 import type { ClusterView } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { isReached } from '../../core/model/topology';
 import { NoReply, ServerError } from '../../core/redis/reply';
 import { type FailoverNode, isServerTrouble, readClusterView, roleOf } from '../nodes/node-handle';
@@ -14,8 +14,8 @@ import { NotYet, waitUntil } from '../nodes/wait';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { provePingsAnswered } from './answered-pings';
 import { pauseUntilSynced, waitUntilNear } from './catch-up';
-import { type FailoverOutcome, RELEASE } from './failover-plan';
-import { type FailoverContext, SETTLE_MS, type StepLog } from './switch-roles';
+import { RELEASE } from './failover-plan';
+import { type FailoverContext, SETTLE_MS, type StepLog, type Switched } from './switch-roles';
 
 /** The server aborts a manual failover after 5 s and resumes writes (cluster_legacy.c, CLUSTER_MF_TIMEOUT). */
 const SERVER_MS = 6000;
@@ -31,13 +31,15 @@ const VETTED_WITHIN_MS = 250;
  * @throws Failure, Cancelled
  */
 export async function failOverCluster(
-  { master, to, others, steps, log, isWritable, vet }: FailoverContext,
+  { master, to, others, steps, signal, isWritable, vet }: FailoverContext,
   everyone: readonly FailoverNode[],
   voters: readonly FailoverNode[],
-  signal: AbortSignal,
-): Promise<Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>> {
-  await untilBusConnected(to, master, signal);
-  await untilKnownAsReplica(to, master, voters, signal);
+): Promise<Switched> {
+  const { log } = steps;
+  const next = nothingChanged(text('{0} is still the master.', master.name));
+  const until: Until = (what, look) => waitUntil(what, look, { signal, timeoutMs: GOSSIP_MS, next });
+  await untilBusConnected(to, master, until);
+  await untilKnownAsReplica(to, master, voters, until);
   // A broken link to a bystander must not prevent a failover.
   const { evidence } = await provePingsAnswered([to, master], everyone, GOSSIP_MS, signal);
   for (const line of evidence) log.warn(line);
@@ -202,27 +204,20 @@ function doubt(
   return view.state === 'ok' || !whole ? undefined : 'cluster_state fail';
 }
 
+type Until = (what: Text, look: () => Promise<true | NotYet>) => Promise<unknown>;
+
 /**
  * A replica refuses CLUSTER FAILOVER without a cluster bus link to its master. For one that has just joined, that can
  * come later than its replication link.
  * @throws Failure, Cancelled, and connection errors
  */
-async function untilBusConnected(
-  replica: FailoverNode,
-  master: FailoverNode,
-  signal: AbortSignal,
-): Promise<void> {
+async function untilBusConnected(replica: FailoverNode, master: FailoverNode, until: Until): Promise<void> {
   const { myId } = await readClusterView(master);
-  await waitUntil(
+  await until(
     text('{0}: waiting for the link to its master', replica.name),
     async () =>
       (await readClusterView(replica)).peers.some((peer) => peer.id === myId && isReached(peer)) ||
       new NotYet(`it does not reach ${master.name} on the cluster bus`),
-    {
-      signal,
-      timeoutMs: GOSSIP_MS,
-      next: nothingChanged(text('{0} is still the master.', master.name)),
-    },
   );
 }
 
@@ -235,7 +230,7 @@ async function untilKnownAsReplica(
   replica: FailoverNode,
   master: FailoverNode,
   voters: readonly FailoverNode[],
-  signal: AbortSignal,
+  until: Until,
 ): Promise<void> {
   const { myId } = await readClusterView(replica);
   // A broken bystander must not prevent a failover.
@@ -263,9 +258,5 @@ async function untilKnownAsReplica(
       `${unaware.length} of ${views.length} masters do not know it as a replica of ${master.name}`,
     );
   };
-  await waitUntil(text('{0}: waiting until the masters know it as a replica', replica.name), look, {
-    signal,
-    timeoutMs: GOSSIP_MS,
-    next: nothingChanged(text('{0} is still the master.', master.name)),
-  });
+  await until(text('{0}: waiting until the masters know it as a replica', replica.name), look);
 }

@@ -36,6 +36,23 @@ export interface FailoverStep {
   readonly commands: readonly string[];
 }
 
+export const stepOn = (
+  { name }: { readonly name: string },
+  what: Text,
+  ...commands: (string | RedisCommand)[]
+): FailoverStep => ({
+  what,
+  node: name,
+  commands: commands.map((command) => (typeof command === 'string' ? command : command.join(' '))),
+});
+
+export const settingQuorum = (sentinel: NodeSnapshot, masterName: string, quorum: number): FailoverStep =>
+  stepOn(
+    sentinel,
+    text('{0} sets its quorum to {1}', sentinel.name, quorum),
+    `SENTINEL SET ${masterName} quorum ${quorum}`,
+  );
+
 /** Renders a plan's steps for confirmation. Nodes that are sent the same commands share a line. */
 export function stepLines(steps: readonly FailoverStep[]): Text[] {
   const alike = new Map<string, [FailoverStep, ...FailoverStep[]]>();
@@ -191,92 +208,55 @@ export const announce = (sender: HelloSender, name: string, master: NodeRef, epo
 export const saveRoleCommand = ({ origin }: TopologySnapshot): RedisCommand =>
   origin === 'discovered' ? ['sed', '-i', "'/^replicaof/…'"] : REWRITE;
 
-export const shown = (commands: readonly RedisCommand[]): string[] => commands.map((c) => c.join(' '));
-
 /** The commands of a failover, in the order in which they are sent. */
 export function switchSteps(
-  plan: Omit<SwitchPlan, 'kind' | 'steps' | 'cost'>,
+  { method, master, to, others, sentinels, pauseMethod }: Omit<SwitchPlan, 'kind' | 'steps' | 'cost'>,
   name: string,
   save: RedisCommand,
 ): FailoverStep[] {
-  const { master, to, others, sentinels, pauseMethod } = plan;
-  if (plan.method === 'clusterFailover') {
-    return [
-      {
-        what: text('{0} asks {1} to pause writes, catches up, and is elected master', to.name, master.name),
-        node: to.name,
-        commands: ['CLUSTER FAILOVER'],
-      },
-    ];
+  if (method === 'clusterFailover') {
+    const what = text(
+      '{0} asks {1} to pause writes, catches up, and is elected master',
+      to.name,
+      master.name,
+    );
+    return [stepOn(to, what, 'CLUSTER FAILOVER')];
   }
+  const pausing =
+    pauseMethod === 'pause'
+      ? text(
+          '{0} pauses writes; if the failover is interrupted, writes resume after {1} ms',
+          master.name,
+          WRITE_PAUSE_MS,
+        )
+      : text('{0} pauses writes', master.name);
   // Values known only during the failover are shown as placeholder words.
   const sender = { ip: 'IP', port: 0, runId: 'ID' };
   const numbered = (command: readonly string[]) => command.join(' ').replaceAll('NaN', 'EPOCH');
-  const steps: FailoverStep[] = [
-    {
-      what:
-        pauseMethod === 'pause'
-          ? text(
-              '{0} pauses writes; if the failover is interrupted, writes resume after {1} ms',
-              master.name,
-              WRITE_PAUSE_MS,
-            )
-          : text('{0} pauses writes', master.name),
-      node: master.name,
-      commands: shown(pauseCommands(pauseMethod)),
-    },
-    {
-      what: text('Wait until {0} has caught up', to.name),
-      node: to.name,
-      commands: ['INFO replication'],
-    },
+  const vote = numbered(voteFor('ID', master, Number.NaN));
+  const voters = method === 'announce' ? sentinels : [];
+  const inform =
+    method === 'announce'
+      ? [numbered(announce(sender, name, to, Number.NaN)).replace('IP,0,ID', 'IP,PORT,ID')]
+      : [`SENTINEL REMOVE ${name}`, `SENTINEL MONITOR ${name} ${to.ip} ${to.port} 1`];
+  const following = (node: NodeRef): FailoverStep =>
+    stepOn(node, text('{0} follows {1}', node.name, to.name), replicaOfCommand(to));
+  const release = pauseMethod === 'pause' ? [RELEASE] : [];
+  const saving = (node: NodeRef): Text =>
+    save === REWRITE
+      ? text('{0} saves its configuration', node.name)
+      : text('The new role of {0} is written to its configuration file, if possible', node.name);
+  return [
+    stepOn(master, pausing, ...pauseCommands(pauseMethod)),
+    stepOn(to, text('Wait until {0} has caught up', to.name), 'INFO replication'),
+    ...voters.map((s) => stepOn(s, text('{0} votes in a new election round (epoch)', s.name), vote)),
+    following(master),
+    stepOn(to, text('{0} becomes master', to.name), PROMOTE),
+    ...sentinels.map((s) => stepOn(s, text('{0} is informed of the new master', s.name), ...inform)),
+    stepOn(master, text('Disconnect the clients of {0}', master.name), DROP_CLIENTS, ...release),
+    ...others.map(following),
+    ...[to, master, ...others].map((node) => stepOn(node, saving(node), save)),
   ];
-  if (plan.method === 'announce') {
-    for (const s of sentinels)
-      steps.push({
-        what: text('{0} votes in a new election round (epoch)', s.name),
-        node: s.name,
-        commands: [numbered(voteFor('ID', master, Number.NaN))],
-      });
-  }
-  steps.push(
-    {
-      what: text('{0} follows {1}', master.name, to.name),
-      node: master.name,
-      commands: shown([replicaOfCommand(to)]),
-    },
-    { what: text('{0} becomes master', to.name), node: to.name, commands: shown([PROMOTE]) },
-  );
-  for (const s of sentinels)
-    steps.push({
-      what: text('{0} is informed of the new master', s.name),
-      node: s.name,
-      commands:
-        plan.method === 'announce'
-          ? [numbered(announce(sender, name, to, Number.NaN)).replace('IP,0,ID', 'IP,PORT,ID')]
-          : [`SENTINEL REMOVE ${name}`, `SENTINEL MONITOR ${name} ${to.ip} ${to.port} 1`],
-    });
-  steps.push({
-    what: text('Disconnect the clients of {0}', master.name),
-    node: master.name,
-    commands: shown([DROP_CLIENTS, ...(pauseMethod === 'pause' ? [RELEASE] : [])]),
-  });
-  for (const r of others)
-    steps.push({
-      what: text('{0} follows {1}', r.name, to.name),
-      node: r.name,
-      commands: shown([replicaOfCommand(to)]),
-    });
-  for (const n of [to, master, ...others])
-    steps.push({
-      what:
-        save === REWRITE
-          ? text('{0} saves its configuration', n.name)
-          : text('The new role of {0} is written to its configuration file, if possible', n.name),
-      node: n.name,
-      commands: shown([save]),
-    });
-  return steps;
 }
 
 /**

@@ -34,6 +34,7 @@ import { vitalMachines } from '../create/placement';
 import {
   type Candidate,
   type FailoverPlan,
+  type FailoverStep,
   nodeByRef,
   nodeRef,
   PROMOTE,
@@ -43,7 +44,7 @@ import {
   replicaOfCommand,
   type SwitchPlan,
   saveRoleCommand,
-  shown,
+  stepOn,
   switchSteps,
 } from './failover-plan';
 import { newMasterRef } from './master-address';
@@ -350,6 +351,7 @@ function promotion(
   const isSilent = method === 'promote' && old && old.answer.kind !== 'data' && !isStopped({ nodes: [old] });
   const fenced = old && isSilent && old.container ? nodeRef(old) : undefined;
   const to = newMasterRef(snapshot, node);
+  const becomesMaster = text('{0} becomes master', to.name);
   return {
     method,
     to,
@@ -366,37 +368,23 @@ function promotion(
     steps:
       method === 'promote'
         ? [
-            ...(fenced
-              ? [
-                  {
-                    what: text(
-                      'Kill {0}, because it might otherwise come back as a second master',
-                      fenced.name,
-                    ),
-                    node: fenced.name,
-                    commands: [`docker kill ${old?.container?.name}`],
-                  },
-                ]
-              : []),
-            { what: text('{0} becomes master', to.name), node: to.name, commands: shown([PROMOTE, save]) },
-            ...others.map((o) => ({
-              what: text('{0} follows {1}', o.name, to.name),
-              node: o.name,
-              commands: shown([replicaOfCommand(to), save]),
-            })),
+            ...(old && fenced ? [killing(old)] : []),
+            stepOn(to, becomesMaster, PROMOTE, save),
+            ...others.map((o) =>
+              stepOn(o, text('{0} follows {1}', o.name, to.name), replicaOfCommand(to), save),
+            ),
           ]
-        : [
-            {
-              what: text('{0} becomes master', to.name),
-              node: to.name,
-              commands: [`CLUSTER FAILOVER ${method.toUpperCase()}`],
-            },
-          ],
+        : [stepOn(to, becomesMaster, `CLUSTER FAILOVER ${method.toUpperCase()}`)],
     givesUp: [
       ...givesUp(method, node, behindBytes, unrelated),
       ...backupNotice(overwritten.map(({ name }) => name)),
     ],
   };
+}
+
+function killing(old: NodeSnapshot): FailoverStep {
+  const what = text('Kill {0}, because it might otherwise come back as a second master', old.name);
+  return stepOn(old, what, `docker kill ${old.container?.name}`);
 }
 
 function promoteMethodFor(snapshot: TopologySnapshot): PromoteMethod {

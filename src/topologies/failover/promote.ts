@@ -265,14 +265,13 @@ async function promoteReplica(
   { to, others, readiness, steps, saveRoles }: Promoting,
   sentinels: readonly FailoverNode[],
 ): Promise<Check[]> {
-  const { log } = monitor;
   // Without a majority the sentinels cannot be informed. That must not prevent the promotion, and is reported below.
-  const warn = (error: unknown): undefined => void log.warn(errorMessage(error));
+  const warn = (error: unknown): undefined => void monitor.log.warn(errorMessage(error));
   const update =
     sentinels.length === 0
       ? undefined
       : await readDeployment(monitor, topology, sentinels)
-          .then((deployment) => prepareSentinels(sentinels, deployment, steps, log))
+          .then((deployment) => prepareSentinels(sentinels, deployment, steps))
           .catch(warn);
   await makeMaster(to);
   steps.note(text('{0} is master', to.name));

@@ -85,7 +85,7 @@ export async function execute(
     ...roles,
     isWritable: readiness.isWritable,
     steps,
-    log: monitor.log,
+    signal: operation.signal,
     ...options,
     saveRoles: await prepareSavingRoles(monitor, topology),
     onPromoted: () => {
@@ -132,17 +132,15 @@ export async function execute(
     throwIfCancelled(operation.signal);
     switch (plan.method) {
       case 'switch':
-        return failOverReplication(context, operation.signal);
+        return failOverReplication(context);
       case 'announce':
-      case 'monitor': {
-        const deployment = await readDeployment(monitor, topology, sentinels);
-        return failOverSentinel(context, sentinels, deployment, operation.signal);
-      }
+      case 'monitor':
+        return failOverSentinel(context, sentinels, await readDeployment(monitor, topology, sentinels));
       case 'clusterFailover': {
         await untilElectable(monitor, topology, plan, operation);
         const there = topology.nodes.filter((n) => n.answer.kind === 'data');
         const voters = votingMasters(topology).map(nodeRef).map(actor);
-        return failOverCluster(context, there.map(nodeRef).map(actor), voters, operation.signal);
+        return failOverCluster(context, there.map(nodeRef).map(actor), voters);
       }
     }
   }

@@ -2,7 +2,6 @@ import { assertChecks, type Check } from '../../core/model/checks';
 import { isSaveError, unsavedRemarks } from '../../core/model/config/saving';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
-import type { Log } from '../../core/model/log';
 import { maskSecrets } from '../../core/model/mask';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
@@ -15,10 +14,16 @@ import { ServerError } from '../../core/redis/reply';
 import { monitorCommands } from '../create/configure-sentinels';
 import { type FailoverNode, isAt } from '../nodes/node-handle';
 import { readSettings, savedMonitorOptions } from '../nodes/server-settings';
-import { checkUntil } from '../verify/checks';
-import type { FailoverOutcome } from './failover-plan';
+import { checkEach, checkUntil } from '../verify/checks';
 import { announceMaster, helloSenders, requestEpoch } from './sentinel-election';
-import { type FailoverContext, proveRoles, SETTLE_MS, StepLog, switchRoles } from './switch-roles';
+import {
+  type FailoverContext,
+  proveRoles,
+  SETTLE_MS,
+  StepLog,
+  type Switched,
+  switchRoles,
+} from './switch-roles';
 
 /** How much of the 500 ms that writers may wait is available for the replica to catch up. */
 const EQUAL_WITHIN_MS = 150;
@@ -73,17 +78,16 @@ export async function failOverSentinel(
   context: FailoverContext,
   sentinels: readonly FailoverNode[],
   deployment: Deployment,
-  signal: AbortSignal,
-): Promise<Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>> {
-  const { to, master, others, steps, log } = context;
+): Promise<Switched> {
+  const { to, master, others, steps, signal } = context;
   await assertReachable(to, sentinels, deployment.name, signal);
   let settings = Promise.resolve();
   // Sentinels that have voted start no failover of their own for twice failover-timeout. So votes are only requested
   // when they will be used and the operation can no longer be cancelled.
-  const switched = await switchRoles(context, EQUAL_WITHIN_MS, signal, async () => {
-    const update = await prepareSentinels(sentinels, deployment, steps, log);
+  const switched = await switchRoles(context, EQUAL_WITHIN_MS, async () => {
+    const update = await prepareSentinels(sentinels, deployment, steps);
     return async () => {
-      const warn = (error: unknown) => log.warn(errorMessage(error));
+      const warn = (error: unknown) => steps.log.warn(errorMessage(error));
       await update.master(to).then(() => steps.note(text('The sentinels report {0}', to.name)), warn);
       // Writers do not wait for this, but a sentinel without a password soon considers the new master down.
       settings = update.settings();
@@ -137,13 +141,10 @@ export function proveSentinelsReport(
   sentinels: readonly FailoverNode[],
   name: string,
 ): Promise<Check> {
-  return checkUntil(text('The sentinels report {0}', master.name), NOTICED_MS, NEVER, async () => {
-    const views = await Promise.all(sentinels.map((s) => viewOf(s, name)));
-    const addresses = views.map(({ masterIp, masterPort }) => `${masterIp}:${masterPort}`);
-    return {
-      passed: addresses.every((address) => isAt(master, address)),
-      evidence: addresses.map((address, i) => `${sentinels[i]?.name}: ${address}`),
-    };
+  return checkEach(text('The sentinels report {0}', master.name), sentinels, NOTICED_MS, NEVER, async (s) => {
+    const { masterIp, masterPort } = await viewOf(s, name);
+    const line = `${masterIp}:${masterPort}`;
+    return { ok: isAt(master, line), line };
   });
 }
 
@@ -155,7 +156,6 @@ export async function prepareSentinels(
   sentinels: readonly FailoverNode[],
   { name, login, lone }: Deployment,
   steps: StepLog,
-  log: Log,
 ): Promise<SentinelUpdate> {
   if (lone.size > 0) {
     const tellings = await Promise.all(
@@ -169,7 +169,7 @@ export async function prepareSentinels(
   const grant = await requestEpoch(sentinels, name);
   steps.note(text('The sentinels voted for the failover (epoch {0})', grant.epoch));
   const senders = await helloSenders(sentinels, name, grant.leader);
-  return { master: (at) => announceMaster(senders, name, at, grant, log), settings: async () => {} };
+  return { master: (at) => announceMaster(senders, name, at, grant, steps.log), settings: async () => {} };
 }
 
 /** Makes the sentinels monitor another master at once, while no writer waits for them. @throws Failure, NoRoute, NoReply */
@@ -181,8 +181,7 @@ export async function tellSentinels(
   operation: OperationContext,
 ): Promise<Check> {
   const deployment = await readDeployment(monitor, topology, sentinels);
-  const steps = new StepLog(operation, monitor.log);
-  const update = await prepareSentinels(sentinels, deployment, steps, monitor.log);
+  const update = await prepareSentinels(sentinels, deployment, new StepLog(operation, monitor.log));
   await update.master(master);
   await update.settings();
   return proveSentinelsReport(master, sentinels, deployment.name);

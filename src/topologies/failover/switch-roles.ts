@@ -12,7 +12,7 @@ import { isLoading, NoReply, ServerError } from '../../core/redis/reply';
 import { poll, retry } from '../../core/wait';
 import { type FailoverNode, roleOf } from '../nodes/node-handle';
 import type { WritePause } from '../nodes/pause-writes';
-import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
+import { checkEach, proveLinks, proveWrite } from '../verify/checks';
 import { pauseUntilSynced, stillMaster } from './catch-up';
 import {
   DROP_CLIENTS,
@@ -47,13 +47,15 @@ export interface FailoverContext extends FailoverOptions {
   readonly to: FailoverNode;
   readonly others: readonly FailoverNode[];
   readonly steps: StepLog;
-  readonly log: Log;
+  readonly signal: AbortSignal;
   /** Whether the new master is expected to accept writes. */
   readonly isWritable: boolean;
   readonly saveRoles: SaveRoles;
   /** Called once the replica has confirmed that it is master. After that, there is no way back. */
   readonly onPromoted: () => void;
 }
+
+export type Switched = Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>;
 
 /**
  * The role switch itself: pause writes, wait until the replica is in sync, make the old master follow it, promote it,
@@ -70,11 +72,10 @@ export interface FailoverContext extends FailoverOptions {
 export async function switchRoles(
   context: FailoverContext,
   equalWithinMs: number,
-  signal: AbortSignal,
   prepare?: () => Promise<() => Promise<void>>,
 ): Promise<{ heldMs: number; lostBytes: number }> {
-  const { plan, master, to, others, steps, log, keepClients } = context;
-  const pause = await pauseUntilSynced(master, to, plan.pauseMethod, equalWithinMs, signal, log);
+  const { plan, master, to, others, steps, signal, keepClients } = context;
+  const pause = await pauseUntilSynced(master, to, plan.pauseMethod, equalWithinMs, signal, steps.log);
   let released: number;
   let following: Promise<PromiseSettledResult<void>[]> | undefined;
   try {
@@ -224,17 +225,9 @@ const takeBack = (master: FailoverNode, to: FailoverNode) =>
   sendUntilAccepted(master, [PROMOTE], (cause) => leaderless(master, to, cause), TAKE_BACK_MS);
 
 /** Makes a replica follow the master. @param forMs how long to repeat it @throws LockLost, Failure */
-export async function redirect(
-  replica: FailoverNode,
-  master: FailoverNode,
-  forMs = INSIST_MS,
-): Promise<void> {
-  await sendUntilAccepted(
-    replica,
-    [replicaOfCommand(master.place)],
-    (cause) => new NotFollowing(replica, master, cause),
-    forMs,
-  );
+export function redirect(replica: FailoverNode, master: FailoverNode, forMs = INSIST_MS): Promise<void> {
+  const otherwise = (cause: unknown): Failure => new NotFollowing(replica, master, cause);
+  return sendUntilAccepted(replica, [replicaOfCommand(master.place)], otherwise, forMs);
 }
 
 /** Repeats commands that a node must receive until it confirms them. @throws LockLost, Failure */
@@ -304,11 +297,8 @@ const PING_BYTES = 14;
 const EQUAL_WITHIN_MS = 50;
 
 /** Fails over a replication group without sentinels. @throws Failure, Cancelled */
-export async function failOverReplication(
-  context: FailoverContext,
-  signal: AbortSignal,
-): Promise<Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>> {
-  const switched = await switchRoles(context, EQUAL_WITHIN_MS, signal);
+export async function failOverReplication(context: FailoverContext): Promise<Switched> {
+  const switched = await switchRoles(context, EQUAL_WITHIN_MS);
   const checks = await proveRoles(context.to, [context.master, ...context.others], context.isWritable);
   assertChecks(checks);
   context.steps.note(text('Every replica follows {0}', context.to.name));
@@ -329,14 +319,10 @@ export async function proveRoles(
   replicas: readonly FailoverNode[],
   isWritable: boolean,
 ): Promise<Check[]> {
-  const one = checkUntil(text('{0} is the only master', master.name), SETTLE_MS, NEVER, async () => {
-    const roles = await Promise.all(
-      [master, ...replicas].map(async (a) => ({ a, role: await roleOf(a, 1000) })),
-    );
-    return {
-      passed: roles.every(({ a, role }) => (role === 'master') === (a.place.id === master.place.id)),
-      evidence: roles.map(({ a, role }) => `${a.name}: ${role}`),
-    };
+  const what = text('{0} is the only master', master.name);
+  const one = checkEach(what, [master, ...replicas], SETTLE_MS, NEVER, async (node) => {
+    const role = await roleOf(node, 1000);
+    return { ok: (role === 'master') === (node.place.id === master.place.id), line: role };
   });
   const links = await Promise.all([one, proveLinks(master, replicas, SETTLE_MS, NEVER)]);
   if (!isWritable) return links;
@@ -351,7 +337,7 @@ export class StepLog {
 
   constructor(
     private readonly operation: OperationContext,
-    private readonly log: Log,
+    readonly log: Log,
   ) {}
 
   note(what: Text): void {

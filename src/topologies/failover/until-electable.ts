@@ -1,7 +1,7 @@
 import { readLogTail } from '../../core/docker/containers/logs';
 import { RUN_START } from '../../core/logs/last-run';
 import { parseLog } from '../../core/logs/parse-log';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
@@ -12,7 +12,7 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { rest } from '../../core/wait';
 import { settingOf } from '../compare-data/keyspace';
-import { failWith, isServerTrouble } from '../nodes/node-handle';
+import { failWith, isFailure, isServerTrouble, warnOf } from '../nodes/node-handle';
 
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
 const LOG_LINES = 1000;
@@ -79,13 +79,9 @@ async function readElections(
   signal: AbortSignal,
 ): Promise<Election[]> {
   const engine = await monitor.connect();
-  const log = await readLogTail(engine, containerOf(node).id, LOG_LINES, signal, { timestamps: true }).catch(
-    (error: unknown) => {
-      if (!(error instanceof Failure)) throw error;
-      monitor.log.warn(`the elections of ${node.name}: ${errorMessage(error)}`);
-      return '';
-    },
-  );
+  const unread = warnOf(monitor.log, `the elections of ${node.name}`, isFailure);
+  const tail = readLogTail(engine, containerOf(node).id, LOG_LINES, signal, { timestamps: true });
+  const log = (await tail.catch(unread)) ?? '';
   const [server, cluster, link] = await (await monitor.connectionTo(node.id)).batch(
     [
       ['INFO', 'server'],

@@ -1,16 +1,15 @@
-import type { Engine } from '../../core/docker/engine';
 import { errorMessage, Failure } from '../../core/model/failure';
-import type { Log } from '../../core/model/log';
+import { monitoredName } from '../../core/model/health/node-health';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo, replicationFacts } from '../../core/model/parse/info';
 import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
-import type { Login } from '../../core/model/secrets';
-import type { SentinelView } from '../../core/model/snapshot';
+import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
+import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { introduce, monitorCommands } from '../create/configure-sentinels';
-import { type NodeHandle, type RemovedNode, readClusterView } from '../nodes/node-handle';
+import { type NodeHandle, type RemovedNode, readClusterView, singleMaster } from '../nodes/node-handle';
 import { savedMonitorOptions } from '../nodes/server-settings';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { replicasOf } from './join-nodes';
@@ -66,15 +65,6 @@ async function forget(node: NodeHandle, removed: readonly RemovedNode[]): Promis
 /** Time within which a master notices that a stopped replica is gone. In ms. */
 const UNLINK_MS = 20_000;
 
-/** The remaining nodes of a Sentinel deployment. */
-interface SentinelGroup {
-  readonly engine: Engine;
-  readonly name: string;
-  readonly login: Login | undefined;
-  readonly master: NodeHandle;
-  readonly sentinels: readonly NodeHandle[];
-}
-
 /**
  * Makes every sentinel forget the removed replicas and sentinels, one sentinel after another. The next one only starts
  * when the previous one knows all remaining nodes again, so there is always a majority that can fail over.
@@ -86,20 +76,30 @@ interface SentinelGroup {
  * @throws Failure with the sentinel and what it does not know; Cancelled between two sentinels; NoRoute, NoReply
  */
 export async function forgetInSentinels(
-  group: SentinelGroup,
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  nodes: readonly NodeHandle[],
   removed: readonly RemovedNode[],
   operation: OperationContext,
-  log: Log,
 ): Promise<void> {
-  const { name, master, sentinels } = group;
+  const sentinels = nodes.filter((m) => m.role === 'sentinel');
+  if (sentinels.length === 0) return;
+  const login = await monitor.credentials.loginOf(topology.id, 'sentinel');
+  const name = monitoredName(topology);
+  const master = singleMaster(nodes);
   await unlinked(master, removed, operation.signal);
   for (const sentinel of sentinels) {
     const view = await viewOf(sentinel, name);
     if (!knows(view, removed)) continue;
     operation.step(text('{0} rediscovers the other nodes', sentinel.name));
-    await watchAnew(sentinel, group);
+    const saved = await savedMonitorOptions(await monitor.connect(), sentinel, name);
+    const again = await monitorCommands(sentinel.connection, name, login);
+    // Sent in one batch: after half of it, the sentinel would monitor nothing.
+    const commands = [...again.master(master.address, master.port), ...again.settings, ...saved];
+    for (const reply of await sentinel.connection.batch(commands))
+      if (reply instanceof ServerError) throw new ServerError(`${sentinel.name}: ${errorMessage(reply)}`);
     await introduce(sentinels, master, await replicasOf(master), name, operation.signal);
-    log.debug(`${sentinel.name} forgot ${namesOf(removed)}`);
+    monitor.log.debug(`${sentinel.name} forgot ${namesOf(removed)}`);
   }
 }
 
@@ -135,21 +135,4 @@ async function unlinked(
     },
     { signal, timeoutMs: UNLINK_MS, everyMs: 50 },
   );
-}
-
-/** Sent in one batch: after half of it, the sentinel would monitor nothing. @throws ServerError, NoRoute, NoReply */
-async function watchAnew(
-  sentinel: NodeHandle,
-  { engine, name, login, master }: SentinelGroup,
-): Promise<void> {
-  const { connection, name: who } = sentinel;
-  const saved = await savedMonitorOptions(engine, sentinel, name);
-  const again = await monitorCommands(connection, name, login);
-  const replies = await connection.batch([
-    ...again.master(master.address, master.port),
-    ...again.settings,
-    ...saved,
-  ]);
-  for (const reply of replies)
-    if (reply instanceof ServerError) throw new ServerError(`${who}: ${errorMessage(reply)}`);
 }

@@ -4,7 +4,8 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { ClusterView } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { type Reply, ServerError } from '../../core/redis/reply';
+import { itemsIn } from '../../core/model/util/json';
+import { ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { librariesOf, listLibraries, loadCommands } from '../compare-data/beside-keys';
 import { linkUp } from '../create/configure-replication';
@@ -152,13 +153,10 @@ async function shardIdsKnown(nodes: readonly NodeHandle[], signal: AbortSignal):
  * Whether some shard consists of replicas only, which means that its id is an invented one. Servers before 7.0 lack the
  * command.
  */
-function hasLoneReplica(shards: Reply | ServerError | undefined): boolean {
-  if (shards instanceof ServerError || !Array.isArray(shards)) return false;
-  return shards.some((shard) => !roles(fieldOf(shard, 'nodes')).includes('master'));
-}
-
-const roles = (nodes: unknown) =>
-  Array.isArray(nodes) ? nodes.map((node) => String(fieldOf(node, 'role'))) : [];
+const hasLoneReplica = (shards: unknown): boolean =>
+  itemsIn(shards).some(
+    (shard) => !itemsIn(fieldOf(shard, 'nodes')).some((node) => fieldOf(node, 'role') === 'master'),
+  );
 
 /** A field of a reply that encodes a map as a flat list. */
 function fieldOf(list: unknown, name: string): unknown {

@@ -12,7 +12,6 @@ import { masterNameOf, type SentinelSpec, type Spec } from '../../core/model/spe
 import { type Text, text } from '../../core/model/text';
 import { containerOf, observedRole, ownSlots } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { ServerError } from '../../core/redis/reply';
 import { removeUnkeptSnapshots } from '../backup/snapshots/sync-snapshot';
 import { replicateFrom, waitForServer } from '../create/configure-replication';
 import { introduce, monitor } from '../create/configure-sentinels';
@@ -83,18 +82,10 @@ export async function join(
       };
       await untilDetected(master, sentinels, masterNameOf(spec), hurry, operation);
     }
-    if (watchers.length > 0 && spec.shape === 'sentinel')
-      remarks.push(
-        ...(await joinSentinels(
-          engine,
-          master,
-          sentinels,
-          watchers,
-          spec,
-          await monitor.credentials.loginOf(topology.id, 'sentinel'),
-          operation,
-        )),
-      );
+    if (watchers.length > 0 && spec.shape === 'sentinel') {
+      const login = await monitor.credentials.loginOf(topology.id, 'sentinel');
+      remarks.push(...(await joinSentinels(engine, master, sentinels, watchers, spec, login, operation)));
+    }
   }
   operation.step(text('Checking that the topology is ready'));
   assertChecks(await checkTopology(spec, [...present, ...added], PROOF_MS, operation.signal));
@@ -252,7 +243,7 @@ const HURRY_SCRIPT = `exec >/dev/null 2>&1
 async function hurrySentinel(monitor: NodeControl, sentinel: NodeSnapshot): Promise<void> {
   const connection = await monitor.connectionTo(sentinel.id);
   const [periods] = await connection.batch([['SENTINEL', 'DEBUG']]);
-  const usual = periods instanceof ServerError ? undefined : fieldsOf(periods)?.get('INFO-PERIOD');
+  const usual = fieldsOf(periods)?.get('INFO-PERIOD');
   // The script of a process that was just killed may not have ended yet.
   if (usual === undefined || Number(usual) <= SHORT_MS) return;
   const command = ['sh', '-c', HURRY_SCRIPT, usual, ...cliCommand(sentinel, false)];

@@ -11,7 +11,7 @@ import { MAX_NODES } from '../../core/model/validate-spec';
 import { placeNodes } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
 import { machineToWaitFor } from '../create/unseen-machines';
-import type { FailoverStep } from '../failover/failover-plan';
+import { type FailoverStep, settingQuorum, stepOn } from '../failover/failover-plan';
 import { failingOver } from '../failover/plan-failover';
 
 export type AdditionRequest =
@@ -126,34 +126,18 @@ function requestObstacle(
   }
 }
 
-/** The steps of an addition, in order. */
-function additionSteps(
-  snapshot: TopologySnapshot,
-  request: AdditionRequest,
-  places: readonly AddressedNode[],
-): FailoverStep[] {
-  const made = places.map(
-    (p): FailoverStep => ({
-      what:
-        p.machine === undefined
-          ? text(
-              'Container {0} is created and started, with port {1} and address {2}',
-              p.container,
-              p.port,
-              p.address,
-            )
-          : text(
-              'Container {0} is created and started on machine {3}, with port {1} and address {2}',
-              p.container,
-              p.port,
-              p.address,
-              p.machine,
-            ),
-      node: p.name,
-      commands: [],
-    }),
-  );
-  return [...made, ...joining(snapshot, request, places)];
+function creating(place: AddressedNode): FailoverStep {
+  const { container, port, address, machine } = place;
+  const facts = [container, port, address];
+  const what =
+    machine === undefined
+      ? text('Container {0} is created and started, with port {1} and address {2}', ...facts)
+      : text(
+          'Container {0} is created and started on machine {3}, with port {1} and address {2}',
+          ...facts,
+          machine,
+        );
+  return stepOn(place, what);
 }
 
 function joining(
@@ -161,83 +145,40 @@ function joining(
   request: AdditionRequest,
   places: readonly AddressedNode[],
 ): FailoverStep[] {
-  if (request.kind === 'sentinels') return watching(snapshot, request.quorum, places);
-  const master = masterFor(snapshot, request, places);
-  if (snapshot.shape === 'cluster') return meeting(snapshot, master, places);
-  return places.map((p) => ({
-    what: text('{0} follows {1}', p.name, master?.name ?? '?'),
-    node: p.name,
-    commands: [`REPLICAOF ${master?.address ?? '?'} ${master?.port ?? '?'}`, 'CONFIG REWRITE'],
-  }));
-}
-
-interface Master {
-  readonly name: string;
-  readonly address: string | undefined;
-  readonly port: number;
+  const { nodes } = snapshot;
+  const { name: master = '?', address = '?', port = '?' } = masterFor(snapshot, request, places) ?? {};
+  if (request.kind === 'sentinels') {
+    const { quorum } = request;
+    const name = monitoredName(snapshot);
+    const monitor = `SENTINEL MONITOR ${name} ${address} ${port} ${quorum}`;
+    return [
+      ...sentinelNodes(snapshot).map((s) => settingQuorum(s, name, quorum)),
+      ...places.map((p) => stepOn(p, text('{0} monitors {1}', p.name, master), monitor)),
+    ];
+  }
+  const follows = ({ name }: AddressedNode): Text => text('{0} follows {1}', name, master);
+  if (snapshot.shape !== 'cluster')
+    return places.map((p) => stepOn(p, follows(p), `REPLICAOF ${address} ${port}`, 'CONFIG REWRITE'));
+  const meet = places.map((p) => `CLUSTER MEET ${p.address} ${p.port}`);
+  const copies = ({ name }: AddressedNode): Text =>
+    text('{0} gets a copy of the function libraries that the other masters have', name);
+  return [
+    stepOn(nodes[0] ?? { name: '' }, text('Each of the {0} nodes meets the new ones', nodes.length), ...meet),
+    ...places.filter((p) => p.role === 'master').map((p) => stepOn(p, copies(p), 'FUNCTION RESTORE')),
+    ...places.filter((p) => p.role === 'replica').map((p) => stepOn(p, follows(p), 'CLUSTER REPLICATE')),
+  ];
 }
 
 function masterFor(
   { nodes }: TopologySnapshot,
   request: AdditionRequest,
   places: readonly AddressedNode[],
-): Master | undefined {
+): { name: string; address: string | undefined; port: number } | undefined {
   if (request.kind === 'shard') return places[0];
   const found = nodes.find((n) =>
     request.kind === 'replica' ? n.id === request.of : observedRole(n) === 'master',
   );
   return found && { name: found.name, address: hostOf(found), port: found.port };
-}
-
-function meeting(
-  { nodes }: TopologySnapshot,
-  master: Master | undefined,
-  places: readonly AddressedNode[],
-): FailoverStep[] {
-  return [
-    {
-      what: text('Each of the {0} nodes meets the new ones', nodes.length),
-      node: nodes[0]?.name ?? '',
-      commands: places.map((p) => `CLUSTER MEET ${p.address} ${p.port}`),
-    },
-    ...places
-      .filter((p) => p.role === 'master')
-      .map((p) => ({
-        what: text('{0} gets a copy of the function libraries that the other masters have', p.name),
-        node: p.name,
-        commands: ['FUNCTION RESTORE'],
-      })),
-    ...places
-      .filter((p) => p.role === 'replica')
-      .map((p) => ({
-        what: text('{0} follows {1}', p.name, master?.name ?? '?'),
-        node: p.name,
-        commands: ['CLUSTER REPLICATE'],
-      })),
-  ];
-}
-
-function watching(
-  snapshot: TopologySnapshot,
-  quorum: number,
-  places: readonly AddressedNode[],
-): FailoverStep[] {
-  const { nodes } = snapshot;
-  const name = monitoredName(snapshot);
-  const master = masterFor(snapshot, { kind: 'sentinels', count: 0, quorum }, places);
-  const present = nodes.filter((n) => n.intended === 'sentinel');
-  return [
-    ...present.map((s) => ({
-      what: text('{0} sets its quorum to {1}', s.name, quorum),
-      node: s.name,
-      commands: [`SENTINEL SET ${name} quorum ${quorum}`],
-    })),
-    ...places.map((p) => ({
-      what: text('{0} monitors {1}', p.name, master?.name ?? '?'),
-      node: p.name,
-      commands: [`SENTINEL MONITOR ${name} ${master?.address ?? '?'} ${master?.port ?? '?'} ${quorum}`],
-    })),
-  ];
 }
 
 export function requestedNodes(request: AdditionRequest): number {
@@ -320,12 +261,12 @@ export function planAddition(
     return { kind: 'cannot', why: text('{0} is incomplete', snapshot.name) };
   return {
     kind: 'add',
-    request: request,
+    request,
     topologyId: snapshot.id,
     spec,
     network,
     places,
-    steps: additionSteps(snapshot, request, places),
+    steps: [...places.map(creating), ...joining(snapshot, request, places)],
     remarks: remarks(snapshot, request),
   };
 }

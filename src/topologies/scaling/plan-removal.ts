@@ -21,7 +21,7 @@ import {
   votingMasters,
 } from '../../core/model/topology';
 import { vitalMachines } from '../create/placement';
-import { type FailoverStep, nodeRef } from '../failover/failover-plan';
+import { type FailoverStep, nodeRef, settingQuorum, stepOn } from '../failover/failover-plan';
 import { failingOver, successorIn } from '../failover/plan-failover';
 import { planMoves } from '../slots/plans/plan-migration';
 import { lastCopyLoss } from './last-copy';
@@ -33,6 +33,9 @@ const cannot = (why: Text): Removal => ({ kind: 'cannot', why });
 
 const notOneMaster = (masters: readonly NodeSnapshot[]): Removal =>
   cannot(text('{0} nodes claim to be master, but there must be exactly one master', masters.length));
+
+const withoutReplica = ({ name }: NodeSnapshot): Text =>
+  text('{0} will have no replica, so its data is lost if that node is lost', name);
 
 /** The ways to remove a cluster node. */
 function clusterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
@@ -56,10 +59,7 @@ function replicaRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal
   }
   const shard = topologyStructure(snapshot).shards.find((s) => s.replicas.includes(node));
   const kin = shard?.replicas.filter((r) => r !== node && observedRole(r) === 'replica') ?? [];
-  const bare = shard?.master && kin.length === 0;
-  const remarks = bare
-    ? [text('{0} will have no replica, so its data is lost if that node is lost', shard.master?.name ?? '')]
-    : [];
+  const remarks = shard?.master && kin.length === 0 ? [withoutReplica(shard.master)] : [];
   return { kind: 'ways', plans: [clusterDeparture(snapshot, [node], remarks)] };
 }
 
@@ -67,11 +67,7 @@ function masterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot, shard: Sh
   const plans: RemovalPlan[] = [];
   const successor = successorIn(shard, snapshot);
   if (successor && ownSlots(node).length > 0) {
-    const kin = shard.replicas.length - 1;
-    const remarks =
-      kin > 0
-        ? []
-        : [text('{0} will have no replica, so its data is lost if that node is lost', successor.node.name)];
+    const remarks = shard.replicas.length > 1 ? [] : [withoutReplica(successor.node)];
     plans.push(succession(clusterDeparture(snapshot, [node], remarks), node, nodeRef(successor.node)));
   }
   const drain = planMoves(snapshot, { kind: 'drain', from: node.id, includeEmpty: false });
@@ -79,7 +75,7 @@ function masterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot, shard: Sh
   const moves = drain.kind === 'move' ? drain.moves : [];
   const emptied = (leavers: readonly NodeSnapshot[]) => {
     const plan = clusterDeparture(snapshot, leavers, fewMasters(snapshot, node));
-    return { ...plan, moves, steps: [...draining(snapshot, node, moves), ...plan.steps] };
+    return { ...plan, moves, steps: [...moves.map((move) => draining(snapshot, node, move)), ...plan.steps] };
   };
   if (shard.replicas.length === 0)
     plans.push({ ...emptied([node]), way: moves.length > 0 ? 'together' : 'leave' });
@@ -92,11 +88,9 @@ function masterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot, shard: Sh
 }
 
 function repointing(plan: RemovalPlan, replicas: readonly NodeSnapshot[]): RemovalPlan {
-  const steps = replicas.map((r) => ({
-    what: text('{0} follows one of the remaining masters', r.name),
-    node: r.name,
-    commands: ['CLUSTER REPLICATE'],
-  }));
+  const steps = replicas.map((r) =>
+    stepOn(r, text('{0} follows one of the remaining masters', r.name), 'CLUSTER REPLICATE'),
+  );
   const at = plan.steps.findIndex((s) => s.commands.length === 0);
   return {
     ...plan,
@@ -106,16 +100,9 @@ function repointing(plan: RemovalPlan, replicas: readonly NodeSnapshot[]): Remov
   };
 }
 
-function draining(
-  { nodes }: TopologySnapshot,
-  node: NodeSnapshot,
-  moves: RemovalPlan['moves'],
-): FailoverStep[] {
-  return moves.map((m) => ({
-    what: text('{0} slots move to {1}', countSlots(m.slots), nodes.find((n) => n.id === m.to)?.name ?? m.to),
-    node: node.name,
-    commands: [formatSlots(m.slots)],
-  }));
+function draining({ nodes }: TopologySnapshot, node: NodeSnapshot, { to, slots }: Move): FailoverStep {
+  const target = nodes.find((n) => n.id === to)?.name ?? to;
+  return stepOn(node, text('{0} slots move to {1}', countSlots(slots), target), formatSlots(slots));
 }
 
 function fewMasters(snapshot: TopologySnapshot, node: NodeSnapshot): Text[] {
@@ -155,12 +142,10 @@ function departure(
   leavers: readonly NodeSnapshot[],
   { steps, remarks }: Pick<RemovalPlan, 'steps' | 'remarks'>,
 ): RemovalPlan {
-  const ending = leavers.map((l) => ({ what: text('{0} is stopped', l.name), node: l.name, commands: [] }));
-  const erasing = leavers.map((l) => ({
-    what: text('Container {0} and its volume are removed, including the data', containerOf(l).name),
-    node: l.name,
-    commands: [],
-  }));
+  const ending = leavers.map((l) => stepOn(l, text('{0} is stopped', l.name)));
+  const erasing = leavers.map((l) =>
+    stepOn(l, text('Container {0} and its volume are removed, including the data', containerOf(l).name)),
+  );
   const [node] = leavers;
   if (!node) throw new RangeError('nobody leaves');
   return {
@@ -180,13 +165,10 @@ function departure(
 function forgettingSentinels(snapshot: TopologySnapshot, leavers: readonly NodeSnapshot[]): FailoverStep[] {
   const name = monitoredName(snapshot);
   const names = namesOf(leavers);
+  const commands = [`SENTINEL REMOVE ${name}`, `SENTINEL MONITOR ${name} …`];
   return snapshot.nodes
     .filter((n) => observedRole(n) === 'sentinel' && !leavers.includes(n))
-    .map((s) => ({
-      what: text('{0} forgets {1} and rediscovers the others', s.name, names),
-      node: s.name,
-      commands: [`SENTINEL REMOVE ${name}`, `SENTINEL MONITOR ${name} …`],
-    }));
+    .map((s) => stepOn(s, text('{0} forgets {1} and rediscovers the others', s.name, names), ...commands));
 }
 
 /** Notes about remaining nodes that do not respond. They will still know the removed node when they come back. */
@@ -370,11 +352,7 @@ function sentinelRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Remova
   const now = Math.max(0, ...sentinelViews(snapshot).map(({ view }) => view.quorum));
   const quorum = quorumAfter(now, others.length + 1);
   const forgetting = forgettingSentinels(snapshot, [node]);
-  const lowering = others.map((s) => ({
-    what: text('{0} sets its quorum to {1}', s.name, quorum),
-    node: s.name,
-    commands: [`SENTINEL SET ${monitoredName(snapshot)} quorum ${quorum}`],
-  }));
+  const lowering = others.map((s) => settingQuorum(s, monitoredName(snapshot), quorum));
   const plan = departure(snapshot, [node], {
     steps: [...forgetting, ...(quorum === now ? [] : lowering)],
     remarks: quorumRemarks(others.length, quorum),
@@ -390,10 +368,9 @@ function quorumAfter(quorum: number, before: number): number {
 
 /** A removal that starts with a failover to a replica. */
 function succession(leaving: RemovalPlan, node: NodeSnapshot, successor: NodeRef): RemovalPlan {
-  const handing = {
-    what: text('{0} fails over to {1} without losing a write', node.name, successor.name),
-    node: successor.name,
-    commands: [],
-  };
+  const handing = stepOn(
+    successor,
+    text('{0} fails over to {1} without losing a write', node.name, successor.name),
+  );
   return { ...leaving, way: 'failover', successor, steps: [handing, ...leaving.steps] };
 }

@@ -34,7 +34,6 @@ import {
   type RemovedNode,
   readClusterView,
   remainingNodes,
-  singleMaster,
 } from '../nodes/node-handle';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { inheritBesideKeys } from '../slots/carry-beside-keys';
@@ -377,6 +376,9 @@ function replicaCounts(
   return new Map(serving.map(({ master, replicas }) => [master?.id ?? '', replicas.filter(stays).length]));
 }
 
+/** The engine serializes part of the work anyway. */
+const AT_A_TIME = 3;
+
 /**
  * Removes nodes that a topology no longer needs: stops their servers, makes all others forget them, then removes their
  * containers and volumes. The containers stay until no node knows them, so after an interruption, running it again
@@ -391,17 +393,17 @@ export async function forgetAndErase(
 ): Promise<void> {
   const engine = await monitor.connect();
   const nodes = await remainingNodes(monitor, topology, removed);
-  await stopRemovedNodes(engine, removed, operation);
+  await operation.proveLock?.();
+  // Stopped servers cannot introduce themselves again.
+  await forEachLimit(removed, AT_A_TIME, async (l) => {
+    operation.step(text('Stopping {0}', l.name));
+    await stopContainer(engine, l.containerId, {}, operation.signal);
+  });
   if (topology.shape === 'cluster') {
     operation.step(text('The other nodes forget {0}', namesOf(removed)));
     await forgetInCluster(nodes, removed, operation.signal);
   }
-  const sentinels = nodes.filter((m) => m.role === 'sentinel');
-  if (sentinels.length > 0) {
-    const login = await monitor.credentials.loginOf(topology.id, 'sentinel');
-    const watch = { engine, name: monitoredName(topology), login, master: singleMaster(nodes), sentinels };
-    await forgetInSentinels(watch, removed, operation, monitor.log);
-  }
+  await forgetInSentinels(monitor, topology, nodes, removed, operation);
   if (removed.some(({ role }) => role !== 'sentinel'))
     await assertMastersSurvived(monitor, topology, removed);
   await eraseNodes(engine, removed, operation);
@@ -432,22 +434,6 @@ async function assertMastersSurvived(
   );
 }
 
-/** The engine serializes part of the work anyway. */
-const AT_A_TIME = 3;
-
-/** Stops the servers of removed nodes, so that they cannot introduce themselves again. @throws Failure, Cancelled */
-async function stopRemovedNodes(
-  engine: Engine,
-  removed: readonly RemovedNode[],
-  operation: OperationContext,
-): Promise<void> {
-  await operation.proveLock?.();
-  await forEachLimit([...removed], AT_A_TIME, async (l) => {
-    operation.step(text('Stopping {0}', l.name));
-    await stopContainer(engine, l.containerId, {}, operation.signal);
-  });
-}
-
 /** Removes the containers and volumes of nodes. Those already gone are ignored. @throws Failure */
 async function eraseNodes(
   engine: Engine,
@@ -455,7 +441,7 @@ async function eraseNodes(
   operation: OperationContext,
 ): Promise<void> {
   await operation.proveLock?.();
-  await forEachLimit([...removed], AT_A_TIME, async (l) => {
+  await forEachLimit(removed, AT_A_TIME, async (l) => {
     operation.step(text('Removing {0}', l.name));
     await removeContainer(engine, l.containerId);
     if (l.volume !== undefined) await removeVolume(engine, l.volume);

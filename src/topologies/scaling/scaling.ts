@@ -2,6 +2,7 @@ import type { Application } from '../../core/application';
 import { assertPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
 import { removing } from '../../core/model/health/effects';
+import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { majorityOf } from '../../core/model/sizes';
 import type { JoiningNode, TopologySnapshot } from '../../core/model/snapshot';
@@ -16,8 +17,7 @@ import { runOperation } from '../run-operation';
 import { checkInheritance, checkMoves } from '../slots/check-moves';
 import { addNodes, finishAddition, prepareAddition, removeAddition } from './add-nodes';
 import type { AdditionPlan, AdditionRequest } from './plan-addition';
-import type { RemovalPlan } from './plan-removal';
-import { planRemoval, type RemovalWay } from './plan-removal';
+import { planRemoval, type RemovalPlan, type RemovalWay } from './plan-removal';
 import { removeNode } from './remove-node';
 
 /** Adds nodes as planned. @returns what was done, in a sentence. @throws Failure, Cancelled; nothing is left behind */
@@ -27,7 +27,7 @@ export async function growTopology(
   plan: AdditionPlan,
   operation: OperationContext,
 ): Promise<Text> {
-  const names = plan.places.map((p) => p.name).join(', ');
+  const names = namesOf(plan.places);
   const nodes = plan.places.map((p) => `${topology.id}/${p.name}`);
   const added = text('Added to {1}: {0}', names, topology.name);
   const ended = endedWith(added);
@@ -76,16 +76,14 @@ export async function shrinkTopology(
   operation: OperationContext,
 ): Promise<Text> {
   const { monitor, migrations } = app;
-  const names = plan.leavers.map((l) => l.name).join(', ');
+  const names = namesOf(plan.leavers);
+  const nodes = plan.leavers.map((l) => l.id);
   const removed = text('Removed from {1}: {0}', names, topology.name);
   const ended = endedWith(removed);
   const shown = {
     doing: text('Removing {0}', names),
-    effects: removing(
-      topology,
-      plan.leavers.map((l) => l.id),
-    ),
-    entry: { nodes: plan.leavers.map((l) => l.id), gathers: ['end', 'removal'] as const, ended },
+    effects: removing(topology, nodes),
+    entry: { nodes, gathers: ['end', 'removal'] as const, ended },
   };
   const options = { budgetMs: app.blockBudgetMs() };
   const remarks = await runOperation(app, topology, shown, operation, (own) =>

@@ -43,15 +43,18 @@ export async function checkUntil(
   return { what, outcome: passed ? 'passed' : 'failed', evidence, exchanges };
 }
 
-type NodeTest = (node: NodeHandle, transcript: Transcript) => Promise<{ ok: boolean; line: string }>;
+type NodeTest<Node = NodeHandle> = (
+  node: Node,
+  transcript: Transcript,
+) => Promise<{ ok: boolean; line: string }>;
 
 /** {@link checkUntil} for a test that all nodes have to pass, with a line of evidence for each. */
-export function checkEach(
+export function checkEach<Node extends NodeHandle>(
   what: Text,
-  nodes: readonly NodeHandle[],
+  nodes: readonly Node[],
   patienceMs: number,
   signal: AbortSignal,
-  test: NodeTest,
+  test: NodeTest<Node>,
 ): Promise<Check> {
   return checkUntil(what, patienceMs, signal, async (transcript) => {
     const found = await Promise.all(nodes.map(async (node) => ({ node, ...(await test(node, transcript)) })));

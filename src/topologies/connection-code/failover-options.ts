@@ -12,25 +12,19 @@ export function failoverOptions(library: ClientLibrary, { shape, isEndpoint }: C
   return lines.filter((line) => typeof line === 'string');
 }
 
-/** What a reader has to know about these options, as sentences for a comment. */
-export function failoverComments(options: readonly string[]): string[] {
+/** What a reader has to know about these options. @param marker what begins a comment */
+export function failoverComments(options: readonly string[], marker = '//'): string[] {
   if (options.length === 0) return [];
-  const code = options.join();
-  return [
-    'Lets the client leave a master that has failed.',
-    ...(/timeout/i.test(code)
-      ? ['The timeout must be longer than blocking commands such as BLPOP wait.']
-      : []),
-  ];
+  const comments = [`${marker} Lets the client leave a master that has failed.`];
+  if (/timeout/i.test(options.join()))
+    comments.push(`${marker} The timeout must be longer than blocking commands such as BLPOP wait.`);
+  return comments;
 }
 
 /** These options under their comment, as lines of an argument list. @param marker what begins a comment */
 export function failoverLines(library: ClientLibrary, info: ConnectionInfo, marker = '//'): string[] {
   const options = failoverOptions(library, info);
-  return [
-    ...failoverComments(options).map((sentence) => `${marker} ${sentence}`),
-    ...options.map((option) => `${option},`),
-  ];
+  return [...failoverComments(options, marker), ...options.map((option) => `${option},`)];
 }
 
 /** Whether a replica can take over without a change to the code. */

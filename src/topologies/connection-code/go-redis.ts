@@ -9,6 +9,7 @@ import {
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
+import { firstNode } from './addresses';
 import { hasFailover } from './failover-options';
 import { GO_REDIS } from './libraries/go-library';
 
@@ -102,14 +103,12 @@ function client(info: ConnectionInfo, common: readonly (string | false | undefin
         ...indented(4, common),
         '})',
       ];
-    case 'replication': {
-      const [master = { host: '127.0.0.1', port: 6379 }] = info.nodes;
+    case 'replication':
       return [
         'client := redis.NewClient(&redis.Options{',
-        ...indented(4, [`Addr:     ${doubleQuoted(hostPort(master))},`, ...common]),
+        ...indented(4, [`Addr:     ${doubleQuoted(hostPort(firstNode(info)))},`, ...common]),
         '})',
       ];
-    }
   }
 }
 

@@ -1,7 +1,8 @@
-import { CA_VARIABLE, type ConnectionInfo, indented, joined } from '../../core/model/connection-info';
+import { type ConnectionInfo, indented, joined } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
+import { firstNode } from './addresses';
 import { failoverLines } from './failover-options';
-import { addressMap, clientOptions, FROM_ENV, list } from './javascript';
+import { AUTHORITY, addressMap, clientOptions, FROM_ENV, list, preamble } from './javascript';
 import { IOREDIS, IOREDIS_REOPEN } from './libraries/client-libraries';
 
 const use = ({ readOnly, shape }: ConnectionInfo) => [
@@ -48,7 +49,8 @@ export function ioredisCode(info: ConnectionInfo): string {
         ...use(info),
       );
     case 'replication': {
-      const [master = { host: '127.0.0.1', port: 6379 }, replica] = info.nodes;
+      const master = firstNode(info);
+      const [, replica] = info.nodes;
       if (info.isEndpoint)
         return joined(
           ...imports('Redis', info),
@@ -79,12 +81,8 @@ export function ioredisCode(info: ConnectionInfo): string {
   }
 }
 
-function imports(what: string, { tls }: ConnectionInfo): string[] {
-  const ioredis = `import { ${what} } from 'ioredis';`;
-  if (!tls) return [ioredis, ''];
-  const trusted = `const tls = { ca: readFileSync(process.env.${CA_VARIABLE}) };`;
-  return ["import { readFileSync } from 'node:fs';", ioredis, '', trusted];
-}
+const imports = (what: string, info: ConnectionInfo): string[] =>
+  preamble(info, `import { ${what} } from 'ioredis';`, `const tls = { ca: ${AUTHORITY} };`);
 
 const options = (info: ConnectionInfo): string => clientOptions(IOREDIS, info, 'tls');
 

@@ -1,6 +1,7 @@
 import {
   type Address,
   allMapped,
+  CA_VARIABLE,
   CLIENT_NAME,
   type ConnectionInfo,
   PASSWORD_VARIABLE,
@@ -9,6 +10,13 @@ import { singleQuoted } from '../../core/model/quoting';
 import type { ClientLibrary } from './libraries/client-library';
 
 export const FROM_ENV = `process.env.${PASSWORD_VARIABLE}`;
+
+/** The expression that reads the authority's certificate. */
+export const AUTHORITY = `readFileSync(process.env.${CA_VARIABLE})`;
+
+/** @param trust declares the options for TLS, with {@link AUTHORITY} */
+export const preamble = ({ tls }: ConnectionInfo, imported: string, trust: string): string[] =>
+  tls ? ["import { readFileSync } from 'node:fs';", imported, '', trust] : [imported, ''];
 
 const address = ({ host, port }: Address) => `{ host: ${singleQuoted(host)}, port: ${port} }`;
 

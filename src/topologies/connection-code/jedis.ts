@@ -5,17 +5,17 @@ import {
   type ConnectionInfo,
   indented,
   joined,
-  PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
+import { firstNode } from './addresses';
 import { handlerComment, hasFailover } from './failover-options';
-import { separated } from './java';
+import { addressMap, PASSWORD, separated } from './java';
 import { JEDIS } from './libraries/java-libraries';
 
 const hostAndPort = ({ host, port }: Address) => `new HostAndPort(${doubleQuoted(host)}, ${port})`;
 
 const passwordFrom = ({ user, password }: ConnectionInfo) =>
-  password && `${user ? `.user(${doubleQuoted(user)})` : ''}.password(System.getenv("${PASSWORD_VARIABLE}"))`;
+  password && `${user ? `.user(${doubleQuoted(user)})` : ''}.password(${PASSWORD})`;
 
 /**
  * Code for Jedis 7.2 and later, where RedisClient, RedisClusterClient and RedisSentinelClient replaced JedisPooled,
@@ -62,7 +62,7 @@ function client(info: ConnectionInfo): string[] {
         '        .build()) {',
       ];
     case 'replication': {
-      const [master = { host: '127.0.0.1', port: 6379 }] = info.nodes;
+      const master = firstNode(info);
       return [
         'try (RedisClient redis = RedisClient.builder()',
         `        .hostAndPort(${doubleQuoted(master.host)}, ${master.port})`,
@@ -93,20 +93,14 @@ const BLOCKING_TIMEOUT = [
 ];
 
 function config(info: ConnectionInfo): string[] {
-  const mapped = info.natMap.length > 0;
-  const entries = info.natMap.map(
-    ({ inside, outside }) => `Map.entry(${hostAndPort(inside)}, ${hostAndPort(outside)})`,
-  );
   return [
-    ...(mapped
-      ? ['Map<HostAndPort, HostAndPort> reachedAt = Map.ofEntries(', ...indented(4, separated(entries)), ');']
-      : []),
+    ...addressMap(info, hostAndPort),
     ...(info.tls ? TRUST : []),
     'JedisClientConfig config = DefaultJedisClientConfig.builder()',
     ...indented(4, [
       info.tls && '.ssl(true)',
       passwordFrom(info),
-      mapped && '.hostAndPortMapper(address -> reachedAt.getOrDefault(address, address))',
+      info.natMap.length > 0 && '.hostAndPortMapper(address -> reachedAt.getOrDefault(address, address))',
       `.${JEDIS.name}(${doubleQuoted(CLIENT_NAME)})`,
       ...(hasFailover(info) ? BLOCKING_TIMEOUT : []),
     ]),

@@ -1,15 +1,14 @@
 import {
   type Address,
-  CA_VARIABLE,
   CLIENT_NAME,
   type ConnectionInfo,
   indented,
   joined,
-  PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
+import { firstNode } from './addresses';
 import { failoverComments, failoverOptions, handlerComment, hasFailover } from './failover-options';
-import { separated } from './java';
+import { addressMap, CA_FILE, PASSWORD, separated } from './java';
 import { LETTUCE, LETTUCE_ERRORS, lettuceReconnect } from './libraries/java-libraries';
 
 const hostAndPort = ({ host, port }: Address) => `HostAndPort.of(${doubleQuoted(host)}, ${port})`;
@@ -37,8 +36,9 @@ export function lettuceCode(info: ConnectionInfo): string {
   const uris = info.shape === 'cluster' ? 'uris' : 'uri';
   return joined(
     ...imports,
-    ...resolver(info),
-    ...failoverComments(failoverOptions(LETTUCE, info)).map((sentence) => `// ${sentence}`),
+    ...addressMap(info, hostAndPort),
+    ...(info.natMap.length > 0 ? RESOLVER : []),
+    ...failoverComments(failoverOptions(LETTUCE, info)),
     ...uri(info),
     `${client} client = ${client}.create(${resources}${uris});`,
     ...options(info),
@@ -58,7 +58,7 @@ export function lettuceCode(info: ConnectionInfo): string {
 
 function passwordFrom({ user, password }: ConnectionInfo): string {
   if (!password) return '';
-  const word = `System.getenv("${PASSWORD_VARIABLE}").toCharArray()`;
+  const word = `${PASSWORD}.toCharArray()`;
   return user ? `.withAuthentication(${doubleQuoted(user)}, ${word})` : `.withPassword(${word})`;
 }
 
@@ -72,8 +72,7 @@ function options({ shape, tls }: ConnectionInfo): string[] {
     `client.setOptions(${shape === 'cluster' ? 'ClusterClientOptions' : 'ClientOptions'}.builder()`,
     ...indented(4, [
       shape === 'cluster' && `.topologyRefreshOptions(${LETTUCE.leave.cluster})`,
-      tls &&
-        `.sslOptions(SslOptions.builder().trustManager(new File(System.getenv("${CA_VARIABLE}"))).build())`,
+      tls && `.sslOptions(SslOptions.builder().trustManager(new File(${CA_FILE})).build())`,
       '.build());',
     ]),
   ];
@@ -117,25 +116,14 @@ function uri(info: ConnectionInfo): string[] {
         '    .build();',
       ];
     }
-    case 'replication': {
-      const [master = { host: '127.0.0.1', port: 6379 }] = info.nodes;
-      return [`RedisURI uri = ${one(master)};`];
-    }
+    case 'replication':
+      return [`RedisURI uri = ${one(firstNode(info))};`];
   }
 }
 
-function resolver({ natMap }: ConnectionInfo): string[] {
-  if (natMap.length === 0) return [];
-  const entries = natMap.map(
-    ({ inside, outside }) => `Map.entry(${hostAndPort(inside)}, ${hostAndPort(outside)})`,
-  );
-  return [
-    'Map<HostAndPort, HostAndPort> reachedAt = Map.ofEntries(',
-    ...indented(4, separated(entries)),
-    ');',
-    'ClientResources resources = ClientResources.builder()',
-    '    .socketAddressResolver(MappingSocketAddressResolver.create(',
-    '        DnsResolvers.UNRESOLVED, address -> reachedAt.getOrDefault(address, address)))',
-    '    .build();',
-  ];
-}
+const RESOLVER = [
+  'ClientResources resources = ClientResources.builder()',
+  '    .socketAddressResolver(MappingSocketAddressResolver.create(',
+  '        DnsResolvers.UNRESOLVED, address -> reachedAt.getOrDefault(address, address)))',
+  '    .build();',
+];

@@ -1,14 +1,8 @@
-import {
-  type Address,
-  CA_VARIABLE,
-  type ConnectionInfo,
-  hostPort,
-  indented,
-  joined,
-} from '../../core/model/connection-info';
+import { type ConnectionInfo, indented, joined } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
+import { firstNode, urlOf } from './addresses';
 import { failoverComments } from './failover-options';
-import { accessOptions, addressMap, clientOptions, list } from './javascript';
+import { AUTHORITY, accessOptions, addressMap, clientOptions, list, preamble } from './javascript';
 import { NODE_REDIS } from './libraries/client-libraries';
 import { CLUSTER_WATCHDOG, pingOptions, pingWatchdog } from './libraries/node-redis-watchdogs';
 
@@ -19,21 +13,14 @@ function optionsWithTimeout(info: ConnectionInfo): string[] {
   const { client, socket } = pingOptions(0);
   return [
     `${clientOptions(NODE_REDIS, info)},`,
-    ...failoverComments([client, socket]).map((sentence) => `// ${sentence}`),
+    ...failoverComments([client, socket]),
     `${client},`,
     `socket: { ${info.tls ? '...socket, ' : ''}${socket} },`,
   ];
 }
 
-function imports(what: string, { tls }: ConnectionInfo): string[] {
-  const redis = `import { ${what} } from 'redis';`;
-  if (!tls) return [redis, ''];
-  const trusted = `const socket = { tls: true, ca: readFileSync(process.env.${CA_VARIABLE}) };`;
-  return ["import { readFileSync } from 'node:fs';", redis, '', trusted];
-}
-
-const url = ({ tls }: ConnectionInfo, address: Address) =>
-  `${tls ? 'rediss' : 'redis'}://${hostPort(address)}`;
+const imports = (what: string, info: ConnectionInfo): string[] =>
+  preamble(info, `import { ${what} } from 'redis';`, `const socket = { tls: true, ca: ${AUTHORITY} };`);
 
 /** Without an error listener, the first lost connection ends the process (README.md, “Events”). */
 const use = ({ readOnly }: ConnectionInfo) => [
@@ -43,6 +30,13 @@ const use = ({ readOnly }: ConnectionInfo) => [
   !readOnly && "await client.set('greeting', 'hello');",
   "console.log(await client.get('greeting'));",
   'await client.close();',
+];
+
+const LEAVE_OLD_MASTER = [
+  '// Each command starts socketTimeout again, so this reconnects when a ping has taken 2 s.',
+  pingWatchdog(0),
+  '// After a failover, writes can get READONLY. Where you catch the errors of commands, add:',
+  `// ${NODE_REDIS.endpoint?.onReadOnly}`,
 ];
 
 /** Sentinels require a password only in topologies with users. */
@@ -65,7 +59,7 @@ export function nodeRedisCode(info: ConnectionInfo): string {
         '  rootNodes: [',
         ...indented(
           4,
-          info.nodes.map((a) => `{ url: ${singleQuoted(url(info, a))} },`),
+          info.nodes.map((a) => `{ url: ${singleQuoted(urlOf(info, a))} },`),
         ),
         '    // Without a timeout, connect() would hang on a root node that does not answer.',
         '  ].map(({ url }) => ({ url, socket: { socketTimeout: 2000 } })),',
@@ -93,22 +87,15 @@ export function nodeRedisCode(info: ConnectionInfo): string {
         '});',
         ...use(info),
       );
-    case 'replication': {
-      const [master = { host: '127.0.0.1', port: 6379 }] = info.nodes;
+    case 'replication':
       return joined(
         ...imports('createClient', info),
         'const client = createClient({',
-        `  url: ${singleQuoted(url(info, master))},`,
+        `  url: ${singleQuoted(urlOf(info, firstNode(info)))},`,
         ...indented(2, info.isEndpoint ? optionsWithTimeout(info) : [`${options(info)},`]),
         '});',
-        info.isEndpoint &&
-          '// Each command starts socketTimeout again, so this reconnects when a ping has taken 2 s.',
-        info.isEndpoint && pingWatchdog(0),
-        info.isEndpoint &&
-          '// After a failover, writes can get READONLY. Where you catch the errors of commands, add:',
-        info.isEndpoint && `// ${NODE_REDIS.endpoint?.onReadOnly}`,
+        ...(info.isEndpoint ? LEAVE_OLD_MASTER : []),
         ...use(info),
       );
-    }
   }
 }

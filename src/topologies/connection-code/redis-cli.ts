@@ -7,6 +7,7 @@ import {
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { powerShellString, shellWord } from '../../core/model/quoting';
+import { firstNode } from './addresses';
 
 const hostOptions = ({ host, port }: Address): string => `-h ${shellWord(host)} -p ${port}`;
 
@@ -18,29 +19,22 @@ export function redisCliCode(info: ConnectionInfo): string {
   const auth = info.password && `export REDISCLI_AUTH="$${PASSWORD_VARIABLE}"`;
   const tls = info.tls ? ` --tls --cacert "$${CA_VARIABLE}"` : '';
   const cli = `redis-cli${tls}${info.user ? ` --user ${shellWord(info.user)}` : ''}`;
+  const [sentinel] = info.sentinels;
+  if (!sentinel || info.shape !== 'sentinel')
+    return joined(auth, `${cli}${info.shape === 'cluster' ? ' -c' : ''} ${hostOptions(firstNode(info))}`);
   // Without users, sentinels answer without a password, and reject one that is sent.
   const atSentinel = info.user ? cli : `REDISCLI_AUTH= redis-cli${tls}`;
-  const [first = { host: '127.0.0.1', port: 6379 }] = info.nodes;
-  const [sentinel] = info.sentinels;
-  switch (info.shape) {
-    case 'cluster':
-      return joined(auth, `${cli} -c ${hostOptions(first)}`);
-    case 'sentinel':
-      return joined(
-        auth,
-        sentinel &&
-          `set -- $(${atSentinel} ${hostOptions(sentinel)} SENTINEL GET-MASTER-ADDR-BY-NAME ${shellWord(info.masterName)})`,
-        sentinel && info.natMap.length > 0 && 'case "$1:$2" in',
-        ...info.natMap.map(
-          ({ inside, outside }) =>
-            `  ${shellWord(`${inside.host}:${inside.port}`)}) set -- ${shellWord(outside.host)} ${outside.port} ;;`,
-        ),
-        sentinel && info.natMap.length > 0 && 'esac',
-        sentinel ? `${cli} -h "$1" -p "$2"` : `${cli} ${hostOptions(first)}`,
-      );
-    case 'replication':
-      return joined(auth, `${cli} ${hostOptions(first)}`);
-  }
+  return joined(
+    auth,
+    `set -- $(${atSentinel} ${hostOptions(sentinel)} SENTINEL GET-MASTER-ADDR-BY-NAME ${shellWord(info.masterName)})`,
+    info.natMap.length > 0 && 'case "$1:$2" in',
+    ...info.natMap.map(
+      ({ inside, outside }) =>
+        `  ${shellWord(`${inside.host}:${inside.port}`)}) set -- ${shellWord(outside.host)} ${outside.port} ;;`,
+    ),
+    info.natMap.length > 0 && 'esac',
+    `${cli} -h "$1" -p "$2"`,
+  );
 }
 
 /** The same for PowerShell. */
@@ -49,9 +43,8 @@ export function redisCliPowerShellCode(info: ConnectionInfo): string {
   const auth = info.password && `$env:REDISCLI_AUTH = $env:${PASSWORD_VARIABLE}`;
   const tls = info.tls ? ` --tls --cacert $env:${CA_VARIABLE}` : '';
   const cli = `redis-cli${tls}${info.user ? ` --user ${powerShellString(info.user)}` : ''}`;
-  const [first = { host: '127.0.0.1', port: 6379 }] = info.nodes;
   const [sentinel] = info.sentinels;
-  if (!sentinel) return joined(auth, `${cli}${info.shape === 'cluster' ? ' -c' : ''} ${at(first)}`);
+  if (!sentinel) return joined(auth, `${cli}${info.shape === 'cluster' ? ' -c' : ''} ${at(firstNode(info))}`);
   return joined(
     info.user ? auth : '$env:REDISCLI_AUTH = $null',
     `$address, $port = ${cli} ${at(sentinel)} SENTINEL GET-MASTER-ADDR-BY-NAME ${powerShellString(info.masterName)}`,

@@ -7,13 +7,9 @@ import {
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
+import { firstNode } from './addresses';
 import { failoverLines, failoverOptions } from './failover-options';
 import { REDIS_PY } from './libraries/client-libraries';
-
-const use = ({ readOnly }: ConnectionInfo) => [
-  !readOnly && "client.set('greeting', 'hello')",
-  "print(client.get('greeting'))",
-];
 
 const FROM_ENV = `os.environ['${PASSWORD_VARIABLE}']`;
 
@@ -42,31 +38,30 @@ const options = (info: ConnectionInfo): (string | undefined)[] => [
   ...failoverLines(REDIS_PY, info, '#'),
 ];
 
-const importOs = ({ password, tls }: ConnectionInfo): string[] => (password || tls ? ['import os', ''] : []);
-
 /**
  * Code for redis-py (https://github.com/redis/redis-py). Address translation in a cluster needs version 5
  * (`address_remap`). There is no such option for Sentinel, so a small subclass translates the sentinels' answers.
  */
 export function redisPyCode(info: ConnectionInfo): string {
-  switch (info.shape) {
-    case 'cluster':
-      return cluster(info);
-    case 'sentinel':
-      return sentinel(info);
-    case 'replication': {
-      const [master = { host: '127.0.0.1', port: 6379 }] = info.nodes;
-      return joined(
-        ...importOs(info),
-        'import redis',
-        '',
-        'client = redis.Redis(',
-        ...indented(4, [`host=${singleQuoted(master.host)},`, `port=${master.port},`, ...options(info)]),
-        ')',
-        ...use(info),
-      );
-    }
-  }
+  const connect = { cluster, sentinel, replication }[info.shape];
+  const importOs = info.password || info.tls ? ['import os', ''] : [];
+  return joined(
+    ...importOs,
+    ...connect(info),
+    !info.readOnly && "client.set('greeting', 'hello')",
+    "print(client.get('greeting'))",
+  );
+}
+
+function replication(info: ConnectionInfo): string[] {
+  const master = firstNode(info);
+  return [
+    'import redis',
+    '',
+    'client = redis.Redis(',
+    ...indented(4, [`host=${singleQuoted(master.host)},`, `port=${master.port},`, ...options(info)]),
+    ')',
+  ];
 }
 
 function remap(info: ConnectionInfo): string[] {
@@ -81,10 +76,9 @@ function remap(info: ConnectionInfo): string[] {
   ];
 }
 
-function cluster(info: ConnectionInfo): string {
+function cluster(info: ConnectionInfo): string[] {
   const mapped = info.natMap.length > 0;
-  return joined(
-    ...importOs(info),
+  return [
     'from redis.cluster import ClusterNode, RedisCluster',
     '',
     ...(mapped ? remap(info) : []),
@@ -100,15 +94,13 @@ function cluster(info: ConnectionInfo): string {
       ...options(info),
     ]),
     ')',
-    ...use(info),
-  );
+  ];
 }
 
-function sentinel(info: ConnectionInfo): string {
+function sentinel(info: ConnectionInfo): string[] {
   const mapped = info.natMap.length > 0;
   const kind = mapped ? 'MappedSentinel' : 'Sentinel';
-  return joined(
-    ...importOs(info),
+  return [
     'from redis.sentinel import Sentinel',
     '',
     ...(mapped
@@ -136,6 +128,5 @@ function sentinel(info: ConnectionInfo): string {
     ...indented(4, [sentinelAccess(info), ...options(info)]),
     ')',
     `client = sentinel.master_for(${singleQuoted(info.masterName)})`,
-    ...use(info),
-  );
+  ];
 }

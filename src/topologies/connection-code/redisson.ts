@@ -1,19 +1,16 @@
 import {
   type Address,
   allMapped,
-  CA_VARIABLE,
   CLIENT_NAME,
   type ConnectionInfo,
   hostPort,
   indented,
   joined,
-  PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { separated } from './java';
+import { firstNode, urlOf } from './addresses';
+import { CA_FILE, PASSWORD, separated } from './java';
 import { REDISSON } from './libraries/java-libraries';
-
-const PASSWORD = `System.getenv("${PASSWORD_VARIABLE}")`;
 
 /** Code for Redisson 4, which takes the login and the trusted certificates in `Config`. */
 export function redissonCode(info: ConnectionInfo): string {
@@ -58,7 +55,7 @@ const TRUST_IMPORTS = [
 const TRUST = [
   'KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());',
   'authorities.load(null, null);',
-  `try (var file = new FileInputStream(System.getenv("${CA_VARIABLE}"))) {`,
+  `try (var file = new FileInputStream(${CA_FILE})) {`,
   '    authorities.setCertificateEntry("redis", CertificateFactory.getInstance("X.509").generateCertificate(file));',
   '}',
   'TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());',
@@ -101,8 +98,7 @@ const HOOK_IMPORTS = [
 
 /** Begins a chain of calls, which the client's name ends. */
 function servers(info: ConnectionInfo): string[] {
-  const url = (address: Address): string =>
-    doubleQuoted(`${info.tls ? 'rediss' : 'redis'}://${hostPort(address)}`);
+  const url = (address: Address): string => doubleQuoted(urlOf(info, address));
   const common = [
     allMapped(info).length > 0 && '.setNatMapper(reachedAt)',
     '// By default, Redisson reads from replicas, which may not have the latest write yet.',
@@ -128,12 +124,13 @@ function servers(info: ConnectionInfo): string[] {
           ...common,
         ]),
       ];
-    case 'replication': {
-      const [master = { host: '127.0.0.1', port: 6379 }] = info.nodes;
+    case 'replication':
       return [
         'config.useSingleServer()',
-        ...indented(4, [`.setAddress(${url(master)})`, ...(info.isEndpoint ? LEAVE_OLD_MASTER : [])]),
+        ...indented(4, [
+          `.setAddress(${url(firstNode(info))})`,
+          ...(info.isEndpoint ? LEAVE_OLD_MASTER : []),
+        ]),
       ];
-    }
   }
 }

@@ -6,6 +6,7 @@ import {
   joined,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
+import { firstNode } from './addresses';
 import { failoverComments, failoverOptions } from './failover-options';
 import { LETTUCE } from './libraries/java-libraries';
 import { SPRING_WATCHDOG, springProperties } from './libraries/spring-boot-settings';
@@ -35,7 +36,7 @@ export function springBootCode(info: ConnectionInfo): string {
     info.tls && property('ssl.bundle', 'redis'),
     info.tls && `spring.ssl.bundle.pem.redis.truststore.certificate=file:\${${CA_VARIABLE}}`,
     property('client-name', CLIENT_NAME),
-    ...failoverComments(failover).map((sentence) => `# ${sentence}`),
+    ...failoverComments(failover, '#'),
     ...failover.flatMap(springProperties),
     ...(info.isEndpoint ? WATCHDOG : []),
   );
@@ -56,7 +57,8 @@ const login = ({ user, password }: ConnectionInfo, prefix: string) => [
   password && `spring.data.redis.${prefix}password=\${${PASSWORD_VARIABLE}}`,
 ];
 
-function addresses({ shape, nodes, sentinels, masterName }: ConnectionInfo): string[] {
+function addresses(info: ConnectionInfo): string[] {
+  const { shape, nodes, sentinels, masterName } = info;
   switch (shape) {
     case 'cluster':
       return [property('cluster.nodes', nodes.map(hostPort).join(','))];
@@ -65,9 +67,7 @@ function addresses({ shape, nodes, sentinels, masterName }: ConnectionInfo): str
         property('sentinel.master', masterName),
         property('sentinel.nodes', sentinels.map(hostPort).join(',')),
       ];
-    case 'replication': {
-      const [master = { host: '127.0.0.1', port: 6379 }] = nodes;
-      return [property('host', master.host), property('port', `${master.port}`)];
-    }
+    case 'replication':
+      return [property('host', firstNode(info).host), property('port', `${firstNode(info).port}`)];
   }
 }

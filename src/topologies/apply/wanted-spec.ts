@@ -6,7 +6,7 @@ import { text } from '../../core/model/text';
 import { impliedByOlderFile } from '../../core/stored/topology-file';
 import { normalizeFields, specFromFields, type TopologyFields } from '../topology-file/topology-fields';
 import type { ParsedFile } from '../topology-file/topology-file';
-import { SHAPE_SCHEMAS, SHAPES, topologySchema } from '../topology-file/topology-schema';
+import { SHAPE_SCHEMAS, SHAPES, SIZE_FIELDS, topologySchema } from '../topology-file/topology-schema';
 
 export type { ApplyRequest };
 
@@ -82,15 +82,7 @@ function quorumFor(current: Spec, sentinels: number): number {
   return Math.max(1, isOwn ? Math.min(current.quorum, sentinels) : majorityOf(sentinels));
 }
 
-const LAYOUT = [
-  'shape',
-  'replicas',
-  'sentinels',
-  'quorum',
-  'masters',
-  'replicasPerMaster',
-  ...NEVER_COMPARED,
-];
+const LAYOUT = [...SIZE_FIELDS, ...NEVER_COMPARED];
 
 /** A spec on the way to the wanted one: its own shape, sizes and ports, but the wanted settings. */
 export function withSettingsOf(wanted: Spec, spec: Spec): Spec {

@@ -2,16 +2,13 @@ import type { TemporaryState } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 
 /** How lists mark a topology that belongs to runs. */
-export function temporaryLabel(state: TemporaryState): Text {
-  switch (state) {
-    case 'inUse':
-      return text('in use by a run');
-    case 'reusable':
-      return text('left for reuse');
-    case 'abandoned':
-      return text('left by a run');
-  }
-}
+export const temporaryLabel = (state: TemporaryState): Text => LABELS[state];
+
+const LABELS: Readonly<Record<TemporaryState, Text>> = {
+  inUse: text('in use by a run'),
+  reusable: text('left for reuse'),
+  abandoned: text('left by a run'),
+};
 
 /** What will happen to its data. */
 export function temporaryWarning(state: TemporaryState): Text {

@@ -67,9 +67,9 @@ export function authority(
 ): Issuer {
   const own = new X509Certificate(present);
   const signingKey = createPrivateKey(key);
-  const issuer = nameIn(own);
   const { from } = validity(now);
   const until = Math.min(validity(now).until, Date.parse(own.validTo));
+  const common = { issuer: nameIn(own), issuerKey: createPublicKey(signingKey), from, until };
   return {
     certificate: present,
     key,
@@ -77,16 +77,7 @@ export function authority(
       const { privateKey, publicKey } = keyPair();
       const here = [node.container, node.name, 'localhost', node.address, '127.0.0.1'];
       const server = namesAndAddresses([...here, ...outside]);
-      const issuerKey = createPublicKey(signingKey);
-      const what = {
-        subject: node.container.slice(0, 64),
-        issuer,
-        publicKey,
-        issuerKey,
-        from,
-        until,
-        server,
-      };
+      const what = { ...common, subject: node.container.slice(0, 64), publicKey, server };
       return { certificate: certificate(what, signingKey), key: pemOf(privateKey) };
     },
   };

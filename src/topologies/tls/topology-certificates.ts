@@ -9,7 +9,7 @@ import type { Issuer } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
-import type { NodeControl, Provisioner } from '../../core/monitor/roles';
+import type { Provisioner } from '../../core/monitor/roles';
 import { CA_KEY, NO_INDEX, NODE_CERTIFICATE, SOON_MS, tlsFiles } from '../create/tls';
 import { PRIVATE_FILE } from '../servers/inspect-image';
 import { authority, reachedAt, renewed } from './authority';
@@ -27,11 +27,19 @@ export async function issuerOf(
   further: readonly string[] = [],
 ): Promise<Issuer> {
   const engine = await monitor.connect();
-  const kept = await readAuthority(engine, topology, signal);
+  const { certificate, key, containerId } = await readAuthority(engine, topology, signal);
+  const now = monitor.now();
   const outside = [...reachedAt(engine, monitor.containerSettings()), ...further];
   try {
-    const certificate = await lasting(monitor, topology, kept, signal);
-    return authority(certificate, kept.key, monitor.now(), outside);
+    const isLasting = Date.parse(new X509Certificate(certificate).validTo) - now > SOON_MS;
+    if (isLasting) return authority(certificate, key, now, outside);
+    // Stored next to its key, so that later operations find the new one.
+    const content = renewed(certificate, key, now);
+    await putFiles(engine, containerId, DATA_DIR, [{ path: CA_CERTIFICATE, content, ...PRIVATE_FILE }], {
+      signal,
+    });
+    monitor.credentials.rememberAuthority(topology.id, content);
+    return authority(content, key, now, outside);
   } catch (error) {
     if (error instanceof Failure) throw error;
     throw new Failure(text('The certificate authority of {0} cannot be used', topology.name), {
@@ -44,25 +52,6 @@ export async function issuerOf(
       cause: error,
     });
   }
-}
-
-/**
- * The authority's certificate. If it expires soon, it is renewed and stored next to its key, so that later operations
- * find the new one.
- */
-async function lasting(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  { certificate, key, containerId }: KeptAuthority,
-  signal: AbortSignal,
-): Promise<string> {
-  const now = monitor.now();
-  if (Date.parse(new X509Certificate(certificate).validTo) - now > SOON_MS) return certificate;
-  const content = renewed(certificate, key, now);
-  const file = { path: CA_CERTIFICATE, content, ...PRIVATE_FILE };
-  await putFiles(await monitor.connect(), containerId, DATA_DIR, [file], { signal });
-  monitor.credentials.rememberAuthority(topology.id, content);
-  return content;
 }
 
 /** A topology's certificate authority as stored on a node, both parts in PEM. */
@@ -82,16 +71,10 @@ async function readAuthority(
   topology: Pick<TopologySnapshot, 'name' | 'nodes'>,
   signal?: AbortSignal,
 ): Promise<KeptAuthority> {
-  for (const container of topology.nodes.map(containerOf)) {
-    const key = await readFile(engine, container.id, `${DATA_DIR}/${CA_KEY}`, signal);
-    const certificate =
-      key && (await readFile(engine, container.id, `${DATA_DIR}/${CA_CERTIFICATE}`, signal));
-    if (certificate)
-      return {
-        certificate: certificate.toString('utf8'),
-        key: key.toString('utf8'),
-        containerId: container.id,
-      };
+  for (const { id } of topology.nodes.map(containerOf)) {
+    const key = await readFile(engine, id, `${DATA_DIR}/${CA_KEY}`, signal);
+    const certificate = key && (await readFile(engine, id, `${DATA_DIR}/${CA_CERTIFICATE}`, signal));
+    if (certificate) return { certificate: certificate.toString(), key: key.toString(), containerId: id };
   }
   throw new Failure(
     text('The private key of the certificate authority of {0} is no longer on any node', topology.name),

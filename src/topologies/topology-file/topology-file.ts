@@ -17,7 +17,7 @@ import {
   type TopologyFields,
 } from './topology-fields';
 import { baseName, nameFromFile } from './topology-file-name';
-import { SHAPE_SCHEMAS } from './topology-schema';
+import { SHAPE_SCHEMAS, SIZE_FIELDS } from './topology-schema';
 
 export const LARGEST_FILE_BYTES = 2 ** 20;
 
@@ -150,22 +150,21 @@ export function placeOf({ path, inName }: FieldProblem, root: Node): Pick<Node, 
   return { offset: node.offset, length: node.type === 'object' || node.children?.length ? 1 : node.length };
 }
 
+/** By the parser's name for the error. */
+const MISSING: Readonly<Partial<Record<ReturnType<typeof printParseErrorCode>, string>>> = {
+  CommaExpected: ',',
+  ColonExpected: ':',
+  CloseBraceExpected: '}',
+  CloseBracketExpected: ']',
+  UnexpectedEndOfComment: '*/',
+  UnexpectedEndOfString: '"',
+};
+
 function syntaxAdvice({ error, offset }: ParseError, source: string): Text {
   if (source.startsWith('```', offset)) return text('remove the lines with {0}, which are Markdown.', '```');
-  const missing = (symbol: string): Text => text('“{0}” is missing.', symbol);
-  switch (printParseErrorCode(error)) {
-    case 'CommaExpected':
-      return missing(',');
-    case 'ColonExpected':
-      return missing(':');
-    case 'CloseBraceExpected':
-      return missing('}');
-    case 'CloseBracketExpected':
-      return missing(']');
-    case 'UnexpectedEndOfComment':
-      return missing('*/');
-    case 'UnexpectedEndOfString':
-      return missing('"');
+  const code = printParseErrorCode(error);
+  if (MISSING[code]) return text('“{0}” is missing.', MISSING[code]);
+  switch (code) {
     case 'ValueExpected':
       return text('a value is missing.');
     case 'EndOfFileExpected':
@@ -182,16 +181,7 @@ function syntaxAdvice({ error, offset }: ParseError, source: string): Text {
 export function topologyFile(spec: Spec): string {
   const usual = Object.entries(defaultSpec(spec.shape, spec.name, spec.image));
   const asUsual = new Map(usual.map(([key, value]) => [key, JSON.stringify(value)]));
-  const always = [
-    'shape',
-    'name',
-    'image',
-    'replicas',
-    'sentinels',
-    'quorum',
-    'masters',
-    'replicasPerMaster',
-  ];
+  const always = ['name', 'image', ...SIZE_FIELDS];
   const kept = Object.entries(spec).filter(
     ([key, value]) =>
       key in SHAPE_SCHEMAS[spec.shape].shape &&

@@ -9,6 +9,9 @@ import { APP_RIGHTS } from '../../core/model/spec';
 
 export const SHAPES = ['replication', 'sentinel', 'cluster'] as const;
 
+/** The fields that say which nodes there are. */
+export const SIZE_FIELDS = ['shape', 'replicas', 'sentinels', 'quorum', 'masters', 'replicasPerMaster'];
+
 const field = <T extends z.ZodMiniType>(type: T, description: string): z.ZodMiniOptional<T> =>
   z.optional(type).check(z.describe(description));
 

@@ -92,11 +92,9 @@ export class KeyRouter {
   }
 
   async #dispatch(requests: readonly Request[], redirects: number): Promise<void> {
-    const nodes = new Set(requests.flatMap(({ node }) => node ?? []));
     await Promise.all(
-      [...nodes].map(async (node) => {
-        const own = requests.filter((request) => request.node === node);
-        const redirected = await this.#sendTo(node, own);
+      [...Map.groupBy(requests, ({ node }) => node)].map(async ([node, own]) => {
+        const redirected = node ? await this.#sendTo(node, own) : [];
         if (redirects > 0 && redirected.length > 0) await this.#dispatch(redirected, redirects - 1);
       }),
     );

@@ -8,17 +8,10 @@ import { nextCommand } from './sample-data';
 import { lackOfRoom } from './sample-keys';
 
 /** Why sample traffic has ended. */
-export type Ending =
-  | {
-      readonly reason:
-        | 'stopped'
-        | 'keysRemoved'
-        | 'replaced'
-        | 'restore'
-        | 'topologyStopped'
-        | 'topologyGone';
-    }
-  | { readonly reason: 'memory'; readonly lack: Text };
+export type Ending = { readonly reason: PlainReason } | { readonly reason: 'memory'; readonly lack: Text };
+
+export type PlainReason =
+  'stopped' | 'keysRemoved' | 'replaced' | 'restore' | 'topologyStopped' | 'topologyGone';
 
 export interface TrafficCounts {
   succeeded: number;

@@ -14,7 +14,7 @@ import { KeyRouter } from './key-router';
 import { senders } from './running-traffic';
 import { HOT_KEY, SAMPLE_KEYS } from './sample-data';
 import { deleteSampleData, writeSampleData } from './sample-keys';
-import { type Ending, sendTraffic, type TrafficCounts } from './send-traffic';
+import { type Ending, type PlainReason, sendTraffic, type TrafficCounts } from './send-traffic';
 
 export interface TrafficResult extends Readonly<TrafficCounts> {
   readonly reason: Ending['reason'];
@@ -102,7 +102,8 @@ async function startTraffic(
     })
     .then(async ({ ending, sent }): Promise<TrafficResult> => {
       const { reason } = ending;
-      const summary = describeEnding(ending);
+      const summary =
+        reason === 'memory' ? text('Sample traffic stopped: {0}', ending.lack) : ENDINGS[reason];
       if (['memory', 'restore', 'topologyStopped', 'keysRemoved'].includes(reason)) note(app, id, summary);
       const removes = reason === 'memory' || stopping.signal.reason === 'remove';
       return { ...sent, reason, summary, removedKeys: removes ? await removeKeys(app, id, sender) : 0 };
@@ -137,20 +138,13 @@ export const describeRemoval = (keys: number): Text =>
 const note = ({ timeline }: Application, id: string, what: Text): void =>
   timeline.note(id, { severity: 'info', what, nodes: [] });
 
-function describeEnding(ending: Ending): Text {
-  switch (ending.reason) {
-    case 'stopped':
-      return text('Sample traffic stopped');
-    case 'keysRemoved':
-      return text('Sample traffic stopped because its data is gone');
-    case 'replaced':
-      return text('Sample traffic was taken over by another window or command');
-    case 'restore':
-      return text('Sample traffic stopped because data is being restored');
-    case 'topologyStopped':
-    case 'topologyGone':
-      return text('Sample traffic stopped because no node is running');
-    case 'memory':
-      return text('Sample traffic stopped: {0}', ending.lack);
-  }
-}
+const NOT_RUNNING = text('Sample traffic stopped because no node is running');
+
+const ENDINGS: Readonly<Record<PlainReason, Text>> = {
+  stopped: text('Sample traffic stopped'),
+  keysRemoved: text('Sample traffic stopped because its data is gone'),
+  replaced: text('Sample traffic was taken over by another window or command'),
+  restore: text('Sample traffic stopped because data is being restored'),
+  topologyStopped: NOT_RUNNING,
+  topologyGone: NOT_RUNNING,
+};

@@ -16,7 +16,7 @@ export class SettingsRestored extends Failure {}
 
 const REWRITE = ['CONFIG', 'REWRITE'];
 
-type Write = (node: NodeHandle, values: Values, operation: OperationContext) => Promise<void>;
+type Write = (node: NodeHandle, values: Values, operation: OperationContext) => Promise<unknown>;
 
 /**
  * Sets and saves settings on running data nodes: on all of them, or on none.

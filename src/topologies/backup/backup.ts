@@ -78,10 +78,9 @@ export async function restoreAsNewTopology(
   operation: OperationContext,
 ): Promise<{ readonly id: string; readonly what: Text }> {
   const { monitor } = app;
-  const { id, restored } = await restoreAnew(monitor, backup, name, operation, (made) => {
-    const topology = existing(monitor.store.get(made));
-    return restoreInto(app, backup, topology, operation);
-  });
+  const { id, restored } = await restoreAnew(monitor, backup, name, operation, (made) =>
+    restoreInto(app, backup, existing(monitor.store.get(made)), operation),
+  );
   await settlePorts(app, id, operation);
   return { id, what: tell(app, id, backup, restored) };
 }

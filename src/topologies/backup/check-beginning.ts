@@ -3,15 +3,14 @@
  * judges that: only it knows which versions, types and opcodes it can read.
  */
 
-import { randomInt } from 'node:crypto';
 import type { Engine } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
 import { atLeast, versionOf } from '../../core/model/images/server-version';
 import { loadFailure, rejectsWhatItRead } from '../../core/model/rdb/load-failure';
 import { snapshotField } from '../../core/model/rdb/snapshot-fields';
-import { randomPassword } from '../../core/model/secrets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
+import { generatePassword } from '../create/new-secrets';
 import { serverVersionOf } from '../servers/inspect-image';
 import { startTemporaryServer } from '../servers/temporary-server';
 import { DUMP_FILE } from './backup-layout';
@@ -62,7 +61,7 @@ async function tryBeginning(
   signal: AbortSignal,
 ): Promise<void> {
   const { product } = await serverVersionOf(engine, image, signal);
-  const password = randomPassword(randomInt);
+  const password = generatePassword();
   const owner = { mode: 0o600, uid: 0, gid: 0 };
   let ranOut: unknown;
   const options = {

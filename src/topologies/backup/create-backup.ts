@@ -20,13 +20,10 @@ import { containerOf, observedRole } from '../../core/model/topology';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { filesLabels, recordLabels } from '../../core/stored/backup-record';
-import type { Server } from '../compare-data/keyspace';
 import { intendedSpec } from '../export/current-spec';
 import { explained, ownConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import type { TemporaryServer } from '../servers/temporary-server';
-import { LOADED_MS } from '../servers/temporary-server';
-import type { Snapshots } from './backup-layout';
+import { LOADED_MS, type TemporaryServer } from '../servers/temporary-server';
 import {
   backupNameProblem,
   backupVolume,
@@ -168,6 +165,7 @@ async function copyDumpFiles(
   { id, name }: Pick<Backup, 'id' | 'name'>,
   operation: OperationContext,
 ): Promise<BackupShard[]> {
+  const { signal } = operation;
   const savers = masters.map(
     (node): SavingMaster => ({
       name: node.name,
@@ -183,11 +181,11 @@ async function copyDumpFiles(
     operation.step(text('Taking a consistent snapshot on {0} masters', masters.length));
     if (topology.origin === 'discovered') {
       // The user may be saving one right now.
-      await Promise.all(savers.map((saving) => idle(saving, operation.signal)));
+      await Promise.all(savers.map((saving) => idle(saving, signal)));
       kept = await Promise.all(
         masters.map(async (master, i) => {
           const path = `${files[i]?.folder}/${files[i]?.file}`;
-          return (await readBeginning(engine, containerOf(master).id, path, operation.signal)) !== undefined;
+          return (await readBeginning(engine, containerOf(master).id, path, signal)) !== undefined;
         }),
       );
     }
@@ -195,19 +193,19 @@ async function copyDumpFiles(
     const foreign = await Promise.all(
       masters.map((node) => (masters.length > 1 ? foreignSlotsOf(monitor, node) : [])),
     );
-    const { begun, heldMs } = await saveConsistently(savers, monitor.log, operation.signal);
+    const { begun, heldMs } = await saveConsistently(savers, monitor.log, signal);
     monitor.log.info(`${topology.name}: writes were paused for ${Math.round(heldMs)} ms`);
     operation.step(text('Waiting for the snapshots to be written'));
-    const times = savers.map((saving) => written(saving, operation.signal));
+    const times = savers.map((saving) => written(saving, signal));
     const copy = async (helperId: string, master: NodeSnapshot, i: number): Promise<BackupShard> => {
       const writtenAt = await existing(times[i]);
       const file = existing(files[i]);
       const from = containerOf(master).id;
       const path = `${file.folder}/${file.file}`;
-      const bytes = await fileSize(engine, from, path, operation.signal);
+      const bytes = await fileSize(engine, from, path, signal);
       operation.step(text('Copying the data of {0}: {1}', master.name, formatBytes(bytes)));
       const to = { container: helperId, folder: `${SAVED_DIR}/${shardFolder(i)}` };
-      await copyFile(engine, { container: from, path }, to, operation.signal);
+      await copyFile(engine, { container: from, path }, to, signal);
       await refuseNewer(existing(savers[i]), writtenAt);
       // A server's own name for the file may have characters that a backup's record does not allow.
       if (file.file !== DUMP_FILE)
@@ -223,34 +221,30 @@ async function copyDumpFiles(
         ...(foreignSlots.length > 0 && { foreignSlots }),
       };
     };
+    /** Checks that the copies are intact. */
+    const readBack = async (helperId: string, image: string, shards: BackupShard[]): Promise<void> => {
+      operation.step(text('Reading back {0}', name));
+      const passed = await settleAll(
+        shards.map((shard, i) => passesChecker(engine, helperId, shard, i, signal)),
+      );
+      if (passed.every(Boolean)) return;
+      const modules = savers[0] ? await loadedModules(savers[0]) : [];
+      await withLoaded(engine, { image, modules }, { id, name, topology, shards }, signal, async () => {});
+    };
     const store = async (): Promise<BackupShard[]> => {
       const volume = backupVolume({ id, topology });
-      await createVolume(
-        engine,
-        { name: volume, labels: filesLabels(id, name, topology.name) },
-        operation.signal,
-      );
+      await createVolume(engine, { name: volume, labels: filesLabels(id, name, topology.name) }, signal);
       const image = await imageOf(engine, masters, 'newest');
-      return withVolume(
-        engine,
-        { image, volume, newShards: masters.length },
-        operation.signal,
-        async (helperId) => {
-          const shards = await settleAll(masters.map((master, i) => copy(helperId, master, i)));
-          await readBack(
-            engine,
-            { id, name, topology, shards },
-            { helperId, image, masters: savers },
-            operation,
-          );
-          return shards;
-        },
-      );
+      return withVolume(engine, { image, volume, newShards: masters.length }, signal, async (helperId) => {
+        const shards = await settleAll(masters.map((master, i) => copy(helperId, master, i)));
+        await readBack(helperId, image, shards);
+        return shards;
+      });
     };
     // The volume is prepared while the servers write. If both fail, the server's failure is the one to report.
     const stored = store();
     await settleAll<unknown>([...times, stored]);
-    throwIfCancelled(operation.signal);
+    throwIfCancelled(signal);
     return await stored;
   } finally {
     await Promise.all(
@@ -291,29 +285,6 @@ export async function discardBackup(
 
 /** The server's own checker reads every value and the checksum, without the memory that loading them would take. */
 const CHECK = 'exec "$(command -v valkey-check-rdb || echo redis-check-rdb)" "$0"';
-
-interface Origin {
-  /** A container that mounts the backup's volume. */
-  readonly helperId: string;
-  readonly image: string;
-  readonly masters: readonly Server[];
-}
-
-/** Checks that the files of a new backup are intact. @throws Failure, Cancelled */
-async function readBack(
-  engine: Engine,
-  backup: Snapshots,
-  { helperId, image, masters: [master] }: Origin,
-  operation: OperationContext,
-): Promise<void> {
-  operation.step(text('Reading back {0}', backup.name));
-  const passed = await settleAll(
-    backup.shards.map((shard, i) => passesChecker(engine, helperId, shard, i, operation.signal)),
-  );
-  if (passed.every(Boolean)) return;
-  const modules = master ? await loadedModules(master) : [];
-  await withLoaded(engine, { image, modules }, backup, operation.signal, async () => {});
-}
 
 /**
  * @returns false if the image has no checker, or the checker objects: then only loading the file can tell

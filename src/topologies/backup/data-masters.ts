@@ -3,7 +3,7 @@ import { existing, Failure } from '../../core/model/failure';
 import { describeMissing } from '../../core/model/health/describe-missing';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { keysOf, ownSlots, topologyStructure } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { TopologyReader } from '../../core/monitor/roles';
@@ -47,20 +47,16 @@ function mayHoldKeys(master: NodeSnapshot): boolean {
 export async function keyHolders(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
   const topology = await answering(monitor, topologyId);
   const { shards } = topologyStructure(topology);
+  const lacking = (what: Text): Failure =>
+    new Failure(what, {
+      next: text('Backups need every master to respond. Start or repair the topology first.'),
+      remedies: ['openDashboard'],
+    });
   const headless = shards.find(({ master }) => master === undefined);
-  if (shards.length === 0 || headless) {
-    const [lost] = headless?.replicas ?? [];
-    throw new Failure(text('{0} has no responding master', lost?.name ?? topology.name), {
-      next: text('Backups need every master to respond. Start or repair the topology first.'),
-      remedies: ['openDashboard'],
-    });
-  }
-  if (topology.missing && topology.shape === 'cluster' && slotOwners(topology).unservedCount > 0) {
-    throw new Failure(describeMissing(topology.name, topology.missing), {
-      next: text('Backups need every master to respond. Start or repair the topology first.'),
-      remedies: ['openDashboard'],
-    });
-  }
+  if (shards.length === 0 || headless)
+    throw lacking(text('{0} has no responding master', headless?.replicas[0]?.name ?? topology.name));
+  if (topology.missing && topology.shape === 'cluster' && slotOwners(topology).unservedCount > 0)
+    throw lacking(describeMissing(topology.name, topology.missing));
   const masters = shards.flatMap(({ master }) => master ?? []);
   const holders = topology.shape === 'cluster' ? masters.filter(mayHoldKeys) : masters;
   if (topology.shape !== 'cluster' && holders.length > 1) {

@@ -15,7 +15,7 @@ import type { EngineAccess } from '../../core/monitor/roles';
 import { fetchImage } from '../servers/inspect-image';
 import { backupVolume, DUMP_FILE, isRdbName, shardPath, totalBytes } from './backup-layout';
 import { assertVolume, withVolume } from './backup-volume';
-import { progressCounter } from './restore/progress';
+import { copyProgress } from './restore/progress';
 
 /**
  * Writes the snapshots of a backup into a folder on this machine, one RDB file for each shard. They get their names
@@ -71,16 +71,7 @@ async function copyOut(
   operation: OperationContext,
 ): Promise<string[]> {
   const { signal } = operation;
-  const total = formatBytes(totalBytes(backup));
-  const copied = progressCounter(operation, (count) =>
-    text('Copying {0}: {1} of {2}', backup.name, formatBytes(count), total),
-  );
-  async function* counted(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    for await (const chunk of content) {
-      copied(chunk.length);
-      yield chunk;
-    }
-  }
+  const counted = copyProgress(operation, backup.name, totalBytes(backup));
   const mount = { image: await helperImage(engine, backup, operation), volume: backupVolume(backup) };
   return withVolume(engine, mount, signal, async (id) => {
     const paths: string[] = [];

@@ -7,7 +7,6 @@ import { createVolume } from '../../core/docker/volumes/volumes';
 import { beginWork } from '../../core/locks/work-lease';
 import type { BackupShard } from '../../core/model/backup';
 import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import { formatBytes } from '../../core/model/format';
 import { atLeast, versionOf } from '../../core/model/images/server-version';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -23,8 +22,8 @@ import { discardBackup } from './create-backup';
 import { chunksOf, measure } from './data-file';
 import { dataMasters, imageOf } from './data-masters';
 import type { DataSource, FoundData } from './data-sources';
-import { progressCounter } from './restore/progress';
-import { checkRestore, type Restored, restoreBackup } from './restore/restore-backup';
+import { copyProgress } from './restore/progress';
+import { type Restored, restoreBackup } from './restore/restore-backup';
 
 /**
  * Replaces the data of a topology by that of files. They are copied into a volume and restored like a backup. If this
@@ -45,19 +44,8 @@ export async function importData(
     : { ...restored, remarks: [...data.remarks, ...(restored.remarks ?? [])] };
 }
 
-/** {@link checkRestore} for files. */
-export function checkImport(
-  monitor: NodeControl,
-  data: FoundData,
-  topologyId: string,
-  operation: OperationContext,
-): Promise<void> {
-  return withUpload(monitor, data, topologyId, operation, (upload) =>
-    checkRestore(monitor, upload, topologyId, operation),
-  );
-}
-
-async function withUpload<T>(
+/** Keeps a copy of the files in a volume while `act` runs. @throws what `act` throws; Failure, Cancelled */
+export async function withUpload<T>(
   monitor: NodeControl,
   { sources, isGuess }: FoundData,
   topologyId: string,
@@ -76,14 +64,8 @@ async function withUpload<T>(
   const { signal } = operation;
   const work = await beginWork(engine, topologyId, monitor.log);
   try {
-    await createVolume(
-      engine,
-      {
-        name: volume,
-        labels: { ...filesLabels(upload.id, upload.name, topology.name), [LABEL.creator]: work.creator },
-      },
-      signal,
-    );
+    const labels = { ...filesLabels(upload.id, upload.name, topology.name), [LABEL.creator]: work.creator };
+    await createVolume(engine, { name: volume, labels }, signal);
     const mount = { image: await imageOf(engine, masters, 'oldest'), volume, newShards: sources.length };
     await withVolume(engine, mount, signal, async (containerId) => {
       for (const [i, shard] of shards.entries()) {
@@ -139,16 +121,9 @@ export async function copyIn(
   to: { readonly path: string; readonly bytes: number },
   operation: OperationContext,
 ): Promise<void> {
-  const copied = progressCounter(operation, (count) =>
-    text('Copying {0}: {1} of {2}', name, formatBytes(count), formatBytes(to.bytes)),
-  );
+  const counted = copyProgress(operation, name, to.bytes);
   async function* chunks(): AsyncGenerator<Buffer> {
-    for (const part of parts) {
-      for await (const chunk of chunksOf(part)) {
-        copied(chunk.length);
-        yield chunk;
-      }
-    }
+    for (const part of parts) yield* counted(chunksOf(part));
   }
   try {
     await uploadFile(engine, containerId, { ...to, content: Readable.from(chunks()) }, operation.signal);

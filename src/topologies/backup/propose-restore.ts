@@ -13,7 +13,7 @@ import type { Proposal, Question } from '../proposal';
 import { importIntoTopology, restoreAsNewTopology, restoreTopology } from './backup';
 import { totalKeys } from './backup-layout';
 import { findData } from './data-sources';
-import { checkImport } from './import-data';
+import { withUpload } from './import-data';
 import { checkRestore } from './restore/restore-backup';
 
 /** Finds a backup by name or id. @throws Failure that lists the existing ones */
@@ -62,7 +62,10 @@ export async function proposeImport(
   return {
     ...(await replacementQuestion(app, topology, joinTexts([source, ...data.remarks], ' ') ?? source)),
     lines: data.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
-    check: (operation) => checkImport(app.monitor, data, topology.id, operation),
+    check: (operation) =>
+      withUpload(app.monitor, data, topology.id, operation, (upload) =>
+        checkRestore(app.monitor, upload, topology.id, operation),
+      ),
     run: (operation) => importIntoTopology(app, paths, topology, operation),
   };
 }

@@ -8,7 +8,7 @@ import { ownConnection } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { librariesOf } from './beside-keys';
 import { type Comparer, comparerOf, type Verdict } from './compare-keys';
-import { infoOf, keyCounts, runIn, type Server, scanKeys, sum, tryIn } from './keyspace';
+import { infoOf, keysIn, runIn, type Server, scanKeys, tryIn } from './keyspace';
 
 export type Comparison =
   | { readonly kind: 'same' }
@@ -87,8 +87,7 @@ async function differingKey(pair: Pair): Promise<string | undefined> {
   const compare = await comparerOf(master, replica, options);
   const found = await differingKeyOf(master, compare, pair);
   if (found !== undefined) return found;
-  const count = async (server: Server): Promise<number> =>
-    sum(keyCounts(await infoOf(server, 'keyspace')).values());
+  const count = async (server: Server): Promise<number> => keysIn(await infoOf(server, 'keyspace'));
   return (await count(replica)) > (await count(master)) ? differingKeyOf(replica, compare, pair) : undefined;
 }
 

@@ -2,9 +2,8 @@ import { Failure, throwIfCancelled } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
-import { type BytesReply, type Command, ServerError } from '../../core/redis/reply';
+import { type BytesReply, type Command, type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { KeyBatch } from './key-batch';
 
 /** A server, over a connection that is not shared, because SELECT is used on it. */
 export interface Server {
@@ -21,7 +20,7 @@ export const LAST_ARRAY_INDEX = 2n ** 64n - 2n;
 /** Later times, some 285,000 years from now, cannot be exact in Lua. In ms since 1970. */
 export const LATEST_EXPIRY = 9e15;
 
-const SCAN_COUNT = '1000';
+export const SCAN_COUNT = '1000';
 
 /**
  * Selects the database with every batch: a connection stays in the last one selected, and reconnects to database 0.
@@ -57,6 +56,17 @@ export async function runIn(
   });
 }
 
+/** Like {@link runIn}, with one command for each key. */
+export function runOnEach(
+  server: Server,
+  db: number,
+  command: string,
+  keys: readonly (string | Buffer)[],
+): Promise<BytesReply[]> {
+  const commands = keys.map((key) => [command, key]);
+  return runIn(server, db, commands);
+}
+
 /** Runs a command that not every server has. @returns null if this one lacks it. @throws ServerError */
 export async function runIfKnown(server: Server, command: Command): Promise<BytesReply> {
   const [reply = null] = await tryIn(server, 0, [command]);
@@ -65,13 +75,16 @@ export async function runIfKnown(server: Server, command: Command): Promise<Byte
   throw reply;
 }
 
-/** Waits as long as a stalled server may take. @throws the first ServerError; NoRoute, NoReply */
+/** Sends commands that must all succeed. @throws the first ServerError; NoRoute, NoReply */
 export async function sendAll(
-  { connection }: Server,
+  { connection }: Pick<Server, 'connection'>,
   commands: readonly (readonly string[])[],
-): Promise<void> {
-  for (const reply of await connection.batch(commands, timeLimits.stalledReply))
+  timeoutMs = timeLimits.stalledReply,
+): Promise<Reply[]> {
+  return (await connection.batch(commands, timeoutMs)).map((reply) => {
     if (reply instanceof ServerError) throw reply;
+    return reply;
+  });
 }
 
 export const listOf = (reply: BytesReply | ServerError | undefined): BytesReply[] =>
@@ -105,6 +118,9 @@ export function keyCounts(info: ReadonlyMap<string, string>): Map<number, number
 
 export const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);
 
+/** The number of keys in all databases, according to INFO. */
+export const keysIn = (info: ReadonlyMap<string, string>): number => sum(keyCounts(info).values());
+
 /** All keys of a server, a page at a time. @param filter options of SCAN. @throws Failure, Cancelled */
 export async function* scanKeys(
   server: Server,
@@ -123,28 +139,6 @@ export async function* scanKeys(
   }
 }
 
-/** All keys of a server, as one of the reading scripts returns them. @throws Failure, Cancelled */
-export async function* readBatches(
-  server: Server,
-  script: string,
-  option: string,
-  signal: AbortSignal,
-): AsyncGenerator<KeyBatch> {
-  for (const db of keyCounts(await infoOf(server, 'keyspace')).keys()) {
-    let cursor = '0';
-    let unread: Buffer = Buffer.alloc(0);
-    do {
-      throwIfCancelled(signal);
-      const [reply] = await runIn(server, db, [['EVAL', script, '0', cursor, SCAN_COUNT, unread, option]]);
-      const [next, records, left] = listOf(reply).filter(Buffer.isBuffer);
-      if (!records || !left) throw new Error('the script returned no keys');
-      cursor = String(next);
-      unread = left;
-      yield KeyBatch.of(db, records);
-    } while (cursor !== '0' || unread.length > 0);
-  }
-}
-
 /** Deletes all keys, but unlike FLUSHALL not what modules keep outside of keys. @throws Failure, Cancelled */
 export async function deleteKeys(
   server: Server,
@@ -153,11 +147,7 @@ export async function deleteKeys(
 ): Promise<void> {
   for await (const { db, keys } of scanKeys(server, signal)) {
     await beforeEach?.();
-    await runIn(
-      server,
-      db,
-      keys.map((key) => ['UNLINK', key]),
-    );
+    await runOnEach(server, db, 'UNLINK', keys);
   }
 }
 

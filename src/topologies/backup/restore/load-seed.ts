@@ -5,7 +5,7 @@ import { stageFile } from '../../../core/docker/files/staged-file';
 import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
 import { LockLost, type OperationContext } from '../../../core/model/operation-context';
 import { text } from '../../../core/model/text';
-import { containerOf, masterOf } from '../../../core/model/topology';
+import { containerOf } from '../../../core/model/topology';
 import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
 import { runIn, settingOf } from '../../compare-data/keyspace';
 import { StartOver } from '../../create/create-topology';
@@ -18,7 +18,6 @@ import type { DataSource, FoundData } from '../data-sources';
 import { assertCanDecompress, copyIn } from '../import-data';
 import { dumpFileOf, written } from '../snapshots/consistent-save';
 import { loadSnapshot, unconfirmedReplicas } from './load-snapshot';
-import type { ShardLoad } from './prepare-loading';
 import { unfitNodes, unfitServers } from './prepare-loading';
 import type { Restored } from './restore-backup';
 import { type Master, openTarget } from './restore-target';
@@ -46,8 +45,6 @@ export async function loadSeed(
     if (topology.shape === 'cluster') return decline('keys have to be distributed');
     const [master] = to.masters;
     assertCanDecompress([master.node], sources);
-    const replicas = topology.nodes.filter((node) => masterOf(node, topology)?.id === master.node.id);
-    const shard = { master, replicas };
     const what = text('{0} was not restored', source.name);
     const causeOf = (error: unknown): string => {
       throwIfCancelled(operation.signal);
@@ -56,7 +53,7 @@ export async function loadSeed(
     };
     const obstacle =
       unfitNodes(topology.nodes) ??
-      (await unfitServers(monitor, shard).catch(causeOf)) ??
+      (await unfitServers(monitor, master).catch(causeOf)) ??
       (await unfitSettings(monitor, master).catch(causeOf));
     if (obstacle) return decline(obstacle);
     await checkBeginnings(await monitor.connect(), [master.node], sources, operation.signal);
@@ -64,7 +61,7 @@ export async function loadSeed(
     const { bytes, isSnapshot, hasChecksum } = await measure(file, operation.signal);
     if (!isSnapshot || !hasChecksum) return decline('it is not a snapshot with a checksum');
 
-    const counts = await load(monitor, shard, source, bytes, operation).catch((error: unknown) => {
+    const counts = await load(monitor, master, source, bytes, operation).catch((error: unknown) => {
       throw new StartOver(what, { why: causeOf(error), cause: error });
     });
     await monitor.askAll(topologyId);
@@ -83,12 +80,11 @@ async function unfitSettings(monitor: EngineAccess, master: Master): Promise<str
 
 async function load(
   monitor: NodeControl,
-  shard: Omit<ShardLoad, 'source'>,
+  master: Master,
   source: DataSource,
   bytes: number,
   operation: OperationContext,
 ): Promise<Restored> {
-  const { master } = shard;
   const { signal } = operation;
   const engine = await monitor.connect();
   const container = containerOf(master.node).id;
@@ -104,7 +100,7 @@ async function load(
     signal,
   );
   try {
-    const staged = { ...shard, file, dumpFile, compresses: false };
+    const staged = { master, file, dumpFile, compresses: false };
     const { counts, replicas, synchronized } = await loadSnapshot(monitor, staged, operation, true);
     if (!counts) throw new Failure(text('The backup could not be read'), { why: 'the master saved over it' });
     if (synchronized < replicas) throw new Failure(unconfirmedReplicas(master, synchronized, replicas));

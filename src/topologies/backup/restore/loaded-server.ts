@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import type { Engine } from '../../../core/docker/engine';
 import { putFiles, readFile } from '../../../core/docker/files/files';
 import type { BackupShard } from '../../../core/model/backup';
@@ -7,9 +6,9 @@ import { memoryOf } from '../../../core/model/memory-limits';
 import { parseInfo } from '../../../core/model/parse/info';
 import { configWord, shellWord } from '../../../core/model/quoting';
 import { loadFailure } from '../../../core/model/rdb/load-failure';
-import { randomPassword } from '../../../core/model/secrets';
 import { type Text, text } from '../../../core/model/text';
 import { deleteKeys, keyCounts, runIn } from '../../compare-data/keyspace';
+import { generatePassword } from '../../create/new-secrets';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { serverVersionOf } from '../../servers/inspect-image';
 import { LOADED_MS, startTemporaryServer, type TemporaryServer } from '../../servers/temporary-server';
@@ -74,7 +73,7 @@ async function loadShard(
   const { image, modules } = software;
   const loadAgain = (): Promise<LoadedServer> => loadShard(engine, software, volume, shard, index, signal);
   const { product } = await serverVersionOf(engine, image, signal);
-  const password = randomPassword(randomInt);
+  const password = generatePassword();
   const isLog = shard.file === APPEND_ONLY_FILE;
   const file = shellWord(shardPath(shard, index));
   // A server writes to its append-only file.

@@ -14,11 +14,11 @@ import { type Text, text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
 import { indexesOf } from '../../compare-data/beside-keys';
-import { deleteKeys, fieldOf, runIfKnown, runIn, type Server } from '../../compare-data/keyspace';
+import { deleteKeys, fieldOf, runIfKnown, runOnEach, type Server } from '../../compare-data/keyspace';
 import { dumpFileOf } from '../snapshots/consistent-save';
+import { allowsDebug, reload, rewritten } from './load-snapshot';
 import type { LoadedServer } from './loaded-server';
 import type { Module } from './modules';
-import { allowsDebug, reload, rewritten } from './reload';
 import type { Master, RestoreTarget } from './restore-target';
 
 export type ModuleDataPlan =
@@ -53,18 +53,13 @@ export async function planModuleData(
   if (!isNeeded) return { plan: { kind: 'flush' }, losses: [] };
   const { server, indexes } = fullest;
   const lost = await indexesLackingIn([server], from);
-  return {
-    plan: { kind: 'load', snapshot: await server.snapshotWithoutKeys(), indexes },
-    losses: lost
-      ? [
-          text(
-            'The search indexes {0} differ between the shards; only those of {1} are restored.',
-            lost,
-            server.name,
-          ),
-        ]
-      : [],
-  };
+  const loss = text(
+    'The search indexes {0} differ between the shards; only those of {1} are restored.',
+    lost,
+    server.name,
+  );
+  const snapshot = await server.snapshotWithoutKeys();
+  return { plan: { kind: 'load', snapshot, indexes }, losses: lost ? [loss] : [] };
 }
 
 /** The names of saved indexes that one of the servers lacks or defines differently, separated by commas. */
@@ -80,11 +75,7 @@ const DEFINITION = ['index_options', 'index_definition', 'attributes', 'stopword
 
 async function definitionsOf(server: Server): Promise<Map<string, string>> {
   const names = await indexesOf(server);
-  const infos = await runIn(
-    server,
-    0,
-    names.map((name) => ['FT.INFO', name]),
-  );
+  const infos = await runOnEach(server, 0, 'FT.INFO', names);
   return new Map(
     names.map((name, i) => [name, DEFINITION.map((field) => fieldOf(infos[i], field)).join(';')]),
   );

@@ -2,7 +2,6 @@ import { fieldOf, listOf, type Server, tryIn } from '../../compare-data/keyspace
 
 export interface Module {
   readonly name: string;
-  readonly version: number;
   /** Its file and arguments; empty if it is built in. Servers before 7.0 do not report them. */
   readonly load: readonly string[];
 }
@@ -14,7 +13,6 @@ export async function loadedModules(server: Server): Promise<Module[]> {
     const path = String(fieldOf(module, 'path'));
     return {
       name: String(fieldOf(module, 'name')),
-      version: Number(fieldOf(module, 'ver')),
       load: path.startsWith('/') ? [path, ...listOf(fieldOf(module, 'args')).map(String)] : [],
     };
   });

@@ -14,7 +14,7 @@ import { type Text, text } from '../../../core/model/text';
 import { ownSlots } from '../../../core/model/topology';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { askStrandedKeys } from '../../../core/redis/queries/query-stranded-keys';
-import { infoOf, keyCounts, runIn, scanKeys, sum } from '../../compare-data/keyspace';
+import { infoOf, keyCounts, runOnEach, scanKeys, sum } from '../../compare-data/keyspace';
 import { comparerWith } from './compare-keys';
 import type { LoadedServer } from './loaded-server';
 
@@ -37,32 +37,33 @@ export async function removeOverlap(
   signal: AbortSignal,
 ): Promise<{ from: readonly LoadedServer[]; overlaps: Overlap[] }> {
   if (from.length < 2) return { from, overlaps: [] };
-  const done: { server: LoadedServer; slots: ReadonlySet<number>; shared: Shared }[] = [];
+  const done: { server: LoadedServer; slots: ReadonlySet<number> }[] = [];
   const overlaps: Overlap[] = [];
   const remaining: LoadedServer[] = [];
   for (const server of from) {
     const slots = new Set<number>();
+    const pairs = done.map((earlier) => ({ ...earlier, shared: { keys: 0, different: 0 } }));
     for await (const { db, keys } of scanKeys(server, signal)) {
       const slotOf = keys.map(keySlotOfBytes);
       for (const slot of slotOf) slots.add(slot);
       // Real shards have no slot in common, so they are asked nothing.
-      for (const earlier of done) {
+      for (const earlier of pairs) {
         const suspects = keys.filter((_, i) => earlier.slots.has(slotOf[i] ?? 0));
         if (suspects.length > 0)
           await removeShared(earlier.server, server, db, suspects, earlier.shared, signal);
       }
     }
-    let removed = 0;
-    for (const earlier of done) {
-      if (earlier.shared.keys > 0) overlaps.push(describe(earlier.server, server, earlier.shared));
-      removed += earlier.shared.keys;
-      earlier.shared = { keys: 0, different: 0 };
-    }
-    done.push({ server, slots, shared: { keys: 0, different: 0 } });
-    const info = removed > 0 ? await infoOf(server) : undefined;
-    remaining.push(info ? { ...server, keys: keyCounts(info), bytes: memoryOf(info).data } : server);
+    const overlapping = pairs.filter(({ shared }) => shared.keys > 0);
+    overlaps.push(...overlapping.map((earlier) => describe(earlier.server, server, earlier.shared)));
+    done.push({ server, slots });
+    remaining.push(overlapping.length > 0 ? await recounted(server) : server);
   }
   return { from: remaining, overlaps };
+}
+
+async function recounted(server: LoadedServer): Promise<LoadedServer> {
+  const info = await infoOf(server);
+  return { ...server, keys: keyCounts(info), bytes: memoryOf(info).data };
 }
 
 interface Shared {
@@ -79,23 +80,11 @@ async function removeShared(
   shared: Shared,
   signal: AbortSignal,
 ): Promise<void> {
-  const exists = await runIn(
-    first,
-    db,
-    keys.map((key) => ['EXISTS', key]),
-  );
+  const exists = await runOnEach(first, db, 'EXISTS', keys);
   const both = keys.filter((_, i) => Number(exists[i]) > 0);
   const verdicts = both.length > 0 ? await (await comparerWith(first, second, signal))(db, both) : [];
   shared.different += verdicts.filter((verdict) => verdict === 'different').length;
-  shared.keys += sum(
-    (
-      await runIn(
-        second,
-        db,
-        both.map((key) => ['DEL', key]),
-      )
-    ).map(Number),
-  );
+  shared.keys += sum((await runOnEach(second, db, 'DEL', both)).map(Number));
 }
 
 function describe(first: LoadedServer, second: LoadedServer, { keys, different }: Shared): Overlap {
@@ -150,8 +139,7 @@ export async function removeHiddenDuplicates(
         if (other !== server && suspects.length > 0)
           await removeShared(other, server, db, suspects, shared, signal);
     }
-    const info = await infoOf(server);
-    remaining.push({ ...server, keys: keyCounts(info), bytes: memoryOf(info).data });
+    remaining.push(await recounted(server));
     if (shared.different === 0) continue;
     const what = text(
       '{0} had other values for keys of another master (keys: {1}). The values that clients saw are restored.',

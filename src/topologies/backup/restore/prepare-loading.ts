@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { exec } from '../../../core/docker/exec/exec';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
-import { containerOf, masterOf } from '../../../core/model/topology';
+import { containerOf } from '../../../core/model/topology';
 import type { EngineAccess, NodeControl, ServerAccess } from '../../../core/monitor/roles';
 import {
   fieldOf,
@@ -17,9 +17,9 @@ import {
   tryIn,
 } from '../../compare-data/keyspace';
 import { settleAll } from '../../nodes/wait';
+import { allowsDebug } from './load-snapshot';
 import type { LoadedServer } from './loaded-server';
 import type { RestorePlan } from './prepare-restore';
-import { allowsDebug } from './reload';
 import { hasRoomToSpare } from './restore-room';
 import type { Master, RestoreTarget } from './restore-target';
 
@@ -27,7 +27,6 @@ import type { Master, RestoreTarget } from './restore-target';
 export interface ShardLoad {
   readonly source: LoadedServer;
   readonly master: Master;
-  readonly replicas: readonly NodeSnapshot[];
 }
 
 /** Less data is copied about as fast, and without a full synchronization. In bytes of memory. */
@@ -77,13 +76,12 @@ export async function planLoading(
   for (const source of from.filter(({ keys }) => keys.size > 0)) {
     const master = await soleOwner(source, to, signal);
     if (!master || loads.some((load) => load.master === master)) return 'keys have to be redistributed';
-    const replicas = topology.nodes.filter((node) => masterOf(node, topology)?.id === master.node.id);
-    loads.push({ source, master, replicas });
+    loads.push({ source, master });
   }
   const obstacles = await settleAll(
     loads.map(async (load) => {
       const found = await settleAll([
-        unfitServers(monitor, load),
+        unfitServers(monitor, load.master),
         lackOfRoom(monitor, plan, load, loads, signal),
       ]);
       return found.flatMap((why) => (why ? [`${load.master.name}: ${why}`] : []));
@@ -124,10 +122,8 @@ async function soleOwner(
   return [...owners][0];
 }
 
-export async function unfitServers(
-  monitor: ServerAccess,
-  { master, replicas }: Omit<ShardLoad, 'source'>,
-): Promise<string | undefined> {
+export async function unfitServers(monitor: ServerAccess, master: Master): Promise<string | undefined> {
+  const { replicas } = master;
   const [user] = await tryIn(master, 0, [['ACL', 'WHOAMI']]);
   if (!(await mayRun(master, String(user), COMMANDS)) || !(await allowsDebug(monitor, master)))
     return 'a command is not allowed';
@@ -169,7 +165,7 @@ const FILES_PER_NODE = 3;
 async function lackOfRoom(
   monitor: EngineAccess,
   plan: RestorePlan,
-  { source, master, replicas }: ShardLoad,
+  { source, master }: ShardLoad,
   all: readonly ShardLoad[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -177,9 +173,9 @@ async function lackOfRoom(
   if (!(await hasRoomToSpare(engine, plan, master, source.bytes))) return 'memory is short';
   // All nodes and temporary servers may share one disk.
   const needed = sum(
-    all.map((load) => load.source.bytes * (1 + FILES_PER_NODE * (1 + load.replicas.length))),
+    all.map((load) => load.source.bytes * (1 + FILES_PER_NODE * (1 + load.master.replicas.length))),
   );
-  const containers = [master.node, ...replicas].map(containerOf);
+  const containers = [master.node, ...master.replicas].map(containerOf);
   for (const id of new Map(containers.map(({ machine, id }) => [machine, id])).values()) {
     const { stdout } = await exec(engine, id, ['stat', '-f', '-c', '%a %S', DATA_DIR], { signal });
     const [blocks = 0, blockBytes = 0] = stdout.split(' ').map(Number);

@@ -3,12 +3,11 @@ import { Failure } from '../../../core/model/failure';
 import { type Text, text } from '../../../core/model/text';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
-import type { Libraries } from '../../compare-data/beside-keys';
-import { sum, tryIn } from '../../compare-data/keyspace';
+import { type Libraries, librariesOf } from '../../compare-data/beside-keys';
+import { type Server, sum, tryIn } from '../../compare-data/keyspace';
 import type { LoadedServer } from './loaded-server';
 import { type ModuleDataPlan, planModuleData } from './module-data';
 import type { Module } from './modules';
-import { planFunctions } from './restore-functions';
 import { proveReadable } from './restore-keys';
 import type { RestoreTarget } from './restore-target';
 import { dropUnrestorableRules } from './time-series';
@@ -67,4 +66,18 @@ async function refuseDatabases(from: readonly LoadedServer[], { masters }: Resto
       ),
     });
   }
+}
+
+/** The libraries of all shards together, since any key may end up on any master. */
+async function planFunctions(from: readonly Server[]): Promise<{ libraries: Libraries; losses: Text[] }> {
+  const all = (await Promise.all(from.map(librariesOf))).flatMap((libraries) => [...libraries]);
+  const libraries = new Map(all);
+  const conflicts = new Set(all.filter(([name, code]) => libraries.get(name) !== code).map(([name]) => name));
+  const losses = [...conflicts].map((name) =>
+    text(
+      'The shards have different versions of the function library {0}; only the last one is restored.',
+      name,
+    ),
+  );
+  return { libraries, losses };
 }

@@ -1,5 +1,6 @@
+import { formatBytes } from '../../../core/model/format';
 import type { OperationContext } from '../../../core/model/operation-context';
-import type { Text } from '../../../core/model/text';
+import { type Text, text } from '../../../core/model/text';
 
 /** Progress is reported at this interval in ms, because each step is also logged. */
 const STEP_EVERY_MS = 1000;
@@ -16,5 +17,22 @@ export function progressCounter(
     if (performance.now() - reportedAt < STEP_EVERY_MS) return;
     reportedAt = performance.now();
     operation.step(describe(count));
+  };
+}
+
+/** @returns a function that passes on the content of a file, and reports how much of all `bytes` has been copied */
+export function copyProgress(
+  operation: OperationContext,
+  name: string,
+  bytes: number,
+): (content: AsyncIterable<Buffer>) => AsyncGenerator<Buffer> {
+  const copied = progressCounter(operation, (count) =>
+    text('Copying {0}: {1} of {2}', name, formatBytes(count), formatBytes(bytes)),
+  );
+  return async function* (content) {
+    for await (const chunk of content) {
+      copied(chunk.length);
+      yield chunk;
+    }
   };
 }

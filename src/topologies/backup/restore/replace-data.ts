@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
 import { refuseLoss } from '../../../core/model/loss';
@@ -6,17 +7,22 @@ import type { OperationContext } from '../../../core/model/operation-context';
 import { commandCounts } from '../../../core/model/parse/client-list';
 import { type Text, text } from '../../../core/model/text';
 import type { NodeControl, TopologyReader } from '../../../core/monitor/roles';
-import { infoOf, keyCounts, listOf, runIn, sum } from '../../compare-data/keyspace';
+import { type Libraries, librariesOf } from '../../compare-data/beside-keys';
+import { infoOf, keysIn, listOf, runIfKnown, runIn, type Server, sum } from '../../compare-data/keyspace';
 import { memoryAfterEviction, readMemory } from '../../nodes/read-memory';
 import { settleAll } from '../../nodes/wait';
 import { dataMasters } from '../data-masters';
 import { compareKeys, type Differences, keysByDatabase } from './compare-keys';
-import { type LoadedShard, loadSnapshot, unconfirmedReplicas } from './load-snapshot';
+import {
+  type LoadedShard,
+  loadSnapshot,
+  noLongerMaster,
+  REPLICAS_MS,
+  unconfirmedReplicas,
+} from './load-snapshot';
 import { resetMaster } from './module-data';
 import type { RestorePlan } from './prepare-restore';
 import { progressCounter } from './progress';
-import { REPLICAS_MS } from './reload';
-import { restoreFunctions } from './restore-functions';
 import { restoreKeys } from './restore-keys';
 import { isSameCache } from './restore-room';
 import type { Master, RestoreTarget } from './restore-target';
@@ -93,10 +99,8 @@ export async function replaceData(
     );
   if (moduleData.kind === 'keep')
     remarks.push(text('Search indexes and other module data outside of keys were left as they were.'));
-  const counts = await Promise.all(
-    to.masters.map(async (master) => sum(keyCounts(await infoOf(master, 'keyspace')).values())),
-  );
-  const keys = Math.min(plan.keys - missing, sum(counts) - extra);
+  const present = await keysByDatabase(to);
+  const keys = Math.min(plan.keys - missing, sum(present.values()) - extra);
   // Restoring an empty backup is a way to reset a topology, but importing an empty dump.rdb is probably a mistake.
   // `savedLimit` tells them apart, since only our backups record maxmemory.
   const isEmptyImport = keys <= 0 && plan.savedLimit === undefined;
@@ -149,23 +153,21 @@ async function loadSnapshots(
   operation: OperationContext,
 ): Promise<Filled> {
   const loaded = await settleAll(staged.map((shard) => loadSnapshot(monitor, shard, operation)));
+  const loadedOn = (master: Master): LoadedShard | undefined => loaded.find((one) => one.master === master);
   await operation.proveLock?.();
   const lagging = await settleAll(
     baselines.map(async (baseline) => {
       // A snapshot has only the functions of its own shard.
       await restoreFunctions(baseline.master, plan.libraries);
-      return waitForReplicas(
-        baseline,
-        loaded.find((one) => one.master === baseline.master),
-      );
+      return waitForReplicas(baseline, loadedOn(baseline.master));
     }),
   );
   // A master has verified the checksum of its snapshot if it has counts.
   const isWhole = async ({ master, before }: Baseline): Promise<boolean> => {
-    const { counts } = loaded.find((one) => one.master === master) ?? {};
+    const { counts } = loadedOn(master) ?? {};
     const { savedKeys } = staged.find((one) => one.master === master) ?? {};
     const info = await infoOf(master);
-    const keys = sum(keyCounts(info).values());
+    const keys = keysIn(info);
     if (savedKeys === undefined) return keys === 0;
     const expiredSince = Number(info.get('expired_keys')) - Number(before.get('expired_keys'));
     return (
@@ -219,10 +221,7 @@ async function refuseOtherMasters(
 ): Promise<void> {
   const now = await dataMasters(monitor, topology.id);
   const former = masters.find(({ node }) => !now.masters.some(({ id }) => id === node.id));
-  if (former)
-    throw new Failure(text('{0} stopped being master during the restore', former.name), {
-      remedies: ['retry'],
-    });
+  if (former) throw noLongerMaster(former.name);
 }
 
 /** What copying and checking take on a master besides the data: buffers, scripts and statistics. In bytes. */
@@ -295,4 +294,16 @@ async function hasOtherWrites({ master, before }: Baseline): Promise<boolean> {
   return listOf(commands)
     .map(listOf)
     .some(([, , flags]) => listOf(flags).map(String).includes('write'));
+}
+
+/** Replaces a master's functions, and reads them back. @throws Failure naming the master */
+async function restoreFunctions(master: Server, libraries: Libraries): Promise<void> {
+  await runIfKnown(master, ['FUNCTION', 'FLUSH', 'SYNC']);
+  await runIn(
+    master,
+    0,
+    [...libraries.values()].map((code) => ['FUNCTION', 'LOAD', 'REPLACE', Buffer.from(code, 'latin1')]),
+  );
+  if (!isDeepStrictEqual(await librariesOf(master), libraries))
+    throw new Failure(text('The functions of {0} differ from those in the backup', master.name));
 }

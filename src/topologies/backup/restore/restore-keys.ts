@@ -1,15 +1,17 @@
-import { Failure } from '../../../core/model/failure';
+import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { type Text, text } from '../../../core/model/text';
 import type { Command } from '../../../core/redis/reply';
-import type { KeyBatch } from '../../compare-data/key-batch';
-import { RECORD } from '../../compare-data/key-batch';
+import { KeyBatch, RECORD } from '../../compare-data/key-batch';
 import {
   BULK_MS,
+  infoOf,
+  keyCounts,
   LATEST_EXPIRY,
-  readBatches,
+  listOf,
   readingAhead,
   runIn,
+  SCAN_COUNT,
   type Server,
   sum,
   tryIn,
@@ -93,9 +95,24 @@ export async function proveReadable(from: LoadedServer, signal: AbortSignal): Pr
   if (Buffer.isBuffer(parked)) await runIn(from, parking, [['UNLINK', parked]]);
 }
 
-/** Keys that have expired in the meantime are left out. */
-const batches = (from: LoadedServer, signal: AbortSignal): AsyncGenerator<KeyBatch> =>
-  readBatches(from, readKeys(parkingOf(from)), String(BATCH_BYTES), signal);
+/** All keys of a server, except those that have expired in the meantime. */
+async function* batches(from: LoadedServer, signal: AbortSignal): AsyncGenerator<KeyBatch> {
+  const script = readKeys(parkingOf(from));
+  for (const db of keyCounts(await infoOf(from, 'keyspace')).keys()) {
+    let cursor = '0';
+    let unread: Buffer = Buffer.alloc(0);
+    do {
+      throwIfCancelled(signal);
+      const command = ['EVAL', script, '0', cursor, SCAN_COUNT, unread, String(BATCH_BYTES)];
+      const [reply] = await runIn(from, db, [command]);
+      const [next, records, left] = listOf(reply).filter(Buffer.isBuffer);
+      if (!records || !left) throw new Error('the script returned no keys');
+      cursor = String(next);
+      unread = left;
+      yield KeyBatch.of(db, records);
+    } while (cursor !== '0' || unread.length > 0);
+  }
+}
 
 /** A database without keys. */
 const parkingOf = ({ keys }: LoadedServer): number | undefined =>

@@ -2,7 +2,7 @@ import { inspectContainer } from '../../../core/docker/containers/containers';
 import type { Engine } from '../../../core/docker/engine';
 import { containerRoomProblem, type Memory, roomProblem } from '../../../core/model/memory-limits';
 import type { Text } from '../../../core/model/text';
-import { hasContainer, masterOf } from '../../../core/model/topology';
+import { hasContainer } from '../../../core/model/topology';
 import { runIn, scanKeys, sum } from '../../compare-data/keyspace';
 import { readMemory } from '../../nodes/read-memory';
 import type { LoadedServer } from './loaded-server';
@@ -49,12 +49,10 @@ async function roomCheck(
   plan: RestorePlan,
   master: Master,
 ): Promise<(bytes: number) => Text | undefined> {
-  const { topology } = plan.to;
   const memory = await readMemory(master.connection);
   const flushed = { ...memory, used: Math.max(0, memory.used - memory.data) };
-  const replicas = topology.nodes.filter((node) => masterOf(node, topology)?.id === master.node.id);
   const containers = await Promise.all(
-    [master.node, ...replicas].filter(hasContainer).map(async ({ name, container }) => ({
+    [master.node, ...master.replicas].filter(hasContainer).map(async ({ name, container }) => ({
       name,
       limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
     })),

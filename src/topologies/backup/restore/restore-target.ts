@@ -5,6 +5,7 @@ import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import { slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
+import { masterOf } from '../../../core/model/topology';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { runIn, type Server } from '../../compare-data/keyspace';
@@ -14,6 +15,7 @@ import type { DataMasters } from '../data-masters';
 
 export interface Master extends Server {
   readonly node: NodeSnapshot;
+  readonly replicas: readonly NodeSnapshot[];
 }
 
 /** The masters that a backup is restored to. */
@@ -39,9 +41,10 @@ export function openTarget(monitor: ServerAccess, { topology, masters: nodes }: 
     const login = async (): Promise<Login | undefined> => user ?? target.login?.();
     return new NodeConnection({ ...target, clientName: RESTORE_CLIENT, login });
   };
-  const [first, ...others] = nodes.map(
-    (node): Master => ({ node, name: node.name, connection: connect(node) }),
-  );
+  const [first, ...others] = nodes.map((node): Master => {
+    const replicas = topology.nodes.filter((one) => masterOf(one, topology)?.id === node.id);
+    return { node, replicas, name: node.name, connection: connect(node) };
+  });
   if (!first) throw new Failure(text('{0} has no responding master', topology.name));
   const masters = [first, ...others] as const;
   const close = (): void => {

@@ -1,27 +1,23 @@
 import { copyFile } from '../../../core/docker/files/files';
-import { type StagedFile, stageFile } from '../../../core/docker/files/staged-file';
+import { stageFile } from '../../../core/docker/files/staged-file';
 import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
 import { LockLost, type OperationContext } from '../../../core/model/operation-context';
 import { parseInfo } from '../../../core/model/parse/info';
 import { text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
 import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
-import { keyCounts, runIn, settingOf, sum } from '../../compare-data/keyspace';
+import { keysIn, runIn, settingOf } from '../../compare-data/keyspace';
 import { explained } from '../../nodes/node-handle';
 import { readMemory } from '../../nodes/read-memory';
 import { settleAll } from '../../nodes/wait';
 import { DUMP_FILE } from '../backup-layout';
 import { type DumpFile, dumpFileOf, written } from '../snapshots/consistent-save';
+import type { StagedSnapshot } from './load-snapshot';
 import { SAVED_SNAPSHOT } from './loaded-server';
 import { planLoading, type ShardLoad } from './prepare-loading';
 import type { RestorePlan } from './prepare-restore';
 
-/** A shard whose snapshot waits in its master's folder. */
-export interface StagedShard extends ShardLoad {
-  readonly file: StagedFile;
-  readonly dumpFile: DumpFile;
-  /** Whether its nodes go on compressing snapshots during the restore. */
-  readonly compresses: boolean;
+export interface StagedShard extends StagedSnapshot {
   /** The number of keys in the snapshot. */
   readonly savedKeys: number;
 }
@@ -128,7 +124,7 @@ async function stage(monitor: EngineAccess, load: PreparedLoad, signal: AbortSig
     ['BGSAVE'],
     ['INFO', 'keyspace'],
   ]);
-  const savedKeys = sum(keyCounts(parseInfo(String(keyspace))).values());
+  const savedKeys = keysIn(parseInfo(String(keyspace)));
   await written(source, signal);
   const engine = await monitor.connect();
   const container = containerOf(master.node).id;

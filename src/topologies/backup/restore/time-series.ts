@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { formatCount } from '../../../core/model/format';
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import { type Text, text } from '../../../core/model/text';
-import { fieldOf, listOf, runIn, type Server, scanKeys } from '../../compare-data/keyspace';
+import { fieldOf, listOf, runIn, runOnEach, type Server, scanKeys } from '../../compare-data/keyspace';
 import type { Module } from './modules';
 import type { RestoreTarget } from './restore-target';
 
@@ -79,11 +79,7 @@ async function* rulesOf(
   signal: AbortSignal,
 ): AsyncGenerator<{ db: number; source: Buffer; destination: Buffer }> {
   for await (const { db, keys } of scanKeys(server, signal, ['TYPE', SERIES_TYPE])) {
-    const infos = await runIn(
-      server,
-      db,
-      keys.map((key) => ['TS.INFO', key]),
-    );
+    const infos = await runOnEach(server, db, 'TS.INFO', keys);
     for (const [i, source] of keys.entries())
       for (const [destination] of listOf(fieldOf(infos[i], 'rules')).map(listOf))
         if (Buffer.isBuffer(destination)) yield { db, source, destination };

@@ -90,6 +90,12 @@ export interface ApplyPlan {
 export const allSteps = ({ steps }: ApplyPlan): (ApplyStep | SizeStep)[] =>
   steps.flatMap<ApplyStep | SizeStep>((step) => (step.kind === 'resize' ? step.steps : step));
 
+export const kindsOf = (plan: ApplyPlan): Set<(ApplyStep | SizeStep)['kind']> =>
+  new Set(allSteps(plan).map(({ kind }) => kind));
+
+export const removedBy = (plan: ApplyPlan): NodeSnapshot[] =>
+  allSteps(plan).flatMap((step) => (step.kind === 'remove' ? step.nodes : []));
+
 export const changesAnything = ({ differences, steps, topology }: ApplyPlan): boolean =>
   differences.length > 0 || steps.length > 0 || topology.unfinishedChange !== undefined;
 

@@ -5,8 +5,8 @@ import { Failure } from '../../core/model/failure';
 import { ALL_SLOTS, removing, restarting } from '../../core/model/health/effects';
 import { versionOf } from '../../core/model/images/server-version';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
-import type { OperationContext } from '../../core/model/operation-context';
-import { NEVER } from '../../core/model/operation-context';
+import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { idsOf } from '../../core/model/rules/rule';
 import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { joinTexts, type Text, text } from '../../core/model/text';
@@ -17,19 +17,18 @@ import { loadedTopology } from '../loaded-topology';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
 import { keepTopology } from '../temporary/keep-topology';
-import type { ApplyStep, SizeStep } from './apply-plan';
 import {
   type Applied,
   type ApplyPlan,
-  allSteps,
   changesAnything,
   type Difference,
   describeDifference,
+  kindsOf,
+  removedBy,
 } from './apply-plan';
-import { interruption, planLines, planRemarks } from './describe-plan';
+import { effectiveDifferences, interruption, overrideRemarks, planLines, planRemarks } from './describe-plan';
 import { differencesFrom, goalOf, portDifferences } from './differences';
 import { movedTag } from './moved-tag';
-import { effectiveDifferences, overrideRemarks } from './overridden';
 import { concernedDirectives, editedDirectives, planApply } from './plan-apply';
 import { prepareApply } from './prepare-apply';
 import { readRunning } from './read-running';
@@ -46,51 +45,33 @@ interface CheckedChange {
   readonly plan: ApplyPlan;
   /** Undefined if no node restarts. */
   readonly checked: RestartCheck | undefined;
-  /** What the request asks for, and the topology will not have afterwards. */
   readonly unapplied: readonly Text[];
 }
 
-/** Plans a change of a running topology. May pull an image. @throws CannotChangeInPlace, Failure, Cancelled */
-async function planChange(
-  app: Application,
-  topology: TopologySnapshot,
+/** What a request asks for, and the topology will not have afterwards. @throws Failure, Cancelled */
+async function unappliedRemarks(
+  monitor: NodeControl,
   request: ApplyRequest,
-  operation: OperationContext,
-): Promise<CheckedChange> {
-  const plan = await prepareApply(app.monitor, topology.id, request, operation);
-  const restart = plan.steps.find((step) => step.kind === 'restart');
+  plan: ApplyPlan,
+): Promise<Text[]> {
   // A topology file says `redis:8` every time it is applied. That is no request for the newest image with this tag.
   const asksForImage = request.omitted === 'keep' && request.fields.image !== undefined;
-  const stays = asksForImage ? await movedTag(app.monitor, plan.topology, plan.goal.wanted.image) : [];
-  const unapplied = [
-    ...unappliedRemarks(request, plan),
+  const stays = asksForImage ? await movedTag(monitor, plan.topology, plan.goal.wanted.image) : [];
+  return [
+    ...overrideRemarks(plan),
+    ...portDifferences(plan.topology, request).map(({ field, from, to }) =>
+      text(
+        '{0} is not applied, because the ports of a topology cannot be changed. Set it back to {1}, or use {2} for a new topology with a copy of the data (--copy-to).',
+        field,
+        from,
+        to,
+      ),
+    ),
     ...stays.map((note) =>
       text('{0} To switch to the new image, specify it with a more exact tag or with its digest.', note),
     ),
   ];
-  if (!restart) return { request, plan, checked: undefined, unapplied };
-  // Locked, because the check writes and deletes snapshots on the nodes, as backups and restarts do.
-  const checked = await runOperation(
-    app,
-    topology,
-    { doing: text('Checking {0}', topology.name), leavesNothing: true },
-    operation,
-    (own) => checkRestart(app.monitor, topology.id, restart.change, own),
-  );
-  return { request, plan, checked, unapplied };
 }
-
-const unappliedRemarks = (request: ApplyRequest, plan: ApplyPlan): Text[] => [
-  ...overrideRemarks(plan),
-  ...portDifferences(plan.topology, request).map(({ field, from, to }) =>
-    text(
-      '{0} is not applied, because the ports of a topology cannot be changed. Set it back to {1}, or use {2} for a new topology with a copy of the data (--copy-to).',
-      field,
-      from,
-      to,
-    ),
-  ),
-];
 
 /** Changes a topology as planned, all under one lock. @throws LossRefused, Failure, Cancelled */
 async function applyChange(
@@ -120,14 +101,14 @@ async function applyChange(
     : text('Changed {0} ({1})', topology.name, list);
   const summary = isOverridden ? isUnmet : done;
   const entry = {
-    nodes: topology.nodes.map(({ id }) => id),
+    nodes: idsOf(topology.nodes),
     gathers: ['making', 'start', 'end', 'removal'] as const,
     ended: ({ remarks }: Applied) => {
       const all = joinTexts(remarks, ' ');
       return { severity: 'good' as const, what: all ? text('{0}. {1}', summary, all) : summary };
     },
   };
-  const effects = applying(topology, allSteps(agreed));
+  const effects = applying(agreed);
   return runOperation(app, topology, { doing, effects, entry }, operation, async (own) => {
     const plan = await prepareApply(monitor, topology.id, request, own, agreed);
     if (!isAgreed(plan, agreed))
@@ -165,16 +146,13 @@ async function applyChange(
 /** Whether a plan has the same goal as the one that the user saw, and restarts and removes no more. */
 function isAgreed(plan: ApplyPlan, agreed: ApplyPlan): boolean {
   const fields = agreed.differences.map(({ field }) => field);
-  const restarts = ({ steps }: ApplyPlan): boolean => steps.some(({ kind }) => kind === 'restart');
-  const removed = (one: ApplyPlan): number =>
-    allSteps(one).flatMap((step) => (step.kind === 'remove' ? step.nodes : [])).length;
   // After an interruption, the servers may still be settling, which shows up in other fields.
   const isResumed = agreed.topology.unfinishedChange !== undefined;
   return (
     deepEqual(plan.goal.wanted, agreed.goal.wanted) &&
     (isResumed || plan.differences.every(({ field }) => fields.includes(field))) &&
-    (restarts(agreed) || !restarts(plan)) &&
-    removed(plan) <= removed(agreed)
+    (kindsOf(agreed).has('restart') || !kindsOf(plan).has('restart')) &&
+    removedBy(plan).length <= removedBy(agreed).length
   );
 }
 
@@ -189,7 +167,7 @@ export interface ApplyProposal extends Proposal<Applied> {
   readonly avoidLosses: Text | undefined;
 }
 
-/** Plans to make a running topology match a request. @throws CannotChangeInPlace, Failure, Cancelled */
+/** Plans to make a running topology match a request. May pull an image. @throws CannotChangeInPlace, Failure, Cancelled */
 export async function proposeApply(
   app: Application,
   topology: TopologySnapshot,
@@ -198,8 +176,16 @@ export async function proposeApply(
 ): Promise<ApplyProposal> {
   assertPossible(topology, 'apply');
   const loaded = await loadedTopology(app, topology, 'apply', operation);
-  const change = await planChange(app, loaded, request, operation);
-  const { plan, checked, unapplied } = change;
+  const plan = await prepareApply(app.monitor, loaded.id, request, operation);
+  const unapplied = await unappliedRemarks(app.monitor, request, plan);
+  const restart = plan.steps.find((step) => step.kind === 'restart');
+  const shown = { doing: text('Checking {0}', loaded.name), leavesNothing: true };
+  // Locked, because the check writes and deletes snapshots on the nodes, as backups and restarts do.
+  const checked =
+    restart &&
+    (await runOperation(app, loaded, shown, operation, (own) =>
+      checkRestart(app.monitor, loaded.id, restart.change, own),
+    ));
   const changes = changesAnything(plan);
   const effective = effectiveDifferences(plan);
   const asItIs =
@@ -222,7 +208,7 @@ export async function proposeApply(
     changes,
     losses: plan.losses,
     avoidLosses: plan.avoidLosses,
-    run: (own) => applyChange(app, change, own),
+    run: (own) => applyChange(app, { request, plan, checked, unapplied }, own),
   };
 }
 
@@ -262,7 +248,7 @@ async function compareWithServers(
   // Starting a server takes a second, so that is only done if a value may just be spelled differently.
   if (
     literal.every((setting) =>
-      running.data.every(({ values }) => values.get(setting.name) === wantedValue(setting)),
+      running.data.every((values) => values.get(setting.name) === wantedValue(setting)),
     )
   )
     return planApply(running, goal, literal).differences;
@@ -272,17 +258,13 @@ async function compareWithServers(
 }
 
 /** Nodes that are added show no symptoms until they have joined, which is an activity of its own. */
-function applying(topology: TopologySnapshot, steps: readonly (ApplyStep | SizeStep)[]): Effects {
-  const has = (wanted: ApplyStep['kind'] | SizeStep['kind']): boolean =>
-    steps.some(({ kind }) => kind === wanted);
-  const leavers = steps.flatMap((step) => (step.kind === 'remove' ? step.nodes.map(({ id }) => id) : []));
+function applying(plan: ApplyPlan): Effects {
+  const { topology } = plan;
+  const kinds = kindsOf(plan);
+  const leavers = idsOf(removedBy(plan));
   return {
     ...(leavers.length > 0 && removing(topology, leavers)),
-    ...(has('restart') &&
-      restarting(
-        topology,
-        topology.nodes.map(({ id }) => id),
-      )),
-    ...(has('moveSlots') && { slots: ALL_SLOTS }),
+    ...(kinds.has('restart') && restarting(topology, idsOf(topology.nodes))),
+    ...(kinds.has('moveSlots') && { slots: ALL_SLOTS }),
   };
 }

@@ -112,28 +112,18 @@ export async function copyHandMade(
   } catch (error) {
     throw explained(text('The settings of {0} could not be copied', source.name), error);
   }
-  const copied = names.filter((name) => !left.has(name));
+  const copied = names.filter((name) => !left.has(name)).join(', ');
+  const { name } = source;
   return [
-    ...(copied.length > 0
-      ? [
-          text(
-            'Settings and users that were changed manually on {0} were copied too: {1}.',
-            source.name,
-            copied.join(', '),
-          ),
-        ]
-      : []),
-    ...(left.size > 0
-      ? [text('These manual changes on {0} were not copied: {1}.', source.name, [...left].join(', '))]
-      : []),
-    ...(handMade.otherRules.length > 0 && copy.spec?.auth === 'users'
-      ? [
-          text(
-            'In the copy, these users have the standard ACL rules and not those that they have on {0}: {1}.',
-            source.name,
-            handMade.otherRules.join(', '),
-          ),
-        ]
-      : []),
-  ];
+    copied &&
+      text('Settings and users that were changed manually on {0} were copied too: {1}.', name, copied),
+    left.size > 0 && text('These manual changes on {0} were not copied: {1}.', name, [...left].join(', ')),
+    handMade.otherRules.length > 0 &&
+      copy.spec?.auth === 'users' &&
+      text(
+        'In the copy, these users have the standard ACL rules and not those that they have on {0}: {1}.',
+        name,
+        handMade.otherRules.join(', '),
+      ),
+  ].flatMap((remark) => remark || []);
 }

@@ -1,10 +1,11 @@
+import { namesIn, numberIn, valueIn } from '../../core/model/config/directives';
 import { formatCount } from '../../core/model/format';
 import { namesOf } from '../../core/model/node-names';
 import { type Text, text } from '../../core/model/text';
 import { specProblems } from '../../core/model/validate-spec';
-import { type ApplyPlan, type ApplyStep, allSteps, type SizeStep } from './apply-plan';
+import { type ApplyPlan, type ApplyStep, type Difference, kindsOf, type SizeStep } from './apply-plan';
 import { describeRestart, loneMasters, needsImage } from './rolling-restart/restart-plan';
-import type { Values } from './settings';
+import type { Values, WantedSetting } from './settings';
 
 /** Servers report sizes in bytes. */
 function readable(value: string): string {
@@ -74,7 +75,7 @@ export function planLines({ topology, steps, differences }: ApplyPlan): Text[] {
 
 /** The restarts and removals among a plan's lines, in short. */
 export function interruption(plan: ApplyPlan): Text[] {
-  const kinds = new Set(allSteps(plan).map(({ kind }) => kind));
+  const kinds = kindsOf(plan);
   const restart =
     loneMasters(plan.topology).length > 0
       ? text('Nodes restart one at a time; a master without a replica is unavailable meanwhile.')
@@ -89,7 +90,7 @@ export function interruption(plan: ApplyPlan): Text[] {
 
 /** What clients will notice, and what is risky about the result. */
 export function planRemarks(plan: ApplyPlan): Text[] {
-  const kinds = new Set(allSteps(plan).map(({ kind }) => kind));
+  const kinds = kindsOf(plan);
   if (kinds.size === 0) return [];
   const { wanted } = plan.goal;
   const changes = (field: string): boolean =>
@@ -116,4 +117,33 @@ export function planRemarks(plan: ApplyPlan): Text[] {
     );
   const warnings = specProblems(wanted, []).filter(({ field }) => changes(field));
   return [...remarks, ...warnings.map(({ what }) => what)];
+}
+
+/** Numbers and switches have one meaning however they are spelled. Undefined for all other values. */
+const meaningOf = (value: string): number | boolean | undefined =>
+  /^(yes|no)$/i.test(value) ? value.toLowerCase() === 'yes' : numberIn(value);
+
+/** Whether a server accepts a line, but then uses another value, as a Redis cluster does for `databases`. */
+function isOverridden({ name, lines, value }: WantedSetting): boolean {
+  const [asked, used] = [valueIn(name, lines.slice(-1)), value ?? ''].map(meaningOf);
+  return asked !== undefined && typeof asked === typeof used && asked !== used;
+}
+
+const unapplied = ({ settings }: ApplyPlan): WantedSetting[] =>
+  settings.filter((setting) => setting.isIgnored || isOverridden(setting));
+
+export const overrideRemarks = (plan: ApplyPlan): Text[] =>
+  unapplied(plan).map(({ name, lines, value }) => {
+    const line = `${name} ${valueIn(name, lines.slice(-1))}`;
+    return value === undefined
+      ? text('“{0}” is not applied: the servers ignore it.', line)
+      : text('“{0}” is not applied: the servers override it, and use {1}.', line, value);
+  });
+
+/** The differences that the servers will no longer have. */
+export function effectiveDifferences(plan: ApplyPlan): Difference[] {
+  const names = unapplied(plan).map(({ name }) => name);
+  return plan.differences.filter(
+    ({ field, to }) => field !== 'extraConfig' || !namesIn([to]).some((name) => names.includes(name)),
+  );
 }

@@ -25,7 +25,6 @@ import {
   FIELD_OF_DIRECTIVE,
   isTighter,
   memoryLoss,
-  type NodeSettings,
   SENTINEL_OPTIONS,
   type Values,
   type WantedSetting,
@@ -36,8 +35,9 @@ import type { ApplyRequest, Goal } from './wanted-spec';
 /** What the responding servers of a topology have now. */
 export interface Running {
   readonly topology: TopologySnapshot;
-  readonly data: readonly NodeSettings[];
-  readonly sentinels: readonly NodeSettings[];
+  /** The settings of each data node, and the options of each sentinel. */
+  readonly data: readonly Values[];
+  readonly sentinels: readonly Values[];
   /** Of the masters, by name. */
   readonly memory: ReadonlyMap<string, Memory>;
 }
@@ -143,18 +143,12 @@ export function planApply(running: Running, goal: Goal, tried: readonly WantedSe
     return values.size > 0 ? [{ kind: 'configure', values }] : [];
   };
   const options = sentinelOptions(running, goal);
+  const sentinelValues: Values = new Map(options.map(({ option, to }) => [option, to]));
   const steps: ApplyStep[] = [
     ...leftoverSteps(topology),
     ...restartSteps(remaining, goal, atStart),
     ...configure(false),
-    ...(options.length > 0
-      ? [
-          {
-            kind: 'configureSentinels' as const,
-            values: new Map(options.map(({ option, to }) => [option, to])),
-          },
-        ]
-      : []),
+    ...(options.length > 0 ? [{ kind: 'configureSentinels' as const, values: sentinelValues }] : []),
     ...announceSteps(topology, goal, known),
     ...(size.length > 0 ? [{ kind: 'resize' as const, steps: size }] : []),
     ...configure(true),
@@ -183,7 +177,7 @@ export function planApply(running: Running, goal: Goal, tried: readonly WantedSe
 /** The settings that would stop writes or evict keys until the new nodes are there. */
 function lateSettings({ data }: Running, wanted: Values, size: readonly SizeStep[]): string[] {
   const ifStricter = (name: string, isStricter: (to: number, from: number) => boolean): string[] =>
-    data.some(({ values }) => isStricter(Number(wanted.get(name)), Number(values.get(name)))) ? [name] : [];
+    data.some((values) => isStricter(Number(wanted.get(name)), Number(values.get(name)))) ? [name] : [];
   const spreads = size.some((step) => step.kind === 'moveSlots' && step.drained.length === 0);
   const gainsReplicas = size.some(({ kind }) => kind === 'addReplica' || kind === 'addShard');
   const quorums = gainsReplicas ? ['min-replicas-to-write', 'min-slaves-to-write'] : [];
@@ -193,11 +187,11 @@ function lateSettings({ data }: Running, wanted: Values, size: readonly SizeStep
   ];
 }
 
-const differs = (nodes: readonly NodeSettings[], name: string, value: string): boolean =>
-  nodes.some(({ values }) => values.get(name) !== value);
+const differs = (nodes: readonly Values[], name: string, value: string): boolean =>
+  nodes.some((values) => values.get(name) !== value);
 
-const valuesOf = (nodes: readonly NodeSettings[], name: string): string =>
-  [...new Set(nodes.map(({ values }) => values.get(name) || '""'))].join(', ');
+const valuesOf = (nodes: readonly Values[], name: string): string =>
+  [...new Set(nodes.map((values) => values.get(name) || '""'))].join(', ');
 
 /** A setting that was changed on the servers, and not in the spec. */
 const driftOf = ({ data }: Running, setting: WantedSetting): Difference => ({

@@ -56,22 +56,19 @@ export function onceSlotsRest(
   { signal, step }: OperationContext,
 ): Promise<TopologySnapshot> {
   const what = text('Waiting for the servers to finish moving slots');
+  const notYet = (because: string): NotYet => {
+    step(what);
+    return new NotYet(because);
+  };
   const look = async (): Promise<TopologySnapshot | NotYet> => {
-    for (const { name, role, connection } of await remainingNodes(
-      monitor,
-      await monitor.query(topologyId, { retry: true }),
-    ))
+    const nodes = await remainingNodes(monitor, await monitor.query(topologyId, { retry: true }));
+    for (const { name, role, connection } of nodes)
       if (role === 'master' && (await isMigratingAtomically(connection)))
-        return new NotYet(`${name} is migrating slots`);
+        return notYet(`${name} is migrating slots`);
     const topology = await monitor.query(topologyId, { retry: true });
     // Open slots do not settle by themselves.
     const isSpreading = slotOwners(topology).disputed.length > 0 && openSlots(topology).length === 0;
-    return isSpreading ? new NotYet('the nodes disagree about the owners of slots') : topology;
+    return isSpreading ? notYet('the nodes disagree about the owners of slots') : topology;
   };
-  const lookAndTell = async (): Promise<TopologySnapshot | NotYet> => {
-    const found = await look();
-    if (found instanceof NotYet) step(what);
-    return found;
-  };
-  return waitUntil(what, lookAndTell, { signal, timeoutMs: COPY_DATA_MS, everyMs: 250 });
+  return waitUntil(what, look, { signal, timeoutMs: COPY_DATA_MS, everyMs: 250 });
 }

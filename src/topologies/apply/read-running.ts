@@ -7,24 +7,19 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { ServerError } from '../../core/redis/reply';
 import { failWith, isData, type NodeHandle, remainingNodes } from '../nodes/node-handle';
 import { readMemory } from '../nodes/read-memory';
 import { settleAll } from '../nodes/wait';
+import { reportedValues } from '../servers/node-config';
 import type { Running } from './plan-apply';
 import { withoutReleased } from './plan-size';
-import type { NodeSettings, Values, WantedSetting } from './settings';
+import type { Values, WantedSetting } from './settings';
 
 /** Asks for each setting by name, because a pattern leaves out hidden ones. @throws NoRoute, NoReply, ServerError */
-export async function readRunningConfig(
+export const readRunningConfig = async (
   connection: NodeConnection,
   names: readonly string[],
-): Promise<Values> {
-  if (names.length === 0) return new Map();
-  const replies = await connection.batch(names.map((name) => ['CONFIG', 'GET', name]));
-  for (const reply of replies) if (reply instanceof ServerError) throw reply;
-  return new Map(replies.flatMap((reply) => [...(fieldsOf(reply) ?? [])]));
-}
+): Promise<Values> => new Map(Object.entries(await reportedValues(connection, names)));
 
 /** @throws NoRoute, NoReply, ServerError */
 export const readMonitorOptions = async (connection: NodeConnection, masterName: string): Promise<Values> =>
@@ -40,16 +35,14 @@ export async function readRunning(
   const nodes = await remainingNodes(monitor, withoutReleased(topology));
   const names = settings.map(({ name }) => name);
   const unreported = settings.filter(({ value }) => value === undefined);
-  const ofData = async ({ name, connection, containerId }: NodeHandle): Promise<NodeSettings> => {
+  const ofData = async ({ connection, containerId }: NodeHandle): Promise<Values> => {
     const values = new Map(await readRunningConfig(connection, names));
     const file = unreported.length > 0 ? await readFile(engine, containerId, DATA_CONF) : undefined;
     for (const setting of unreported) values.set(setting.name, valueIn(setting.name, String(file ?? '')));
-    return { name, values };
+    return values;
   };
-  const ofSentinel = async ({ name, connection }: NodeHandle): Promise<NodeSettings> => ({
-    name,
-    values: await readMonitorOptions(connection, monitoredName(topology)),
-  });
+  const ofSentinel = ({ connection }: NodeHandle): Promise<Values> =>
+    readMonitorOptions(connection, monitoredName(topology));
   const ask = <T>(some: readonly NodeHandle[], read: (node: NodeHandle) => Promise<T>): Promise<T[]> =>
     settleAll(
       some.map((node) =>

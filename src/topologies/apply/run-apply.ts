@@ -6,6 +6,7 @@ import { LossRefused, refuseLoss } from '../../core/model/loss';
 import type { UnfinishedChange } from '../../core/model/observed/unfinished-change';
 import type { OperationContext } from '../../core/model/operation-context';
 import { afterChanges } from '../../core/model/partly-done';
+import { idsOf } from '../../core/model/rules/rule';
 import { type MigrationResult, migrationLine } from '../../core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { masterNameOf } from '../../core/model/spec';
@@ -48,7 +49,7 @@ interface ApplyOptions {
   /** Of the plan's restart, if it has one. */
   readonly checked: RestartCheck | undefined;
   /** Kept in the record, for the case that this process dies. */
-  readonly resumable?: Pick<UnfinishedChange, 'creator' | 'request'>;
+  readonly resumable: Pick<UnfinishedChange, 'creator' | 'request'>;
 }
 
 interface Run extends ApplyOptions {
@@ -74,7 +75,7 @@ export async function runApply(
   const record = new ChangeRecord(options.monitor, plan, operation);
   const run: Run = { ...options, plan, record, operation };
   const remarks: Text[] = [];
-  await record.note({ creator: undefined, request: undefined, ...options.resumable });
+  await record.note(options.resumable);
   await record.removeLeftVolumes();
   for (const step of plan.steps) {
     try {
@@ -199,12 +200,7 @@ async function remove(
     (name) => !volumes.includes(name),
   );
   await record.note({ leaving: [...others, ...volumes] });
-  const remarks = await removeSpareNodes(
-    monitor,
-    id,
-    nodes.map((node) => node.id),
-    operation,
-  );
+  const remarks = await removeSpareNodes(monitor, id, idsOf(nodes), operation);
   await record.note({ leaving: others });
   return remarks;
 }

@@ -4,7 +4,7 @@ import type { ServerVersion } from '../../core/model/images/server-version';
 import type { Memory } from '../../core/model/memory-limits';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { redisConf } from '../create/server-config';
+import { redisConf, SENTINEL_TIMINGS } from '../create/server-config';
 
 /** Values by the name of their setting, as servers report them. */
 export type Values = ReadonlyMap<string, string>;
@@ -22,12 +22,6 @@ export interface WantedSetting {
   readonly isIgnored?: boolean;
 }
 
-/** What a running node has. */
-export interface NodeSettings {
-  readonly name: string;
-  readonly values: Values;
-}
-
 /** The directives that the fields of a topology set on data nodes. */
 export const FIELD_OF_DIRECTIVE: ReadonlyMap<string, string> = new Map([
   ['maxmemory', 'maxmemoryMb'],
@@ -37,12 +31,7 @@ export const FIELD_OF_DIRECTIVE: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The options of SENTINEL SET, by field. */
-export const SENTINEL_OPTIONS = [
-  ['quorum', 'quorum'],
-  ['downAfterMs', 'down-after-milliseconds'],
-  ['failoverTimeoutMs', 'failover-timeout'],
-  ['parallelSyncs', 'parallel-syncs'],
-] as const;
+export const SENTINEL_OPTIONS = [['quorum', 'quorum'], ...SENTINEL_TIMINGS] as const;
 
 /** The lines that a new data node would have for some directives. */
 export function settingLines(spec: Spec, server: ServerVersion, directives: readonly string[]): string[] {

@@ -14,7 +14,7 @@ import { explained } from '../nodes/node-handle';
 import { fetchImage, serverStartOf, serverVersionOf } from '../servers/inspect-image';
 import { asBytes } from '../servers/node-config';
 import { runningImage } from '../servers/running-image';
-import { OVERRIDDEN, TrialExited, withTrialServer } from '../servers/trial-server';
+import { OVERRIDDEN, TrialExited, UNTESTED, withTrialServer } from '../servers/trial-server';
 import { readRunningConfig } from './read-running';
 import { isDataNode } from './rolling-restart/restart-plan';
 import { settingLines, type WantedSetting } from './settings';
@@ -55,10 +55,7 @@ export async function trySettings(
     return settings.map((setting) => (isObsolete(setting) ? { ...setting, isIgnored: true } : setting));
   }).catch((error: unknown) => {
     if (error instanceof TrialExited && !staysTheSame) throw onUntestedVersion(error, image, server);
-    throw explained(
-      text('The change could not be tested on a temporary server, so no node was changed'),
-      error,
-    );
+    throw explained(UNTESTED, error);
   });
 }
 

@@ -5,10 +5,12 @@ import { masterNameOf, type SentinelSpec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import { sendAll } from '../compare-data/keyspace';
 import { isData, type NodeHandle } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { waitForServer } from './configure-replication';
-import { setLogin } from './server-config';
+import { SENTINEL_TIMINGS, setLogin } from './server-config';
 
 const ACQUAINTED_MS = 30_000;
 
@@ -47,24 +49,15 @@ export async function monitor(
   spec: MonitorSettings,
   login: Login | undefined,
 ): Promise<void> {
-  const present = await s.connection.batch([['SENTINEL', 'MASTER', spec.name]]);
+  const { name, quorum } = spec;
+  const [present] = await s.connection.batch([['SENTINEL', 'MASTER', name]]);
   const commands: string[][] = [];
-  if (present[0] instanceof ServerError) {
-    commands.push([
-      'SENTINEL',
-      'MONITOR',
-      spec.name,
-      master.address,
-      String(master.port),
-      String(spec.quorum),
-    ]);
-  }
-  const set = (...options: string[]) => commands.push(['SENTINEL', 'SET', spec.name, ...options]);
-  if (login) commands.push(setLogin(spec.name, login));
-  set('down-after-milliseconds', String(spec.downAfterMs));
-  set('failover-timeout', String(spec.failoverTimeoutMs));
-  set('parallel-syncs', String(spec.parallelSyncs));
-  for (const reply of await s.connection.batch(commands)) if (reply instanceof ServerError) throw reply;
+  if (present instanceof ServerError)
+    commands.push(['SENTINEL', 'MONITOR', name, master.address, String(master.port), String(quorum)]);
+  if (login) commands.push(setLogin(name, login));
+  for (const [field, option] of SENTINEL_TIMINGS)
+    commands.push(['SENTINEL', 'SET', name, option, String(spec[field])]);
+  await sendAll(s, commands, timeLimits.reply);
 }
 
 /**
@@ -130,12 +123,10 @@ async function lacking(
 
 /** Settings that SENTINEL MASTER reports and SENTINEL SET accepts. */
 const KEPT = [
-  'down-after-milliseconds',
-  'failover-timeout',
-  'parallel-syncs',
+  ...SENTINEL_TIMINGS.map(([, option]) => option),
   'notification-script',
   'client-reconfig-script',
-] as const;
+];
 
 /** The commands that make a sentinel monitor a master again with the same settings, in the order it accepts them. */
 interface MonitorAgain {

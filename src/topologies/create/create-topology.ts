@@ -1,4 +1,4 @@
-import { randomBytes, randomInt, randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../core/docker/engine';
 import { engineTrouble } from '../../core/docker/engine-errors';
@@ -17,16 +17,9 @@ import { COMPLETE_MARK, DATA_DIR } from '../../core/model/config/node-paths';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { onUntestedVersion } from '../../core/model/images/untested-version';
 import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
-import { loginAs, randomPassword, type Secrets } from '../../core/model/secrets';
+import { loginAs, type Secrets } from '../../core/model/secrets';
 import type { ContainerFacts } from '../../core/model/snapshot';
-import {
-  nodeCount,
-  type Spec,
-  sharesNetwork,
-  USER_NAMES,
-  type UserName,
-  type UserPasswords,
-} from '../../core/model/spec';
+import { nodeCount, type Spec, sharesNetwork } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { specProblems } from '../../core/model/validate-spec';
@@ -50,10 +43,10 @@ import { checkNetwork } from './check-network';
 import { releasePorts, sharedPorts } from './choose-ports';
 import { ServerEnded, waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
-import type { LaunchOptions } from './launch-nodes';
-import { launchNodes } from './launch-nodes';
+import { type LaunchOptions, launchNodes } from './launch-nodes';
+import { newUsers } from './new-secrets';
 import { firstOnEachMachine } from './placement';
-import { type Plan, planTopology } from './plan-topology';
+import { type Plan, type PlanInput, planTopology } from './plan-topology';
 import { rejectedLine } from './rejected-line';
 import { admitAfterSeed, canLockOut, lockedPlan } from './seed-lockout';
 
@@ -139,10 +132,11 @@ async function createOnce(
   // A run has already fetched the image, for the container that holds its lease (core/locks/run-lease.ts).
   if (!temporary) await fetchImage(engine, spec.image, operation);
   if (spec.tls) await assertTls(engine, spec.image, operation.signal);
-  const secrets = {
+  const outside = reachedAt(engine, monitor.containerSettings());
+  const secrets: Secrets = {
     ...given,
-    ...ownSecrets(spec, id, monitor, engine),
-    ...(given.users && { users: given.users }),
+    ...(spec.auth === 'users' && { users: given.users ?? newUsers() }),
+    ...(spec.tls && { issuer: newAuthority({ id, name: spec.name }, monitor.now(), outside) }),
   };
   const work = await beginWork(engine, id, monitor.log, temporary ? undefined : RENEW_MS);
   const proveLock = async (): Promise<void> => {
@@ -161,14 +155,8 @@ async function createOnce(
     // The image is examined while the network is set up.
     const start = serverStartOf(engine, spec.image, operation.signal);
     const launch = async (): Promise<NodeHandle[]> => {
-      const plan = await prepare(
-        engine,
-        { machines: places, unconnected },
-        network,
-        spec,
-        secrets,
-        operation,
-      );
+      const layout = { spec, secrets, machines: places, unconnected };
+      const plan = await prepare(engine, layout, network, operation);
       await beforeLaunch?.(id);
       if (sharesNetwork(spec)) {
         const topology = { ...network.labels, machine: places[0] };
@@ -265,15 +253,6 @@ async function proveCreator(work: WorkLease, id: string, name: string): Promise<
   });
 }
 
-/** Secrets that are generated for a topology. */
-function ownSecrets(spec: Spec, id: string, monitor: Provisioner, engine: Engine): Secrets {
-  const outside = reachedAt(engine, monitor.containerSettings());
-  return {
-    ...(spec.auth === 'users' && { users: newUsers() }),
-    ...(spec.tls && { issuer: newAuthority({ id, name: spec.name }, monitor.now(), outside) }),
-  };
-}
-
 function refuseBadSpec(monitor: TopologyReader, machines: readonly string[], spec: Spec): void {
   const taken = monitor.store.topologies.map((t) => t.name);
   const problem = specProblems(spec, taken, machines).find((p) => p.severity === 'error');
@@ -283,12 +262,11 @@ function refuseBadSpec(monitor: TopologyReader, machines: readonly string[], spe
 /** Creates the network, and the plan with addresses in it. */
 async function prepare(
   engine: Engine,
-  layout: { readonly machines: readonly string[]; readonly unconnected: boolean },
+  layout: Pick<PlanInput, 'spec' | 'secrets' | 'machines' | 'unconnected'>,
   { labels, encrypted }: { readonly labels: TopologyLabels; readonly encrypted: boolean | undefined },
-  spec: Spec,
-  secrets: Secrets,
   operation: OperationContext,
 ): Promise<Plan> {
+  const { spec } = layout;
   operation.step(text('Creating the network {0}', spec.name));
   const network = { name: spec.name, labels: writeTopologyLabels(labels), encrypted };
   const [address, server] = await allOrFirstError([
@@ -306,15 +284,8 @@ async function prepare(
     });
   }
   const addresses = Array.from({ length: nodeCount(spec) }, (_, i) => address(i));
-  return planTopology({
-    id: labels.topology,
-    spec,
-    secrets,
-    server,
-    addresses,
-    ...layout,
-    randomId: () => randomBytes(20).toString('hex'),
-  });
+  const randomId = (): string => randomBytes(20).toString('hex');
+  return planTopology({ ...layout, id: labels.topology, server, addresses, randomId });
 }
 
 /** Waits for both, so that nothing is still being created when the cleanup begins. */
@@ -372,10 +343,4 @@ export async function markComplete(
 ): Promise<void> {
   const mark = { path: COMPLETE_MARK, content: 'proven\n', ...PRIVATE_FILE };
   for (const { id } of firstOnEachMachine(containers)) await putFiles(engine, id, DATA_DIR, [mark]);
-}
-
-/** Generates a password for each user of a new topology. They are read back from the nodes when needed. */
-export function newUsers(): UserPasswords {
-  const made = USER_NAMES.map((name) => [name, randomPassword((n) => randomInt(n))]);
-  return Object.fromEntries(made) as Record<UserName, string>;
 }

@@ -10,8 +10,10 @@ import { eachSlot } from '../../core/model/slot-ranges';
 import type { ClusterView } from '../../core/model/snapshot';
 import type { ClusterSpec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { type Reply, ServerError } from '../../core/redis/reply';
+import { itemsIn } from '../../core/model/util/json';
+import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
+import { sendAll } from '../compare-data/keyspace';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
 import { refreshTimeSeriesOn } from '../nodes/refresh-time-series';
 import { NotYet, waitUntil } from '../nodes/wait';
@@ -48,7 +50,7 @@ export async function formCluster(
     await agreement(nodes, operation.signal);
     await Promise.all(nodes.filter((m) => m.role === 'replica').map((m) => linkUp(m, operation.signal)));
     await announceReplicas(nodes, operation.signal);
-    await Promise.all(nodes.map((m) => settle(m, spec)));
+    await Promise.all(nodes.map((m) => sendAll(m, formedCommands(spec), timeLimits.reply)));
     await Promise.all(nodes.map((m) => refreshTimeSeriesOn(m.connection)));
   } catch (error) {
     throw withNeighbourAdvice(error, nodes.length);
@@ -92,15 +94,8 @@ async function announceReplicas(nodes: readonly NodeHandle[], signal: AbortSigna
 
 /** Each range of CLUSTER SLOTS is `[first, last, ...nodes]`, and each node is `[address, port, id]`. */
 async function countListedNodes(asked: NodeHandle): Promise<number> {
-  const items = (reply: Reply): readonly Reply[] => (Array.isArray(reply) ? reply : []);
-  const ranges = items(await asked.connection.run(['CLUSTER', 'SLOTS']));
-  return new Set(ranges.flatMap((range) => items(range).slice(2)).map((node) => items(node)[2])).size;
-}
-
-/** Applies the settings of the spec and saves them. */
-async function settle(node: NodeHandle, spec: ClusterSpec): Promise<void> {
-  const replies = await node.connection.batch(formedCommands(spec));
-  for (const reply of replies) if (reply instanceof ServerError) throw reply;
+  const ranges = itemsIn(await asked.connection.run(['CLUSTER', 'SLOTS']));
+  return new Set(ranges.flatMap((range) => itemsIn(range).slice(2)).map((node) => itemsIn(node)[2])).size;
 }
 
 /**

@@ -25,7 +25,7 @@ import { preloadClient } from '../../core/redis/open-client';
 import { writeVolumeLabels } from '../../core/stored/node-volumes';
 import type { NodeHandle } from '../nodes/node-handle';
 import { forEachLimit, settleAll } from '../nodes/wait';
-import { SERVER_GID, SERVER_UID, type ServerStart } from '../servers/inspect-image';
+import { PRIVATE_FILE, SERVER_GID, SERVER_UID, type ServerStart } from '../servers/inspect-image';
 import type { PlannedNode } from './plan-topology';
 
 /** The engine sets up networks one at a time, and can create the next few containers meanwhile. */
@@ -74,9 +74,7 @@ export async function launchNodes(
   const creating = pLimit(holder ? AT_A_TIME : CREATED_AT_A_TIME);
   let count = 0;
   // A new holder starts while the containers are created, which then have no network to set up.
-  const holderUp = holder
-    ? startHolder(engine, holder, what.network, operation.signal)
-    : Promise.resolve(undefined);
+  const holderUp = Promise.resolve(holder && startHolder(engine, holder, what.network, operation.signal));
   const launched = forEachLimit(what.nodes, AT_A_TIME, async (node) => {
     const id = await creating(() => {
       operation.step(text('Starting {0} ({1} of {2})', node.name, ++count, what.nodes.length));
@@ -205,8 +203,7 @@ async function createNode(
   const files = node.files.map(({ name, content }) => ({
     path: name,
     content: name === posix.basename(DATA_CONF) ? content + start.moduleConf : content,
-    mode: 0o600,
-    ...owner,
+    ...PRIVATE_FILE,
   }));
   const folders = [...new Set(node.files.map((f) => posix.dirname(f.name)))]
     .filter((path) => path !== '.')

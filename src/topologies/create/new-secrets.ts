@@ -1,12 +1,15 @@
 import { randomInt } from 'node:crypto';
 import { Failure } from '../../core/model/failure';
 import { passwordProblem, randomPassword, type Secrets } from '../../core/model/secrets';
-import type { Spec } from '../../core/model/spec';
+import { type Spec, USER_NAMES, type UserPasswords } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { newUsers } from './create-topology';
 
 /** A random password of letters and digits. */
-export const generatePassword = (): string => randomPassword((n) => randomInt(n));
+export const generatePassword = (): string => randomPassword(randomInt);
+
+/** Generates a password for each user of a new topology. They are read back from the nodes when needed. */
+export const newUsers = (): UserPasswords =>
+  Object.fromEntries(USER_NAMES.map((name) => [name, generatePassword()])) as UserPasswords;
 
 /**
  * The passwords of a new topology.

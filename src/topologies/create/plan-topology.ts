@@ -1,12 +1,11 @@
 import { USERS_FILE, usersFile } from '../../core/model/config/acl';
-import { DATA_DIR } from '../../core/model/config/node-paths';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import type { Secrets } from '../../core/model/secrets';
 import type { IntendedRole } from '../../core/model/snapshot';
 import { nodeCount, type Spec } from '../../core/model/spec';
 import { allotSlots, nodesConf, type PlannedClusterNode } from './cluster-config';
 import { placeNodes } from './placement';
-import { redisConf, sentinelConf } from './server-config';
+import { confName, redisConf, sentinelConf, serverCommand } from './server-config';
 import { tlsFiles } from './tls';
 
 interface PlannedFile {
@@ -68,7 +67,7 @@ export function nodeSpecs(spec: Spec): NodeSpec[] {
   return found;
 }
 
-interface PlanInput {
+export interface PlanInput {
   readonly id: string;
   readonly spec: Spec;
   readonly secrets: Secrets;
@@ -95,14 +94,13 @@ export function planTopology(input: PlanInput): Plan {
     (node, i): AddressedNode => ({ ...node, address: addresses[i] ?? '' }),
   );
   const places = placeNodes(addressed, input.machines ?? []);
-  if (spec.shape === 'cluster' && input.unconnected) {
-    const nodes = places.map((place) => planNode(place, input, spec.nodeTimeoutMs));
-    return { id, spec, network: spec.name, nodes };
-  }
-  const clusterNodes = spec.shape === 'cluster' ? clusterMembers(places, spec.masters, input.randomId) : [];
+  const isCluster = spec.shape === 'cluster';
+  const clusterNodes =
+    isCluster && !input.unconnected ? clusterMembers(places, spec.masters, input.randomId) : [];
+  const nodeTimeoutMs = isCluster && input.unconnected ? spec.nodeTimeoutMs : undefined;
   const nodes = places.map((place, i): PlannedNode => {
     const member = clusterNodes[i];
-    const node = planNode(place, input);
+    const node = planNode(place, input, nodeTimeoutMs);
     if (!member) return node;
     const conf = {
       name: 'nodes.conf',
@@ -130,7 +128,6 @@ export function planNode(
   nodeTimeoutMs?: number,
 ): PlannedNode {
   const sentinel = node.role === 'sentinel';
-  const file = sentinel ? 'sentinel.conf' : 'redis.conf';
   const content = sentinel
     ? sentinelConf(spec, node.port, secrets, server)
     : redisConf(spec, node.port, secrets, server, nodeTimeoutMs);
@@ -139,11 +136,11 @@ export function planNode(
     // The id makes the name unique. An existing volume of the same name would be used with the data in it.
     volume: `${node.container}-${id.slice(0, 8)}`,
     files: [
-      { name: file, content },
+      { name: confName(sentinel), content },
       ...(secrets.users ? [{ name: USERS_FILE, content: usersFile(secrets.users) }] : []),
       ...(spec.tls ? tlsFiles(node, secrets.issuer) : []),
     ],
-    command: [`${server.product}-${sentinel ? 'sentinel' : 'server'}`, `${DATA_DIR}/${file}`],
+    command: serverCommand(server, sentinel),
   };
 }
 

@@ -5,10 +5,11 @@ import {
   sentinelUserLines,
   type Users,
 } from '../../core/model/config/acl';
+import { DATA_DIR } from '../../core/model/config/node-paths';
 import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { configString } from '../../core/model/quoting';
 import { type Login, passwordForSentinels, type Secrets } from '../../core/model/secrets';
-import { type Shape, type Spec, USUAL_RIGHTS } from '../../core/model/spec';
+import { type Shape, type Spec, USUAL_RIGHTS, type UserPasswords } from '../../core/model/spec';
 import { withBusSetting } from './cluster-bus';
 import { formingLines } from './cluster-config';
 import { tlsLines } from './tls';
@@ -55,6 +56,17 @@ export function redisConf(
   return withBusSetting(`${[...lines, ...spec.extraConfig].join('\n')}\n`, server);
 }
 
+export const confName = (isSentinel: boolean): string => (isSentinel ? 'sentinel.conf' : 'redis.conf');
+
+/** The command that starts a server with the configuration file in a folder. */
+export function serverCommand(
+  { product }: ServerVersion,
+  isSentinel: boolean,
+  folder = DATA_DIR,
+): [program: string, file: string] {
+  return [`${product}-${isSentinel ? 'sentinel' : 'server'}`, `${folder}/${confName(isSentinel)}`];
+}
+
 /** Configuration lines for the port and for TLS, between nodes too. */
 export const listening = (
   { tls }: { readonly tls?: boolean },
@@ -79,6 +91,13 @@ export function sentinelConf(spec: Spec, port: number, secrets: Secrets, server:
   const auth = sentinelAuthLines(spec, secrets, server);
   return [...listening(spec, port, 'sentinel'), 'protected-mode no', 'dir /data', ...auth, ''].join('\n');
 }
+
+/** The options of a monitored master, by the field of a spec. */
+export const SENTINEL_TIMINGS = [
+  ['downAfterMs', 'down-after-milliseconds'],
+  ['failoverTimeoutMs', 'failover-timeout'],
+  ['parallelSyncs', 'parallel-syncs'],
+] as const;
 
 /** The command that tells a sentinel how to log in to the servers of a master name. */
 export function setLogin(masterName: string, { user, password }: Login): string[] {
@@ -110,6 +129,11 @@ export function sentinelAuthLines(spec: Spec, secrets: Secrets, server: ServerVe
   const users = usersOf(spec, secrets, server);
   if (users) return sentinelUserLines(users);
   return secrets.password === undefined ? [] : sentinelPasswordLines(secrets.password, server);
+}
+
+/** For files in which a placeholder stands for the password of each user. */
+export function samePasswords(password: string): UserPasswords {
+  return { admin: password, app: password, replication: password, sentinel: password };
 }
 
 function usersOf(spec: Spec, { users }: Secrets, server: ServerVersion): Users | undefined {

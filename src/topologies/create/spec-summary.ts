@@ -17,6 +17,7 @@ import {
   USUAL_RIGHTS,
 } from '../../core/model/spec';
 import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
+import { deepEqual } from '../../core/model/util/deep-equal';
 import { groupBy } from '../../core/model/util/group-by';
 import { specProblems } from '../../core/model/validate-spec';
 import { placeNodes } from './placement';
@@ -75,16 +76,13 @@ export function portRange(first: number, count: number): string {
   return count === 1 ? String(first) : `${first}–${first + count - 1}`;
 }
 
-export function describePersistence(persistence: Persistence): Text {
-  switch (persistence) {
-    case 'none':
-      return text('no persistence');
-    case 'aof':
-      return text('append-only file');
-    case 'rdb':
-      return text('RDB snapshots');
-  }
-}
+const PERSISTENCE: Readonly<Record<Persistence, Text>> = {
+  none: text('no persistence'),
+  aof: text('append-only file'),
+  rdb: text('RDB snapshots'),
+};
+
+export const describePersistence = (persistence: Persistence): Text => PERSISTENCE[persistence];
 
 export function describeMemory(spec: Spec): Text {
   return spec.maxmemoryMb === undefined ? text('no limit') : text('{0} MB per node', spec.maxmemoryMb);
@@ -129,11 +127,11 @@ export type TopologySize =
 
 const replication = (replicas: number): TopologySize => ({ shape: 'replication', replicas });
 
-const sentinel = (replicas: number, sentinels: number): TopologySize => ({
+const sentinel = (replicas: number, sentinels: number, quorum = majorityOf(sentinels)): TopologySize => ({
   shape: 'sentinel',
   replicas,
   sentinels,
-  quorum: majorityOf(sentinels),
+  quorum,
 });
 
 const cluster = (masters: number, replicasPerMaster: number): TopologySize => ({
@@ -162,7 +160,7 @@ export function sizeOf(spec: Spec): TopologySize {
     case 'replication':
       return replication(spec.replicas);
     case 'sentinel':
-      return { ...sentinel(spec.replicas, spec.sentinels), quorum: spec.quorum } as TopologySize;
+      return sentinel(spec.replicas, spec.sentinels, spec.quorum);
     case 'cluster':
       return cluster(spec.masters, spec.replicasPerMaster);
   }
@@ -173,10 +171,7 @@ export function withSize(spec: Spec, size: TopologySize): Spec {
   return spec.shape === size.shape ? ({ ...spec, ...size } as Spec) : spec;
 }
 
-export function sameSize(a: TopologySize, b: TopologySize): boolean {
-  const numbers = (size: TopologySize) => JSON.stringify(Object.entries(size).sort());
-  return numbers(a) === numbers(b);
-}
+export const sameSize = (a: TopologySize, b: TopologySize): boolean => deepEqual(a, b);
 
 /** Describes a size: "3 masters, 1 replica each". */
 export function describeSize(size: TopologySize): Text {

@@ -1,5 +1,5 @@
 import { HOST_NAME } from '../../core/model/addresses/addresses';
-import { isBeingWired } from '../../core/model/exercise-steps';
+import { dataUserLines, sentinelUserLines, type Users } from '../../core/model/config/acl';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import type { BundledModules } from '../../core/model/observed/evidence';
@@ -11,8 +11,8 @@ import { type AppRights, holderName, type Spec, sharesNetwork, USUAL_RIGHTS } fr
 import { containerOf, dataNodes, ownSlots, topologyStructure } from '../../core/model/topology';
 import { freeName } from '../../core/model/validate-spec';
 import { allotSlots, type NodesConfLine, nodesConfText } from '../create/cluster-config';
-import { listening, redisConf } from '../create/server-config';
-import { specToRepeat } from './current-spec';
+import { listening, redisConf, SENTINEL_TIMINGS } from '../create/server-config';
+import { isConnected, specToRepeat } from './current-spec';
 
 /** A node to create elsewhere. */
 export interface BlueprintNode {
@@ -71,9 +71,6 @@ interface Beside
   /** Added to the configuration of data nodes. */
   readonly moduleConf?: string;
 }
-
-const isConnected = (snapshot: TopologySnapshot): boolean =>
-  snapshot.state === 'complete' && !isBeingWired(snapshot);
 
 export const blueprintSpec = (snapshot: TopologySnapshot): Spec =>
   (!isConnected(snapshot) && snapshot.spec) || specToRepeat(snapshot);
@@ -229,19 +226,27 @@ function replicaOf(blueprint: Blueprint, node: BlueprintNode): string {
 }
 
 export function sentinelConf(blueprint: Blueprint, node: BlueprintNode): string {
-  const { quorum, downAfterMs, failoverTimeoutMs, parallelSyncs } = blueprint.sentinel;
-  const masterName = configWord(blueprint.sentinel.masterName);
+  const { sentinel } = blueprint;
+  const masterName = configWord(sentinel.masterName);
   const master = blueprintMaster(blueprint);
   return [
     ...listening(blueprint, node.port, 'sentinel'),
     'protected-mode no',
     'dir /data',
-    `sentinel monitor ${masterName} ${master?.address} ${master?.port} ${quorum}`,
-    `sentinel down-after-milliseconds ${masterName} ${downAfterMs}`,
-    `sentinel failover-timeout ${masterName} ${failoverTimeoutMs}`,
-    `sentinel parallel-syncs ${masterName} ${parallelSyncs}`,
+    `sentinel monitor ${masterName} ${master?.address} ${master?.port} ${sentinel.quorum}`,
+    ...SENTINEL_TIMINGS.map(([field, option]) => `sentinel ${option} ${masterName} ${sentinel[field]}`),
     '',
   ].join('\n');
+}
+
+/** The configuration lines of a node in a topology with users. @param masterName as it is to be written */
+export function userLines(users: Users, isSentinel: boolean, masterName: string): string[] {
+  if (!isSentinel) return dataUserLines(users);
+  return [
+    ...sentinelUserLines(users),
+    `sentinel auth-user ${masterName} sentinel`,
+    `sentinel auth-pass ${masterName} ${users.passwords.sentinel}`,
+  ];
 }
 
 function clusterLines({ nodes }: Blueprint, randomId: () => string): NodesConfLine[] {

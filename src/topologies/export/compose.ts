@@ -1,11 +1,10 @@
-import { dataUserLines, sentinelPasswordLines, sentinelUserLines } from '../../core/model/config/acl';
+import { sentinelPasswordLines } from '../../core/model/config/acl';
 import { removeBundled } from '../../core/model/config/bundled-modules';
 import { HOLDER_SCRIPT } from '../../core/model/config/shared-network';
 import { composeString, configString, configWord } from '../../core/model/quoting';
 import { type Issuer, passwordForSentinels, type Secrets } from '../../core/model/secrets';
-import type { UserPasswords } from '../../core/model/spec';
 import { busSettingCommand } from '../create/cluster-bus';
-import { passwordLines } from '../create/server-config';
+import { passwordLines, samePasswords, serverCommand } from '../create/server-config';
 import { NO_INDEX, tlsFiles } from '../create/tls';
 import {
   type Blueprint,
@@ -13,6 +12,7 @@ import {
   type ExportedFile,
   mayNeedBusSetting,
   nodeFiles,
+  userLines,
 } from './blueprint';
 
 /** Creates and starts an exported topology; to be run in the export folder. */
@@ -126,12 +126,12 @@ const ownNetwork = ({ address, port, published }: BlueprintNode): string[] => [
 function service({ password, server, tls, holder }: Blueprint, node: BlueprintNode): string[] {
   const { name, image, role } = node;
   const kind = role === 'sentinel' ? 'sentinel' : 'redis';
-  const program = `${server.product}-${role === 'sentinel' ? 'sentinel' : 'server'}`;
+  const [program, file] = serverCommand(server, role === 'sentinel');
   return [
     `  ${key(name)}:`,
     `    image: ${composeString(image)}`,
     '    entrypoint: ["sh", "/start.sh"]',
-    `    command: ["${program}", "/data/${kind}.conf"]`,
+    `    command: ["${program}", "${file}"]`,
     ...(holder ? [`    network_mode: "service:${holder.name}"`] : ownNetwork(node)),
     '    volumes:',
     `      - ${name}:/data`,
@@ -151,13 +151,6 @@ const secretPath = (name: string): string => `secrets/${name}.conf`;
 /** Placeholder for an omitted password. Nodes refuse to start while it is present. */
 const PASSWORD_HERE = '@PASSWORD@';
 
-const LEFT_OUT: UserPasswords = {
-  admin: PASSWORD_HERE,
-  app: PASSWORD_HERE,
-  replication: PASSWORD_HERE,
-  sentinel: PASSWORD_HERE,
-};
-
 /**
  * The configuration lines with passwords, in separate files that each kind of server appends to its configuration.
  * @param secrets undefined: placeholders are written instead
@@ -174,13 +167,8 @@ function secretLines(blueprint: Blueprint, isSentinel: boolean, secrets: Secrets
   const { shape, server, appRights: rights } = blueprint;
   const masterName = configWord(blueprint.sentinel.masterName);
   if (rights) {
-    const users = { shape, server, rights, passwords: secrets?.users ?? LEFT_OUT };
-    if (!isSentinel) return dataUserLines(users);
-    return [
-      ...sentinelUserLines(users),
-      `sentinel auth-user ${masterName} sentinel`,
-      `sentinel auth-pass ${masterName} ${users.passwords.sentinel}`,
-    ];
+    const passwords = secrets?.users ?? samePasswords(PASSWORD_HERE);
+    return userLines({ shape, server, rights, passwords }, isSentinel, masterName);
   }
   const password = secrets?.password ?? PASSWORD_HERE;
   if (!isSentinel) return passwordLines(password, shape);

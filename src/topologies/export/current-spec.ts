@@ -48,12 +48,13 @@ export const withMissingNodes = (snapshot: TopologySnapshot): TopologySnapshot =
     ? { ...snapshot, nodes: [...snapshot.nodes, ...snapshot.missing.nodes].sort((a, b) => a.index - b.index) }
     : snapshot;
 
+/** Until its nodes exist and are connected, they do not show what a topology is meant to be. */
+export const isConnected = (snapshot: TopologySnapshot): boolean =>
+  snapshot.state === 'complete' && !isBeingWired(snapshot);
+
 /** Like {@link specToRepeat}, but for what a topology is meant to be, also if only a part of it is there. */
-export function intendedSpec(snapshot: TopologySnapshot): Spec {
-  // Until its nodes exist and are connected, they do not show what it is meant to be.
-  if (snapshot.spec && (snapshot.state !== 'complete' || isBeingWired(snapshot))) return snapshot.spec;
-  return specToRepeat(withMissingNodes(snapshot));
-}
+export const intendedSpec = (snapshot: TopologySnapshot): Spec =>
+  (!isConnected(snapshot) && snapshot.spec) || specToRepeat(withMissingNodes(snapshot));
 
 /** Whether nodes announce themselves to clients on the host may have changed since creation. Empty if not. */
 function clientsNow(snapshot: TopologySnapshot, { clients = 'containers' }: Pick<ClusterSpec, 'clients'>) {

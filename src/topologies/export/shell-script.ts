@@ -1,4 +1,4 @@
-import { dataUserLines, sentinelPasswordLines, sentinelUserLines } from '../../core/model/config/acl';
+import { sentinelPasswordLines } from '../../core/model/config/acl';
 import { explainDirective } from '../../core/model/config/explain-directive';
 import { CA_CERTIFICATE } from '../../core/model/config/node-paths';
 import { HOLDER_SCRIPT } from '../../core/model/config/shared-network';
@@ -7,12 +7,14 @@ import { configWord, shellWord } from '../../core/model/quoting';
 import type { SlotRange } from '../../core/model/slot-ranges';
 import { type Text, text } from '../../core/model/text';
 import { ALLOW_PLAIN_BUS, busSettingCommand } from '../create/cluster-bus';
+import { samePasswords, serverCommand } from '../create/server-config';
 import {
   type Blueprint,
   type BlueprintNode,
   blueprintMaster,
   mayNeedBusSetting,
   sentinelConf,
+  userLines,
 } from './blueprint';
 
 /** A line of the script: a command, or a comment that is yet to be translated. */
@@ -101,19 +103,18 @@ function runNode(blueprint: Blueprint, node: BlueprintNode, lines: readonly stri
   const { name: network, server, entryPoint, holder } = blueprint;
   const { name, address, port, published, role } = node;
   const image = shellWord(node.image);
-  const file = role === 'sentinel' ? 'sentinel.conf' : 'redis.conf';
-  const program = `${server.product}-${role === 'sentinel' ? 'sentinel' : 'server'}`;
+  const [program, file] = serverCommand(server, role === 'sentinel');
   // Docker takes the entry point's first word before the image name and the others after it.
   const [shell, ...words] = (role !== 'sentinel' && entryPoint) || [];
   const entry = shell === undefined ? '' : ` --entrypoint ${shellWord(shell)}`;
-  const command = [...words, program, `/data/${file}`].map(shellWord).join(' ');
-  const bus = mayNeedBusSetting(blueprint) ? `${busSettingCommand(program, `/data/${file}`)}; ` : '';
+  const command = [...words, program, file].map(shellWord).join(' ');
+  const bus = mayNeedBusSetting(blueprint) ? `${busSettingCommand(program, file)}; ` : '';
   const publish = published === undefined ? '' : ` -p 127.0.0.1:${published}:${port}`;
   const place = holder ? `container:${holder.name}` : `${network} --ip ${address}${publish}`;
   return [
     `docker create --name ${name} --network ${place} -v ${name}:/data${entry} ${image} ${command}`,
     ...putCertificates(blueprint, node),
-    `docker run --rm -i --network none --user root -v ${name}:/data --entrypoint sh ${image} -c 'umask 077; cat > /data/${file}; ${bus}${TO_ITS_OWNER}' <<EOF`,
+    `docker run --rm -i --network none --user root -v ${name}:/data --entrypoint sh ${image} -c 'umask 077; cat > ${file}; ${bus}${TO_ITS_OWNER}' <<EOF`,
     ...lines,
     'EOF',
     `docker start ${name}`,
@@ -278,13 +279,6 @@ function loginLines(
     const forSentinels = shape === 'sentinel' ? ['user default on ">$IN_CONF" >$IN_HEX ~* &* +@all'] : [];
     return ['requirepass "$IN_CONF"', 'masterauth "$IN_CONF"', ...forSentinels];
   }
-  const its = '$IN_CONF';
-  const passwords = { admin: its, app: its, replication: its, sentinel: its };
-  const users = { shape, server, rights: appRights, passwords };
-  if (role !== 'sentinel') return dataUserLines(users);
-  return [
-    ...sentinelUserLines(users),
-    `sentinel auth-user ${masterName} sentinel`,
-    `sentinel auth-pass ${masterName} ${its}`,
-  ];
+  const users = { shape, server, rights: appRights, passwords: samePasswords('$IN_CONF') };
+  return userLines(users, role === 'sentinel', masterName);
 }

@@ -5,9 +5,8 @@ import { countSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ra
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, ownSlots, rightfulMaster, topologyStructure } from '../../core/model/topology';
-import { setLogin } from '../create/server-config';
-import type { SentinelSettings } from './blueprint';
-import { intendedShards, type WiredShard } from './blueprint';
+import { SENTINEL_TIMINGS, setLogin } from '../create/server-config';
+import { intendedShards, type SentinelSettings, type WiredShard } from './blueprint';
 
 /** One step in connecting servers by hand. */
 export interface WiringStep {
@@ -89,9 +88,7 @@ function sentinelStep(
   const lines = [
     `SENTINEL MONITOR ${name} ${addressOf(master)} ${settings.quorum}`,
     ...(auth === 'none' ? [] : [setLogin(name, login).join(' ')]),
-    `SENTINEL SET ${name} down-after-milliseconds ${settings.downAfterMs}`,
-    `SENTINEL SET ${name} failover-timeout ${settings.failoverTimeoutMs}`,
-    `SENTINEL SET ${name} parallel-syncs ${settings.parallelSyncs}`,
+    ...SENTINEL_TIMINGS.map(([field, option]) => `SENTINEL SET ${name} ${option} ${settings[field]}`),
   ];
   return {
     title: text('Let the sentinels monitor {0}', master.name),

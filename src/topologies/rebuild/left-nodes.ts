@@ -10,6 +10,7 @@ import { readConfiguration } from '../../core/startup/configuration';
 import type { NodeVolume } from '../../core/stored/node-volumes';
 import type { NodeFiles } from '../../core/stored/recover-labels';
 import { readSnapshotBeginning } from '../backup/snapshots/decode-snapshot';
+import { confName } from '../create/server-config';
 import { NotYet, waitUntil } from '../nodes/wait';
 
 /** A node without a container, as its volume shows it. */
@@ -23,8 +24,7 @@ export interface LeftNode extends NodeFiles {
   readonly hasSyncSnapshot: boolean;
 }
 
-export const configurationFile = (isSentinel: boolean): string =>
-  `${DATA_DIR}/${isSentinel ? 'sentinel' : 'redis'}.conf`;
+export const configurationFile = (isSentinel: boolean): string => `${DATA_DIR}/${confName(isSentinel)}`;
 
 export const CLUSTER_FILE = `${DATA_DIR}/nodes.conf`;
 

@@ -31,9 +31,10 @@ import { text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
 import { sharedPorts } from '../create/choose-ports';
 import { withBusSetting } from '../create/cluster-bus';
+import { serverCommand } from '../create/server-config';
 import { fetchImage, serverStartOf, serverVersionOf } from '../servers/inspect-image';
 import { assignAddresses } from './assign-addresses';
-import { configurationFile, type LeftNode } from './left-nodes';
+import type { LeftNode } from './left-nodes';
 
 type NewNode = LeftNode & { readonly labels: NodeLabels; readonly image: string };
 
@@ -182,10 +183,7 @@ export async function createNodes(
     const options = {
       name,
       image,
-      command: [
-        `${server.product}-${node.isSentinel ? 'sentinel' : 'server'}`,
-        configurationFile(node.isSentinel),
-      ],
+      command: serverCommand(server, node.isSentinel),
       labels: writeNodeLabels(labels),
       ...networking(node),
       ...start.runsAs,

@@ -12,8 +12,9 @@ import type { ContainerNode } from '../../core/model/snapshot';
 import { hasContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { ServerError } from '../../core/redis/reply';
 import { admitsEveryone } from '../../core/stored/node-files';
+import { timeLimits } from '../../core/time-limits';
+import { sendAll } from '../compare-data/keyspace';
 import { isServerTrouble } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { serverVersionOf } from './inspect-image';
@@ -81,7 +82,7 @@ class Sentinel {
   /** Makes it accept and send the login, but takes nothing away yet. */
   async prepare(): Promise<void> {
     const [, admin = [], ...peerLogin] = await this.#commands();
-    await this.#send([admin, ...peerLogin]);
+    await sendAll({ connection: await this.#connection() }, [admin, ...peerLogin], timeLimits.reply);
   }
 
   /**
@@ -96,11 +97,9 @@ class Sentinel {
         user === 'default' && (/^sentinel-\w+-cmd$/.test(name) || name.startsWith(OWN_CLIENT_NAME)),
     );
     const [guest = []] = await this.#commands();
-    await this.#send([
-      guest,
-      ...stale.map((client) => ['CLIENT', 'KILL', 'ADDR', addressOf(client)]),
-      ['SENTINEL', 'FLUSHCONFIG'],
-    ]);
+    const kills = stale.map((client) => ['CLIENT', 'KILL', 'ADDR', addressOf(client)]);
+    const commands = [guest, ...kills, ['SENTINEL', 'FLUSHCONFIG']];
+    await sendAll({ connection: await this.#connection() }, commands, timeLimits.reply);
   }
 
   /** For a stopped sentinel, so that it is closed and can ask for votes whoever starts it. */
@@ -134,10 +133,5 @@ class Sentinel {
 
   #connection(): Promise<NodeConnection> {
     return this.monitor.connectionTo(this.node.id);
-  }
-
-  async #send(commands: readonly string[][]): Promise<void> {
-    for (const reply of await (await this.#connection()).batch(commands))
-      if (reply instanceof ServerError) throw reply;
   }
 }

@@ -24,6 +24,7 @@ import type { BundledModules } from '../../core/model/observed/evidence';
 import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
+import { isBoolean, listOf, matching, objectWith, oneOf, optional } from '../../core/model/util/guards';
 import { isRecord } from '../../core/model/util/json';
 
 /** Makes sure that the engine has an image, pulling it if necessary. @throws Failure, Cancelled */
@@ -176,8 +177,7 @@ function notAServer(image: string, why = ''): Failure {
  * @throws Failure when it was not, or when it cannot be checked; Cancelled
  */
 export async function assertTls(engine: Engine, image: string, signal: AbortSignal): Promise<void> {
-  const isAnswer = (value: unknown): value is boolean => typeof value === 'boolean';
-  const question = { name: 'tls', isAnswer, ask: () => speaksTls(engine, image, signal) };
+  const question = { name: 'tls', isAnswer: isBoolean, ask: () => speaksTls(engine, image, signal) };
   if (await askOncePerImage(engine, await inspectImage(engine, image, signal), question, signal)) return;
   throw new Failure(text('The server in the image {0} was built without TLS', image), {
     next: CHOOSE_OFFICIAL_IMAGE,
@@ -219,23 +219,15 @@ export interface ServerStart {
 type StartFacts = Pick<ServerStart, 'runsAs' | 'ownsFolder' | 'modules' | 'moduleConf'>;
 
 /** They reach a shell, a configuration file and the rights of a container, so only what an image can yield passes. */
-function areStartFacts(value: unknown): value is StartFacts {
-  if (!isRecord(value) || !isRecord(value.runsAs)) return false;
-  const { runsAs, ownsFolder, modules, moduleConf: conf } = value;
-  const matches = (word: unknown, pattern: RegExp): boolean => typeof word === 'string' && pattern.test(word);
-  const areModules =
-    isRecord(modules) &&
-    modules.configFile === DATA_CONF &&
-    Array.isArray(modules.from) &&
-    modules.from.every((path) => matches(path, /^\/[\w./-]+$/));
-  return (
-    typeof ownsFolder === 'boolean' &&
-    (modules === undefined || areModules) &&
-    matches(conf, /^(?:loadmodule[\w./ \t-]+\n)*$/) &&
-    (runsAs.user === undefined || matches(runsAs.user, new RegExp(`^${SERVER_UID}:[\\w.-]+$`))) &&
-    [[], TO_GIVE_ROOT_UP].some((known) => deepEqual(runsAs.capabilities, known))
-  );
-}
+const areStartFacts = objectWith<StartFacts>({
+  runsAs: objectWith({
+    user: optional(matching(new RegExp(`^${SERVER_UID}:[\\w.-]+$`))),
+    capabilities: (value) => [[], TO_GIVE_ROOT_UP].some((known) => deepEqual(value, known)),
+  }),
+  ownsFolder: isBoolean,
+  modules: optional(objectWith({ configFile: oneOf([DATA_CONF]), from: listOf(matching(/^\/[\w./-]+$/)) })),
+  moduleConf: matching(/^(?:loadmodule[\w./ \t-]+\n)*$/),
+});
 
 /** Finds out how to start an image's servers. @throws Failure, Cancelled */
 export async function serverStartOf(

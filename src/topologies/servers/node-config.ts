@@ -1,12 +1,10 @@
-import { posix } from 'node:path';
 import type { Engine } from '../../core/docker/engine';
 import { readFile } from '../../core/docker/files/files';
 import type { TarFile } from '../../core/docker/files/tar';
-import { dataUserLines, sentinelPasswordLines, sentinelUserLines } from '../../core/model/config/acl';
 import { withoutBundled } from '../../core/model/config/bundled-modules';
 import { directivesIn, linesOf } from '../../core/model/config/directives';
 import { type ConfigChange, changedDirectives, withChange } from '../../core/model/config/edit';
-import { DATA_CONF, DATA_DIR } from '../../core/model/config/node-paths';
+import { DATA_DIR } from '../../core/model/config/node-paths';
 import { withMastersShardIds } from '../../core/model/config/shard-ids';
 import { Failure } from '../../core/model/failure';
 import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
@@ -14,7 +12,6 @@ import { NEVER } from '../../core/model/operation-context';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
-import { USUAL_RIGHTS } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
@@ -22,6 +19,7 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
 import { isDataNode, type NodeChange, needsImage } from '../apply/rolling-restart/restart-plan';
 import { withBusSetting } from '../create/cluster-bus';
+import { confName, dataAuthLines, samePasswords, sentinelAuthLines } from '../create/server-config';
 import { REWRITE } from '../failover/failover-plan';
 import { failWith } from '../nodes/node-handle';
 import { PRIVATE_FILE, serverStartOf, serverVersionOf } from './inspect-image';
@@ -35,18 +33,7 @@ export interface NodeConfig {
 
 const NODES_CONF = 'nodes.conf';
 
-const confName = (node: NodeSnapshot): string =>
-  isDataNode(node) ? posix.basename(DATA_CONF) : 'sentinel.conf';
-
-export async function serverCommand(
-  engine: Engine,
-  node: NodeSnapshot,
-  image: string,
-  folder: string,
-): Promise<string[]> {
-  const { product } = await serverVersionOf(engine, image, NEVER);
-  return [`${product}-${isDataNode(node) ? 'server' : 'sentinel'}`, `${folder}/${confName(node)}`];
-}
+const confOf = (node: NodeSnapshot): string => confName(!isDataNode(node));
 
 /** Makes a server write what was set while it ran, and its role, to its file. @throws Failure */
 export async function saveConfig(monitor: ServerAccess, node: NodeSnapshot): Promise<void> {
@@ -65,8 +52,8 @@ export async function readConfig(
 ): Promise<NodeConfig> {
   const read = async (name: string): Promise<string | undefined> =>
     (await readFile(engine, containerId, `${folder}/${name}`))?.toString('latin1');
-  const conf = await read(confName(node));
-  if (conf === undefined) throw new Failure(text('{0} no longer has a file {1}', node.name, confName(node)));
+  const conf = await read(confOf(node));
+  if (conf === undefined) throw new Failure(text('{0} no longer has a file {1}', node.name, confOf(node)));
   return {
     conf,
     nodesConf: linesOf('cluster-enabled', conf).length > 0 ? await read(NODES_CONF) : undefined,
@@ -80,7 +67,7 @@ export const serverFile = (path: string, latin1: string): TarFile => ({
 });
 
 export const configFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig): TarFile[] => [
-  serverFile(confName(node), conf),
+  serverFile(confOf(node), conf),
   ...(nodesConf === undefined ? [] : [serverFile(NODES_CONF, nodesConf)]),
 ];
 
@@ -204,15 +191,11 @@ export function forImage(
 }
 
 /** The words of the `user` lines that a new node would get, without passwords. */
-const ownUsers = (kind: 'data' | 'sentinel', spec: Spec | undefined, { server }: ImageTraits): string[][] =>
-  userLines(kind, spec, server)
+function ownUsers(kind: 'data' | 'sentinel', spec: Spec | undefined, { server }: ImageTraits): string[][] {
+  if (!spec || spec.auth === 'none') return [];
+  const secrets = spec.auth === 'users' ? { users: samePasswords('') } : { password: '' };
+  const authLines = kind === 'data' ? dataAuthLines : sentinelAuthLines;
+  return authLines(spec, secrets, server)
     .map((line) => line.split(' '))
     .filter(([directive]) => directive === 'user');
-
-function userLines(kind: 'data' | 'sentinel', spec: Spec | undefined, server: ServerVersion): string[] {
-  if (spec?.auth === 'password' && kind === 'sentinel') return sentinelPasswordLines('', server);
-  if (spec?.auth !== 'users') return [];
-  const passwords = { admin: '', app: '', replication: '', sentinel: '' };
-  const users = { shape: spec.shape, rights: spec.appRights ?? USUAL_RIGHTS, server, passwords };
-  return kind === 'data' ? dataUserLines(users) : sentinelUserLines(users);
 }

@@ -5,14 +5,16 @@ import { linesOf } from '../../core/model/config/directives';
 import { withChange } from '../../core/model/config/edit';
 import { DATA_DIR, TLS_FOLDER } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
+import { NEVER } from '../../core/model/operation-context';
 import { configWord, shellWord } from '../../core/model/quoting';
 import { lastComplaint, loadFailure } from '../../core/model/rdb/load-failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, usesTls } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { SERVER_GID, SERVER_UID, serverStartOf } from './inspect-image';
-import { configFiles, type NodeConfig, serverCommand } from './node-config';
+import { serverCommand } from '../create/server-config';
+import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from './inspect-image';
+import { configFiles, type NodeConfig } from './node-config';
 import { startTemporaryServer, type TemporaryServer } from './temporary-server';
 
 export interface Trial {
@@ -30,6 +32,8 @@ export class TrialExited extends Failure {}
 /** It also named a fault in its files. */
 export class Rejected extends TrialExited {}
 
+export const UNTESTED = text('The change could not be tested on a temporary server, so no node was changed');
+
 export const trialPurpose = (topologyId: string): string => `trial-${topologyId}`;
 
 /**
@@ -46,7 +50,8 @@ export async function withTrialServer<T>(
   const engine = await monitor.connect();
   const { entrypoint } = await inspectImage(engine, image, signal);
   const { runsAs } = await serverStartOf(engine, image, signal);
-  const command = [...entrypoint, ...(await serverCommand(engine, node, image, TRIAL_DIR))];
+  const version = await serverVersionOf(engine, image, NEVER);
+  const command = [...entrypoint, ...serverCommand(version, node.intended === 'sentinel', TRIAL_DIR)];
   const fill = async (id: string, port: number): Promise<void> => {
     const folder = { path: posix.basename(TRIAL_DIR), mode: 0o700, uid: SERVER_UID, gid: SERVER_GID };
     const files = configFiles(node, isolated(trial, port)).map((file) => ({
@@ -98,15 +103,12 @@ function rejection({ node, image, snapshot }: Trial, output: string): Failure {
   const { why } = unloaded;
   // Without a complaint, it was killed, which says nothing about its files.
   if (lastComplaint(output) === undefined)
-    return new TrialExited(
-      text('The change could not be tested on a temporary server, so no node was changed'),
-      {
-        why,
-        next: text(
-          'A temporary server exited. Check that the engine has enough memory for two more copies of a node.',
-        ),
-      },
-    );
+    return new TrialExited(UNTESTED, {
+      why,
+      next: text(
+        'A temporary server exited. Check that the engine has enough memory for two more copies of a node.',
+      ),
+    });
   return snapshot
     ? new Rejected(unloaded.what, {
         why,

@@ -1,6 +1,10 @@
 import { maskValue } from '../../core/model/mask';
 import { parseInfo } from '../../core/model/parse/info';
-import { type Reply, ServerError } from '../../core/redis/reply';
+import { fieldsOf } from '../../core/model/parse/sentinel';
+import { itemsIn } from '../../core/model/util/json';
+import type { Reply } from '../../core/redis/reply';
+import { timeLimits } from '../../core/time-limits';
+import { sendAll } from '../compare-data/keyspace';
 import { isData, type NodeHandle } from '../nodes/node-handle';
 
 /** How a server is set up: all that should be the same for every run. */
@@ -12,26 +16,16 @@ export interface NodeSetup {
   readonly identity: readonly unknown[];
 }
 
-export const listOf = (reply: unknown): Reply[] => (Array.isArray(reply) ? reply : []);
-
 /** Sorted, because servers answer in the order of a hash table. */
-const pairsOf = (reply: unknown): [string, string][] =>
-  listOf(reply)
-    .flatMap((name, i, all): [string, string][] => (i % 2 === 0 ? [[String(name), String(all[i + 1])]] : []))
-    .sort();
+const pairsOf = (reply: unknown): [string, string][] => [...(fieldsOf(reply) ?? [])].sort();
 
 /** Sends commands that must all succeed. @throws NoRoute, NoReply, ServerError */
-export async function runAll(
-  { connection }: NodeHandle,
+export function runAll(
+  node: NodeHandle,
   commands: readonly (string | readonly string[])[],
 ): Promise<Reply[]> {
-  const replies = await connection.batch(
-    commands.map((one) => (typeof one === 'string' ? one.split(' ') : one)),
-  );
-  return replies.map((reply) => {
-    if (reply instanceof ServerError) throw reply;
-    return reply;
-  });
+  const words = commands.map((one) => (typeof one === 'string' ? one.split(' ') : one));
+  return sendAll(node, words, timeLimits.reply);
 }
 
 const LASTING_INFO = [
@@ -57,11 +51,11 @@ export async function readSetup(node: NodeHandle): Promise<NodeSetup> {
   const lines = String(members).split('\n');
   return {
     settings: new Map(pairsOf(settings)),
-    users: listOf(users).map(String),
+    users: itemsIn(users).map(String),
     identity: [
       LASTING_INFO.map((field) => info.get(field)),
-      isData(node) ? listOf(fixed).map(String).sort() : fixed,
-      listOf(masters).map((master) => pairsOf(master).filter(([field]) => LASTING_OF_MASTER.test(field))),
+      isData(node) ? itemsIn(fixed).map(String).sort() : fixed,
+      itemsIn(masters).map((master) => pairsOf(master).filter(([field]) => LASTING_OF_MASTER.test(field))),
       lines.map((line) => line.split(' ')[0]).sort(),
       lines
         .find((line) => line.includes('myself'))

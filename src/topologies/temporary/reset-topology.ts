@@ -5,10 +5,11 @@ import { parseInfo } from '../../core/model/parse/info';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
+import { itemsIn } from '../../core/model/util/json';
 import { isData, type NodeHandle } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { checkRunning, checkTopology } from '../verify/verify-topology';
-import { listOf, type NodeSetup, readSetup, runAll } from './read-setup';
+import { type NodeSetup, readSetup, runAll } from './read-setup';
 
 /** A topology that needs longer is replaced sooner than it is repaired. ms */
 const PATIENCE_MS = 3000;
@@ -64,15 +65,15 @@ const OWN_PROBES = /^(?:pfcount|memory\|usage)$/;
  * queue would take the jobs of the next run.
  */
 function usesData(entry: unknown): boolean {
-  const [, , , firstKey, , , categories] = listOf(entry);
+  const [, , , firstKey, , , categories] = itemsIn(entry);
   return (
     Number(firstKey) > 0 ||
-    listOf(categories).some((name) => /^@(?:write|blocking|scripting|stream)$/.test(String(name)))
+    itemsIn(categories).some((name) => /^@(?:write|blocking|scripting|stream)$/.test(String(name)))
   );
 }
 
 const writesData = (entry: unknown): boolean =>
-  usesData(entry) && !listOf(listOf(entry)[2]).includes('readonly');
+  usesData(entry) && !itemsIn(itemsIn(entry)[2]).includes('readonly');
 
 /**
  * A program that connects for each job is in no list of clients, but its commands are counted.
@@ -83,7 +84,7 @@ async function assertNoCommands(node: NodeHandle, counts: (entry: unknown) => bo
   // A replica also counts what its master sent it while the last run was being emptied.
   if (node.role !== 'master') return;
   const [entries] = await runAll(node, [['COMMAND', 'INFO', ...commands]]);
-  const used = commands.filter((name, i) => !OWN_PROBES.test(name) && counts(listOf(entries)[i]));
+  const used = commands.filter((name, i) => !OWN_PROBES.test(name) && counts(itemsIn(entries)[i]));
   if (used.length > 0)
     throw notAsNew(
       node.name,
@@ -165,7 +166,7 @@ export async function emptyTopology(
       });
       // Otherwise, a restart would load the snapshot of an earlier run.
       const [appendOnly] = await runAll(node, ['CONFIG GET appendonly']);
-      if (!listOf(appendOnly).includes('yes')) await runAll(node, ['SAVE']);
+      if (!itemsIn(appendOnly).includes('yes')) await runAll(node, ['SAVE']);
     }),
   );
   await resetStatistics(nodes);
@@ -177,12 +178,12 @@ async function isEmpty(node: NodeHandle): Promise<true | NotYet> {
     'FUNCTION LIST',
     'MODULE LIST',
   ]);
-  const [indexes] = listOf(modules).flat().includes('search') ? await runAll(node, ['FT._LIST']) : [];
+  const [indexes] = itemsIn(modules).flat().includes('search') ? await runAll(node, ['FT._LIST']) : [];
   const info = parseInfo(String(said));
   if ([...info.keys()].some((field) => /^db\d+$/.test(field))) return new NotYet('it still has keys');
-  if (listOf(indexes).length > 0) return new NotYet('it still has search indexes');
+  if (itemsIn(indexes).length > 0) return new NotYet('it still has search indexes');
   return (
-    (info.get('number_of_cached_scripts') === '0' && listOf(functions).length === 0) ||
+    (info.get('number_of_cached_scripts') === '0' && itemsIn(functions).length === 0) ||
     new NotYet('it still has scripts')
   );
 }

@@ -19,8 +19,7 @@ import { reachesContainers } from '../../core/monitor/reachability';
 import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
 import { accessForPrograms, type ProgramAccess } from '../connection-code/program-access';
 import { firstFreePort } from '../create/choose-ports';
-import type { CreationOptions } from '../create/create-topology';
-import { createTopology } from '../create/create-topology';
+import { type CreationOptions, createTopology } from '../create/create-topology';
 import { secretsFor } from '../create/new-secrets';
 import { waitForPorts } from '../create/published-ports';
 import { searchWarning } from '../create/search-warning';
@@ -201,13 +200,12 @@ async function withRunLease<T>(
     await lease.release();
     await Promise.all([cleaned, removeFolder()]);
   };
+  const logFailure = (failed: unknown): void => app.log.warn(`cleaning up: ${errorMessage(failed)}`);
   const endWith = async (last: () => Promise<void>): Promise<void> => {
     try {
       if (await isOurs()) await last();
     } catch (error) {
-      await Promise.all([lease.abandon(), removeFolder()]).catch((failed: unknown) =>
-        app.log.warn(`cleaning up: ${errorMessage(failed)}`),
-      );
+      await Promise.all([lease.abandon(), removeFolder()]).catch(logFailure);
       throw error;
     }
     await release();
@@ -243,9 +241,7 @@ async function withRunLease<T>(
     };
   } catch (error) {
     // Should that fail too, whoever creates the next topology tries again.
-    await remove(unstoppable).catch((failed: unknown) =>
-      app.log.warn(`cleaning up: ${errorMessage(failed)}`),
-    );
+    await remove(unstoppable).catch(logFailure);
     throw error;
   }
 }

@@ -81,20 +81,12 @@ export async function planCarries(
 
 export function carryNotes({ master, replica, config, users, left }: Carry): Text[] {
   const names = [...[...config.keys()].sort(), ...[...users.keys()].map(aclEntry)].join(', ');
+  const { name } = master;
   return [
-    ...(names
-      ? [
-          text(
-            'Settings that were changed manually on {0} are also applied to its replicas: {1}.',
-            master.name,
-            names,
-          ),
-        ]
-      : []),
-    ...(left.length > 0
-      ? [text('{0} differs from {1} in: {2}.', replica.name, master.name, left.join(', '))]
-      : []),
-  ];
+    names &&
+      text('Settings that were changed manually on {0} are also applied to its replicas: {1}.', name, names),
+    left.length > 0 && text('{0} differs from {1} in: {2}.', replica.name, name, left.join(', ')),
+  ].flatMap((note) => note || []);
 }
 
 /** A replica as it will be once it has what it lacks, and has restarted, after which it copies what it has rejected. */

@@ -33,6 +33,7 @@ import {
   type Trial,
   TrialExited,
   trialConf,
+  UNTESTED,
   withTrialServer,
 } from '../../servers/trial-server';
 import { type Carry, carryNotes, planCarries, withCarried } from './carry-settings';
@@ -86,10 +87,7 @@ export async function checkRestart(
   return tryChange(monitor, topology, change, operation).catch(async (error: unknown) => {
     if (error instanceof TrialExited && change.image !== undefined)
       throw onUntestedVersion(error, change.image, await serverVersionOf(engine, change.image, NEVER));
-    throw explained(
-      text('The change could not be tested on a temporary server, so no node was changed'),
-      error,
-    );
+    throw explained(UNTESTED, error);
   });
 }
 

@@ -29,7 +29,6 @@ export class BackedOut extends Failure {}
 interface Run {
   readonly monitor: Provisioner;
   readonly initial: TopologySnapshot;
-  readonly change: NodeChange;
   readonly operation: OperationContext;
   /** Ids of the nodes that lack the change. */
   readonly pending: Set<string>;
@@ -59,7 +58,6 @@ export async function restartAll(
   const run: Run = {
     monitor,
     initial,
-    change,
     operation,
     pending,
     uncompared,
@@ -206,22 +204,18 @@ async function backOut(
     .shards.flatMap(membersOf)
     .filter(({ id }) => !pending.has(id))
     .map(({ name }) => name);
-  const details = { why, remedies: ['showLog' as const] };
   const advice =
     flaw instanceof ReplicaRejects
       ? text('Stop the programs that send such writes, or choose another image or other settings.')
       : text('Choose another image or other settings.');
-  return keeping.length === 0
-    ? new BackedOut(what, {
-        ...details,
-        next: text('The change was rolled back, and no data was lost. {0}', advice),
-      })
-    : new ReplicaDiffers(what, {
-        ...details,
-        next: text(
-          'The masters still have all the data. The change was not rolled back on these nodes: {0}. {1}',
-          keeping.join(', '),
-          advice,
-        ),
-      });
+  if (keeping.length === 0) {
+    const next = text('The change was rolled back, and no data was lost. {0}', advice);
+    return new BackedOut(what, { why, next, remedies: ['showLog'] });
+  }
+  const next = text(
+    'The masters still have all the data. The change was not rolled back on these nodes: {0}. {1}',
+    keeping.join(', '),
+    advice,
+  );
+  return new ReplicaDiffers(what, { why, next, remedies: ['showLog'] });
 }

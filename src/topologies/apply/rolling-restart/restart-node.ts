@@ -12,9 +12,10 @@ import { containerOf, masterOf } from '../../../core/model/topology';
 import type { Provisioner, ServerAccess } from '../../../core/monitor/roles';
 import { dumpFileOf, idle, type SavingMaster, tidy } from '../../backup/snapshots/consistent-save';
 import { compactAppendOnlyFile, removeAppendOnlyFile } from '../../backup/snapshots/data-files';
+import { serverCommand } from '../../create/server-config';
 import { pauseCommands } from '../../failover/failover-plan';
 import { roleOf } from '../../nodes/node-handle';
-import { serverStartOf } from '../../servers/inspect-image';
+import { serverStartOf, serverVersionOf } from '../../servers/inspect-image';
 import {
   changedConfig,
   configFiles,
@@ -22,7 +23,6 @@ import {
   readConfig,
   reportedValues,
   saveConfig,
-  serverCommand,
   serverFile,
 } from '../../servers/node-config';
 import { imageIdOf, runningImage } from '../../servers/running-image';
@@ -155,7 +155,7 @@ export async function restartNode(
 
 async function differenceFor(engine: Engine, node: NodeSnapshot, name: string): Promise<ContainerDifference> {
   const { runsAs, entryPoint } = await serverStartOf(engine, name, NEVER);
-  const command = await serverCommand(engine, node, name, DATA_DIR);
+  const command = serverCommand(await serverVersionOf(engine, name, NEVER), !isDataNode(node));
   return { image: { name, command, entryPoint: isDataNode(node) ? entryPoint : undefined, ...runsAs } };
 }
 

@@ -111,33 +111,21 @@ export function describeRestart(topology: TopologySnapshot, change: NodeChange):
   const pending = pendingNodes(topology, change);
   const lone = loneMasters(topology);
   const masters = pending.filter((node) => observedRole(node) === 'master');
-  const about = (nodes: readonly NodeSnapshot[], say: (names: string) => Text): Text[] =>
-    nodes.length === 0 ? [] : [say(namesOf(nodes))];
+  const stopped = namesOf(stoppedNodes(topology));
+  const replicas = namesOf(pending.filter((node) => isDataNode(node) && !masters.includes(node)));
+  const replaced = namesOf(masters.filter((node) => !lone.includes(node)));
+  const alone = namesOf(masters.filter((node) => lone.includes(node)));
+  const sentinels = namesOf(pending.filter((node) => !isDataNode(node)));
   return [
-    ...about(stoppedNodes(topology), (names) => text('Stopped nodes are started first: {0}.', names)),
-    ...about(
-      pending.filter((node) => isDataNode(node) && !masters.includes(node)),
-      (names) => text('Replicas restart one at a time, and their clients have to reconnect: {0}.', names),
-    ),
-    ...about(
-      masters.filter((node) => !lone.includes(node)),
-      (names) =>
-        text(
-          'Masters fail over, then restart as replicas: {0}. Writes pause briefly, and clients have to find the new master.',
-          names,
-        ),
-    ),
-    ...about(
-      masters.filter((node) => lone.includes(node)),
-      (names) =>
-        text(
-          'Masters without a replica keep their data, but are unavailable while they restart: {0}.',
-          names,
-        ),
-    ),
-    ...about(
-      pending.filter((node) => !isDataNode(node)),
-      (names) => text('Sentinels restart one at a time: {0}.', names),
-    ),
-  ];
+    stopped && text('Stopped nodes are started first: {0}.', stopped),
+    replicas && text('Replicas restart one at a time, and their clients have to reconnect: {0}.', replicas),
+    replaced &&
+      text(
+        'Masters fail over, then restart as replicas: {0}. Writes pause briefly, and clients have to find the new master.',
+        replaced,
+      ),
+    alone &&
+      text('Masters without a replica keep their data, but are unavailable while they restart: {0}.', alone),
+    sentinels && text('Sentinels restart one at a time: {0}.', sentinels),
+  ].filter((line) => line !== '');
 }

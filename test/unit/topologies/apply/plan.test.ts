@@ -38,7 +38,7 @@ function plan(fields: TopologyFields, wanted: Record<string, number> = {}, snaps
   return planApply(
     {
       topology: snapshot,
-      data: [{ name: 'n0', values }],
+      data: [values],
       sentinels: [],
       memory: new Map(Object.entries({ n0: memory, n1: memory })),
     },

@@ -6,7 +6,7 @@ import { defaultSpec, nodeCount, type Shape, type Spec } from '../../../../../sr
 import { specProblems } from '../../../../../src/core/model/validate-spec';
 import { PASSWORD } from '../../../../../src/diagnosis/repair/plans/repair-plan';
 import { withLogin } from '../../../../../src/diagnosis/repair/send-commands';
-import { newUsers } from '../../../../../src/topologies/create/create-topology';
+import { newUsers } from '../../../../../src/topologies/create/new-secrets';
 import { planTopology } from '../../../../../src/topologies/create/plan-topology';
 import { dataAuthLines, sentinelAuthLines } from '../../../../../src/topologies/create/server-config';
 import { exposureWarnings } from '../../../../../src/topologies/create/spec-summary';

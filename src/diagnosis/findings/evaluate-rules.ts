@@ -11,30 +11,11 @@ import { arrangeByCause } from './causes';
 import { driftedAddress, misannounced } from './cluster/cluster-addresses';
 import { cutPeers, deafBus } from './cluster/cluster-bus';
 import { equalEpochs, leftovers, lostMajority, sameNodeId, strangers } from './cluster/cluster-membership';
-import {
-  bareMaster,
-  ownerAway,
-  refusesAll,
-  twoOwners,
-  unassignedSlots,
-  unevenReplicas,
-  unreachableRedirection,
-  viewsDiffer,
-} from './cluster/cluster-slots';
+import * as slotRules from './cluster/cluster-slots';
 import { openSlotsRule } from './cluster/open-slots';
 import { strandedKeysRule } from './cluster/stranded-keys';
 import { timeSeriesOneShard } from './cluster/time-series';
-import {
-  cutOff,
-  endingCertificate,
-  foreignCertificate,
-  hanging,
-  modulesTwice,
-  noVolume,
-  outOfMemory,
-  paused,
-  portTaken,
-} from './containers/containers';
+import * as containerRules from './containers/containers';
 import { exited, notListening, restarting } from './containers/exits';
 import { machineAway, machineStopped, vitalMachine } from './containers/machines';
 import { MISSING_PARTS } from './containers/missing-parts';
@@ -43,82 +24,26 @@ import { sharedData } from './containers/shared-data';
 import { unfinishedAddition, unfinishedChange, unfinishedCreation } from './containers/unfinished-work';
 import { expectedFindings } from './expected-in-exercise';
 import { runnableRules } from './inputs';
-import {
-  failoverDisabled,
-  failoverLogin,
-  failoverWrites,
-  noReplica,
-  shortNodeTimeout,
-  tooFewMasters,
-} from './outlook/failover-readiness';
+import * as readinessRules from './outlook/failover-readiness';
 import { PODS, podsUnwell } from './pods/pods';
 import { sentinelsWithMaster, slowLookups } from './replication/master-loss';
 import { demotedMaster, noMaster, twoMasters, upstreamAway } from './replication/masters';
 import { NEVER_CONNECTED } from './replication/never-connected';
 import { replicaBehind, syncLoop } from './replication/replica-sync';
-import {
-  chainedReplica,
-  differingImages,
-  forgetfulMaster,
-  mixedVersions,
-  outdatedAtStart,
-  smallBacklog,
-  tooFewGoodReplicas,
-  unlimitedMemory,
-  writableReplica,
-} from './replication/replication';
-import {
-  linkOtherNetwork,
-  linkProtectedMode,
-  linkRefused,
-  linkRing,
-  linkToItself,
-  linkUnexplained,
-  linkWithoutPassword,
-  linkWrongPassword,
-  linkWrongPort,
-  syncFails,
-} from './replication/replication-links';
+import * as replicationRules from './replication/replication';
+import * as linkRules from './replication/replication-links';
 import { mixedGroups } from './sentinel/foreign-sentinels';
 import { renamedSentinel } from './sentinel/renamed-sentinel';
 import { unwritableFile } from './sentinel/sentinel-file';
-import {
-  monitorsReplica,
-  sentinelCannotReach,
-  unreachableReplica,
-  unresolvedName,
-} from './sentinel/sentinel-reach';
-import {
-  noAuthPass,
-  noCandidate,
-  noQuorum,
-  oddTimes,
-  quorumTooLarge,
-  tilt,
-  tooFewSentinels,
-} from './sentinel/sentinel-settings';
-import {
-  ghostFailover,
-  idleSentinel,
-  mastersDiffer,
-  namesDiffer,
-  twoAddresses,
-  unmonitoredName,
-} from './sentinel/sentinel-views';
+import * as reachRules from './sentinel/sentinel-reach';
+import * as settingRules from './sentinel/sentinel-settings';
+import * as viewRules from './sentinel/sentinel-views';
 import { staleReplicas, staleSentinels } from './sentinel/silent-peers';
 import { blockedCommands } from './servers/blocked-commands';
 import { settingsDiffer } from './servers/differing-settings';
 import { IDENTITY } from './servers/identity';
 import { heldBack, setAside } from './servers/left-behind';
-import {
-  busyScript,
-  loading,
-  loopbackOnly,
-  noHostname,
-  noUser,
-  protectedMode,
-  tooManyClients,
-} from './servers/refused-connections';
+import * as connectionRules from './servers/refused-connections';
 import { cannotSave, memoryFull, writesDenied, writesPaused } from './servers/refused-writes';
 import { searchCutOff } from './servers/search';
 import { unreadConfig } from './servers/unread-config';
@@ -139,32 +64,32 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     exited,
     restarting,
     notListening,
-    modulesTwice,
-    outOfMemory,
-    portTaken,
-    hanging,
-    paused,
-    cutOff,
-    endingCertificate,
-    foreignCertificate,
-    noVolume,
+    containerRules.modulesTwice,
+    containerRules.outOfMemory,
+    containerRules.portTaken,
+    containerRules.hanging,
+    containerRules.paused,
+    containerRules.cutOff,
+    containerRules.endingCertificate,
+    containerRules.foreignCertificate,
+    containerRules.noVolume,
     unreadConfig,
     sharedData,
   ],
   pods: PODS,
   machines: [machineAway, machineStopped, vitalMachine],
   clients: [
-    loopbackOnly,
-    protectedMode,
-    noUser,
-    tooManyClients,
-    busyScript,
-    loading,
+    connectionRules.loopbackOnly,
+    connectionRules.protectedMode,
+    connectionRules.noUser,
+    connectionRules.tooManyClients,
+    connectionRules.busyScript,
+    connectionRules.loading,
     cannotSave,
     memoryFull,
     writesPaused,
     writesDenied,
-    noHostname,
+    connectionRules.noHostname,
     wrongClients,
   ],
   setup: [...NEVER_CONNECTED, ...IDENTITY],
@@ -177,80 +102,80 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     cutPeers,
     strangers,
     lostMajority,
-    ownerAway,
-    unassignedSlots,
-    twoOwners,
-    viewsDiffer,
+    slotRules.ownerAway,
+    slotRules.unassignedSlots,
+    slotRules.twoOwners,
+    slotRules.viewsDiffer,
     openSlotsRule,
     strandedKeysRule,
-    refusesAll,
+    slotRules.refusesAll,
     equalEpochs,
     leftovers,
-    bareMaster,
-    unevenReplicas,
-    unreachableRedirection,
+    slotRules.bareMaster,
+    slotRules.unevenReplicas,
+    slotRules.unreachableRedirection,
     searchCutOff,
     timeSeriesOneShard,
   ],
   sentinel: [
     mixedGroups,
-    idleSentinel,
-    mastersDiffer,
-    namesDiffer,
-    noAuthPass,
-    monitorsReplica,
-    unresolvedName,
-    sentinelCannotReach,
-    unreachableReplica,
-    ghostFailover,
-    noCandidate,
-    noQuorum,
-    oddTimes,
-    quorumTooLarge,
+    viewRules.idleSentinel,
+    viewRules.mastersDiffer,
+    viewRules.namesDiffer,
+    settingRules.noAuthPass,
+    reachRules.monitorsReplica,
+    reachRules.unresolvedName,
+    reachRules.sentinelCannotReach,
+    reachRules.unreachableReplica,
+    viewRules.ghostFailover,
+    settingRules.noCandidate,
+    settingRules.noQuorum,
+    settingRules.oddTimes,
+    settingRules.quorumTooLarge,
     staleSentinels,
     staleReplicas,
-    tilt,
-    tooFewSentinels,
-    twoAddresses,
-    unmonitoredName,
+    settingRules.tilt,
+    settingRules.tooFewSentinels,
+    viewRules.twoAddresses,
+    viewRules.unmonitoredName,
     unwritableFile,
   ],
   replication: [
-    chainedReplica,
+    replicationRules.chainedReplica,
     demotedMaster,
-    differingImages,
-    forgetfulMaster,
-    linkOtherNetwork,
-    linkProtectedMode,
-    linkRefused,
-    linkRing,
-    linkToItself,
-    linkUnexplained,
-    linkWithoutPassword,
-    linkWrongPassword,
-    linkWrongPort,
-    mixedVersions,
+    replicationRules.differingImages,
+    replicationRules.forgetfulMaster,
+    linkRules.linkOtherNetwork,
+    linkRules.linkProtectedMode,
+    linkRules.linkRefused,
+    linkRules.linkRing,
+    linkRules.linkToItself,
+    linkRules.linkUnexplained,
+    linkRules.linkWithoutPassword,
+    linkRules.linkWrongPassword,
+    linkRules.linkWrongPort,
+    replicationRules.mixedVersions,
     noMaster,
-    outdatedAtStart,
+    replicationRules.outdatedAtStart,
     replicaBehind,
-    smallBacklog,
-    syncFails,
+    replicationRules.smallBacklog,
+    linkRules.syncFails,
     syncLoop,
-    tooFewGoodReplicas,
+    replicationRules.tooFewGoodReplicas,
     twoMasters,
-    unlimitedMemory,
+    replicationRules.unlimitedMemory,
     upstreamAway,
-    writableReplica,
+    replicationRules.writableReplica,
   ],
   failover: [
     heldBack,
     blockedCommands,
-    failoverLogin,
-    failoverWrites,
-    failoverDisabled,
-    shortNodeTimeout,
-    noReplica,
-    tooFewMasters,
+    readinessRules.failoverLogin,
+    readinessRules.failoverWrites,
+    readinessRules.failoverDisabled,
+    readinessRules.shortNodeTimeout,
+    readinessRules.noReplica,
+    readinessRules.tooFewMasters,
     renamedSentinel,
     sentinelsWithMaster,
     slowLookups,
@@ -364,11 +289,18 @@ function applicable(rules: readonly Rule[], snapshot: TopologySnapshot): readonl
     rules.filter(({ id }) => some.some((one) => one.id === id));
   if (state !== 'complete') return among(state === 'partial' ? MISSING_PARTS : [unfinishedCreation]);
   if (splitOf(snapshot))
-    return [RULES.containers ?? [], RULES.machines ?? [], RULES.clients ?? [], [tooFewGoodReplicas]].flatMap(
-      among,
-    );
+    return [
+      RULES.containers ?? [],
+      RULES.machines ?? [],
+      RULES.clients ?? [],
+      [replicationRules.tooFewGoodReplicas],
+    ].flatMap(among);
   const isStopped = nodes.every((n) => n.container?.state === 'exited' || n.container?.state === 'created');
   if (!isStopped) return rules;
-  const ifFatal = nodes.some(({ evidence }) => evidence?.fatalLine) ? [portTaken] : [];
-  return [MISSING_PARTS, [setAside, exited, modulesTwice, outOfMemory], ifFatal].flatMap(among);
+  const ifFatal = nodes.some(({ evidence }) => evidence?.fatalLine) ? [containerRules.portTaken] : [];
+  return [
+    MISSING_PARTS,
+    [setAside, exited, containerRules.modulesTwice, containerRules.outOfMemory],
+    ifFatal,
+  ].flatMap(among);
 }

@@ -9,7 +9,6 @@ import {
   type Match,
   observation,
   oncePerSnapshot,
-  type Rule,
   replicasIn,
 } from '../../../core/model/rules/rule';
 import { DISCONNECTED, NOT_JOINED } from '../../../core/model/rules/symptoms';
@@ -21,6 +20,7 @@ import { announcementMismatch } from '../../links/route';
 import { announcesPublishedPort } from '../../repair/plans/announcements';
 import { clusteredIn, wrongAnnouncement } from '../../repair/plans/cluster';
 import { staleLinks } from '../../repair/plans/meet';
+import { defineRule, type Found } from '../define-rule';
 import { type ClusterMember, distinctEntries, lineOf, membersIn, parties, saidOf } from './cluster-views';
 
 interface Drifted {
@@ -83,7 +83,7 @@ export const driftedIn = oncePerSnapshot((snapshot: TopologySnapshot): readonly 
 const isInside = (ip: string, node: NodeSnapshot, by: ClusterMember): boolean =>
   isLoopback(ip) && homeOf(by.node) === homeOf(node);
 
-export const driftedAddress: Rule = {
+export const driftedAddress = defineRule({
   id: 'drifted-address',
   needs: ['cluster', 'config'],
   uses: ['container'],
@@ -97,43 +97,39 @@ export const driftedAddress: Rule = {
     if (!first) return staleMasterAddresses(snapshot);
     const nodes = drifted.map((d) => d.node);
     const isLoose = nodes.some((n) => n.evidence?.container && !hasFixedAddress(n));
-    return [
-      {
-        about: idsOf(nodes).join(' '),
-        severity: more.length > 0 ? 'error' : 'warning',
-        what:
-          more.length > 0
-            ? text('{0} nodes are listed at addresses that they do not have', drifted.length)
-            : text(
-                '{0} is listed at {1}, but its address is {2}',
-                first.node.name,
-                first.wrong[0]?.peer.ip || 'noaddr',
-                first.own.join(', '),
-              ),
-        why: text(
-          'Nodes and clients connect to the wrong place. A cluster keeps its addresses in nodes.conf, but a container or pod without a fixed address can get another one at each start.',
-        ),
-        nodes: idsOf(nodes),
-        evidence: drifted
-          .flatMap(({ node, own, wrong: [w] }) => [
-            ...(w ? [evidenceLine(w.by.node, lineOf(w.peer))] : []),
-            observation(node, `address ${own.join(', ')}`),
-          ])
-          .slice(0, 12),
-        explains: [...DISCONNECTED, { rules: ['cut-peers', 'bus-unreachable'] }],
-        remedy: repairWith({ kind: isLoose ? 'fixAddress' : 'reintroduceNodes', nodes: idsOf(nodes) }),
-      },
-    ];
+    return {
+      severity: more.length > 0 ? 'error' : 'warning',
+      what:
+        more.length > 0
+          ? text('{0} nodes are listed at addresses that they do not have', drifted.length)
+          : text(
+              '{0} is listed at {1}, but its address is {2}',
+              first.node.name,
+              first.wrong[0]?.peer.ip || 'noaddr',
+              first.own.join(', '),
+            ),
+      why: text(
+        'Nodes and clients connect to the wrong place. A cluster keeps its addresses in nodes.conf, but a container or pod without a fixed address can get another one at each start.',
+      ),
+      nodes: idsOf(nodes),
+      evidence: drifted
+        .flatMap(({ node, own, wrong: [w] }) => [
+          ...(w ? [evidenceLine(w.by.node, lineOf(w.peer))] : []),
+          observation(node, `address ${own.join(', ')}`),
+        ])
+        .slice(0, 12),
+      explains: [...DISCONNECTED, { rules: ['cut-peers', 'bus-unreachable'] }],
+      remedy: repairWith({ kind: isLoose ? 'fixAddress' : 'reintroduceNodes', nodes: idsOf(nodes) }),
+    };
   },
-};
+});
 
 /** Replicas that have missed a change of address that the cluster bus has followed. */
-function staleMasterAddresses(snapshot: TopologySnapshot): Match[] {
+function staleMasterAddresses(snapshot: TopologySnapshot): Found[] {
   if (replicasIn(snapshot).every(({ facts }) => facts.link === 'up')) return [];
   return staleLinks(clusteredIn(snapshot))
     .filter(({ replica, master, host }) => peersById(replica.view).get(master.self.id)?.ip !== host)
     .map(({ replica: { node }, master, host }) => ({
-      about: node.id,
       what: text(
         '{0} looks for its master {1} at {2}, which is not its address',
         node.name,
@@ -152,13 +148,12 @@ function staleMasterAddresses(snapshot: TopologySnapshot): Match[] {
 }
 
 /** Nodes that announce an address at which they cannot be reached (cluster-announce-…). */
-export const misannounced: Rule = {
+export const misannounced = defineRule({
   id: 'misannounced',
   needs: ['cluster', 'container', 'config'],
   summary: 'A node announces an address at which it does not respond',
   severities: ['error'],
   repairs: ['correctAnnouncement', 'setConfig'],
-  afterMs: 0,
   find: (snapshot) => {
     const tried = [...membersIn(snapshot), ...parties(snapshot).strangers].map(({ node, self }) => ({
       node,
@@ -169,7 +164,7 @@ export const misannounced: Rule = {
       ...tried.flatMap(({ node, wrong }) => (wrong ? [] : wrongRedirection(node, snapshot))),
     ];
   },
-};
+});
 
 /**
  * Whether a node of a Compose project is meant for outside clients, and has nothing to serve yet. Without its announcement,
@@ -233,21 +228,18 @@ function unreachableAnnouncements(all: readonly (MisannouncedEvidence & { node: 
 }
 
 /** What trying the address cannot show: a server that asks for a password does not say which node it is. */
-function wrongRedirection(to: NodeSnapshot, snapshot: TopologySnapshot): Match[] {
+function wrongRedirection(to: NodeSnapshot, snapshot: TopologySnapshot): Found | [] {
   const from = snapshot.nodes.find((node) => node !== to && node.answer.kind === 'data');
   const mismatch = from && announcementMismatch({ kind: 'redirection', from, to }, snapshot);
   if (!mismatch) return [];
-  return [
-    {
-      about: to.id,
-      what: text('Redirected clients cannot reach {0}: {1}', to.name, mismatch.cause),
-      why: text(
-        'Clients are redirected to the announced address, and replicas try to connect to it. Neither can reach the node there.',
-      ),
-      nodes: [to.id],
-      evidence: mismatch.evidence,
-      remedy: mismatch.remedy,
-      explains: [...DISCONNECTED, NOT_JOINED, { rules: ['bus-unreachable'], on: [to.id] }],
-    },
-  ];
+  return {
+    what: text('Redirected clients cannot reach {0}: {1}', to.name, mismatch.cause),
+    why: text(
+      'Clients are redirected to the announced address, and replicas try to connect to it. Neither can reach the node there.',
+    ),
+    nodes: [to.id],
+    evidence: mismatch.evidence,
+    remedy: mismatch.remedy,
+    explains: [...DISCONNECTED, NOT_JOINED, { rules: ['bus-unreachable'], on: [to.id] }],
+  };
 }

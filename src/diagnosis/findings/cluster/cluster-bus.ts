@@ -1,13 +1,7 @@
 import { namesOf } from '../../../core/model/node-names';
 import { areApart, commonNetwork, networksOf } from '../../../core/model/rules/networks';
 import { advise, type Remedy, repairWith } from '../../../core/model/rules/remedy';
-import {
-  evidenceLine,
-  type Match,
-  observation,
-  oncePerSnapshot,
-  type Rule,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, observation, oncePerSnapshot } from '../../../core/model/rules/rule';
 import { DISCONNECTED, NOT_JOINED } from '../../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
@@ -21,6 +15,7 @@ import {
   sharedRemedy,
   unreachedNodes,
 } from '../../links/unreached';
+import { defineRule, type Found } from '../define-rule';
 import { driftedIn } from './cluster-addresses';
 import {
   type ClusterMember,
@@ -63,7 +58,7 @@ const isAlone = ({ by, others }: Cut): boolean => others > 1 && by.length === ot
 /** A connection that was begun while a restarted node was still down takes TCP a second to retry. */
 const RECONNECT_MS = 2000;
 
-export const cutPeers: Rule = {
+export const cutPeers = defineRule({
   id: 'cut-peers',
   needs: ['cluster'],
   uses: ['container', 'config'],
@@ -80,28 +75,23 @@ export const cutPeers: Rule = {
     );
     if (cut.length === 0) return [];
     const nodes = [...new Set(cut.flatMap(({ from, to }) => [from.node, to.node]))];
-    return [
-      {
-        about: nodes.map((n) => n.id).join(' '),
-        what: text('Some nodes cannot reach each other: {0}', namesOf(nodes)),
-        why: text('Each side may elect its own master, and writes on the smaller side are lost.'),
-        nodes: nodes.map((n) => n.id),
-        evidence: cut
-          .slice(0, 6)
-          .flatMap(({ from, to }) =>
-            from.view.peers
-              .filter((p) => p.id === to.view.myId)
-              .map((p) => evidenceLine(from.node, lineOf(p))),
-          ),
-        remedy:
-          joined(cut) ??
-          advise(
-            text('Connect the containers to a common network, or fix the connection between their networks.'),
-          ),
-      },
-    ];
+    return {
+      what: text('Some nodes cannot reach each other: {0}', namesOf(nodes)),
+      why: text('Each side may elect its own master, and writes on the smaller side are lost.'),
+      nodes: nodes.map((n) => n.id),
+      evidence: cut
+        .slice(0, 6)
+        .flatMap(({ from, to }) =>
+          from.view.peers.filter((p) => p.id === to.view.myId).map((p) => evidenceLine(from.node, lineOf(p))),
+        ),
+      remedy:
+        joined(cut) ??
+        advise(
+          text('Connect the containers to a common network, or fix the connection between their networks.'),
+        ),
+    };
   },
-};
+});
 
 /** If some nodes share no network, connects the minority to the network of the majority. */
 function joined(
@@ -133,7 +123,7 @@ function downLinks(snapshot: TopologySnapshot): DownLink[] {
   });
 }
 
-export const deafBus: Rule = {
+export const deafBus = defineRule({
   id: 'bus-unreachable',
   needs: ['cluster'],
   uses: LINK_INPUTS,
@@ -155,7 +145,7 @@ export const deafBus: Rule = {
         alone.has(to) ||
         (mismatch && (mismatch.aspect !== 'network' || links.length === snapshot.nodes.length - 1)),
     );
-    return unreached.map((one): Match => {
+    return unreached.map((one): Found => {
       const { to, mismatch } = one;
       const match = {
         ...describeUnreached(one),
@@ -190,4 +180,4 @@ export const deafBus: Rule = {
       };
     });
   },
-};
+});

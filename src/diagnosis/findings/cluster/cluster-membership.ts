@@ -2,15 +2,7 @@ import { turnsUsAway } from '../../../core/model/answers/refusals';
 import { namesOf } from '../../../core/model/node-names';
 import { mayBeOutOfSight } from '../../../core/model/rules/address-place';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
-import {
-  downOrMoved,
-  evidenceLine,
-  idsOf,
-  type Match,
-  type Rule,
-  replicasIn,
-  wakeNodes,
-} from '../../../core/model/rules/rule';
+import { downOrMoved, evidenceLine, idsOf, replicasIn, wakeNodes } from '../../../core/model/rules/rule';
 import { DISCONNECTED } from '../../../core/model/rules/symptoms';
 import { formatSlots } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -22,6 +14,7 @@ import { distinctBy, groupBy } from '../../../core/model/util/group-by';
 import { setting, settingLine } from '../../links/ends';
 import { clusteredIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
+import { defineRule, type Found } from '../define-rule';
 import { checkItsMachine, unlessOutOfSight } from '../out-of-sight';
 import {
   type ClusterMember,
@@ -34,13 +27,12 @@ import {
   twins,
 } from './cluster-views';
 
-export const sameNodeId: Rule = {
+export const sameNodeId = defineRule({
   id: 'same-node-id',
   needs: ['cluster'],
   summary: 'Nodes have the same node id, because nodes.conf was copied or is shared',
   severities: ['error'],
   repairs: ['separateTwins'],
-  afterMs: 0,
   find: (snapshot) =>
     twins(snapshot).map((same) => {
       const nodes = same.map((m) => m.node);
@@ -62,10 +54,10 @@ export const sameNodeId: Rule = {
         remedy: repairWith({ kind: 'separateTwins', nodes: idsOf(nodes) }),
       };
     }),
-};
+});
 
 /** Masters with slots and equal configuration epochs: if both claim a slot, no node can tell which claim is newer. */
-export const equalEpochs: Rule = {
+export const equalEpochs = defineRule({
   id: 'equal-epochs',
   needs: ['cluster'],
   summary: 'Masters have the same configuration epoch',
@@ -89,12 +81,12 @@ export const equalEpochs: Rule = {
           remedy: repairWith({ kind: 'separateEpochs', nodes: idsOf(nodes) }),
         };
       }),
-};
+});
 
 const GONE = ['fail', 'noaddr', 'handshake'];
 
 /** Silent nodes that are listed, and are none of those here. Not those that own slots: their absence has its own finding. */
-export const leftovers: Rule = {
+export const leftovers = defineRule({
   id: 'leftovers',
   needs: ['cluster', 'members'],
   uses: ['container'],
@@ -107,7 +99,7 @@ export const leftovers: Rule = {
     const gone = members.flatMap(({ view }) =>
       view.peers.filter((peer) => peer.flags.some((f) => GONE.includes(f)) && isGone(peer, snapshot)),
     );
-    return distinctBy(gone, ({ id }) => id).map((peer): Match => {
+    return distinctBy(gone, ({ id }) => id).map((peer): Found => {
       const address = `${peer.ip}:${peer.port}`;
       const forget = { kind: 'forgetNodes', clusterIds: [peer.id] } as const;
       const match = {
@@ -136,7 +128,7 @@ export const leftovers: Rule = {
       };
     });
   },
-};
+});
 
 /** No container or pod belongs to it: no responding node has its id, and no silent one has its address. */
 export function isGone(peer: ClusterPeer, { nodes, absentMachines }: TopologySnapshot): boolean {
@@ -176,7 +168,7 @@ export function majorityIsLost(snapshot: TopologySnapshot): boolean {
   return found !== undefined && found.away.length * 2 >= found.voters.length && found.away.length > 0;
 }
 
-export const lostMajority: Rule = {
+export const lostMajority = defineRule({
   id: 'lost-majority',
   needs: ['cluster'],
   uses: ['container'],
@@ -194,42 +186,40 @@ export const lostMajority: Rule = {
       return self?.masterId !== undefined && lost.has(self.masterId);
     });
     const gone = found.away.flatMap((p) => nodeAt(snapshot, p.ip, p.port) ?? []);
-    return [
-      {
-        about: 'cluster',
-        what: text(
-          '{0} of {1} masters are not responding: there is no majority',
-          found.away.length,
-          found.voters.length,
-        ),
-        why: text(
-          'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
-        ),
-        nodes: idsOf(gone),
-        evidence: members
-          .slice(0, 1)
-          .flatMap(({ node }) => found.away.map((p) => evidenceLine(node, lineOf(p)))),
-        ...unlessOutOfSight(
-          gone,
-          orphans.length > 0
-            ? repairWith({ kind: 'takeOver', replicas: orphans.map(({ node }) => node.id) })
-            : (wakeNodes(gone) ??
-                advise(
-                  gone.some(({ container }) => container)
-                    ? text(
-                        'Start the masters that are not responding. If one is running, a restart loses what it has not saved.',
-                      )
-                    : downOrMoved(found.away.map(({ ip, port }) => `${ip}:${port}`).join(', ')),
-                )),
-          snapshot,
-        ),
-      },
-    ];
+    return {
+      about: 'cluster',
+      what: text(
+        '{0} of {1} masters are not responding: there is no majority',
+        found.away.length,
+        found.voters.length,
+      ),
+      why: text(
+        'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
+      ),
+      nodes: idsOf(gone),
+      evidence: members
+        .slice(0, 1)
+        .flatMap(({ node }) => found.away.map((p) => evidenceLine(node, lineOf(p)))),
+      ...unlessOutOfSight(
+        gone,
+        orphans.length > 0
+          ? repairWith({ kind: 'takeOver', replicas: orphans.map(({ node }) => node.id) })
+          : (wakeNodes(gone) ??
+              advise(
+                gone.some(({ container }) => container)
+                  ? text(
+                      'Start the masters that are not responding. If one is running, a restart loses what it has not saved.',
+                    )
+                  : downOrMoved(found.away.map(({ ip, port }) => `${ip}:${port}`).join(', ')),
+              )),
+        snapshot,
+      ),
+    };
   },
-};
+});
 
 /** A node outside the cluster that the others form: it knows no other nodes, or different ones. */
-export const strangers: Rule = {
+export const strangers = defineRule({
   id: 'not-in-cluster',
   needs: ['cluster'],
   uses: ['container', 'config'],
@@ -241,7 +231,7 @@ export const strangers: Rule = {
     const { members, strangers: found } = parties(snapshot);
     if (found.length > 0 && snapshot.origin !== 'created' && isNeverCreated(clusteredIn(snapshot))) return [];
     const ids = new Set(members.map((m) => m.view.myId));
-    return found.map(({ node, view, self }): Match => {
+    return found.map(({ node, view, self }): Found => {
       const others = view.peers.filter((p) => p.id !== view.myId);
       const alone = others.length === 0;
       // Among several that are new or silent, any may be the one that had those slots.
@@ -251,7 +241,6 @@ export const strangers: Rule = {
       if (former) return lostIdentity(node, former, members, isOnlyOne);
       const elsewhere = others.length > 0 && !others.some((p) => ids.has(p.id));
       return {
-        about: node.id,
         what: elsewhere
           ? text('{0} belongs to another cluster', node.name)
           : alone && members.length === 1
@@ -276,7 +265,7 @@ export const strangers: Rule = {
       };
     });
   },
-};
+});
 
 /** A master without replicas at whose address the members have found a node with another id. */
 const irreplaceableMaster = (members: readonly ClusterMember[]): ClusterPeer | undefined =>
@@ -293,8 +282,7 @@ const lostIdentity = (
   former: ClusterPeer,
   members: readonly ClusterMember[],
   isOnlyOne: boolean,
-): Match => ({
-  about: node.id,
+): Found => ({
   what: !isOnlyOne
     ? text(
         '{0} is in no cluster, and no running node has the nodes.conf of the master of slots {1}',

@@ -1,19 +1,13 @@
 import { turnsUsAway } from '../../../core/model/answers/refusals';
 import { namesOf } from '../../../core/model/node-names';
 import { advise, type Remedy, repairWith } from '../../../core/model/rules/remedy';
-import {
-  evidenceLine,
-  idsOf,
-  type Match,
-  observation,
-  type Rule,
-  wakeNodes,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, type Match, observation, wakeNodes } from '../../../core/model/rules/rule';
 import { countSlots, formatSlots, includesSlot, rangesWhere } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { isAloneByChoice, isMasterElsewhere, nodeAt } from '../../../core/model/topology';
 import { distinctBy, groupBy } from '../../../core/model/util/group-by';
+import { defineRule } from '../define-rule';
 import { unlessOutOfSight } from '../out-of-sight';
 import { isGone, majorityIsLost } from './cluster-membership';
 import {
@@ -32,7 +26,7 @@ import {
 } from './cluster-views';
 
 /** Masters with slots that do not answer, while a majority of masters still does. */
-export const ownerAway: Rule = {
+export const ownerAway = defineRule({
   id: 'owner-away',
   needs: ['cluster'],
   uses: ['container'],
@@ -52,7 +46,7 @@ export const ownerAway: Rule = {
       .filter(({ ip, port }) => !turnsUsAway(nodeAt(snapshot, ip, port)))
       .map((peer) => awayOwner(snapshot, members, peer));
   },
-};
+});
 
 function awayOwner(snapshot: TopologySnapshot, members: readonly ClusterMember[], peer: ClusterPeer): Match {
   const node = nodeAt(snapshot, peer.ip, peer.port);
@@ -90,7 +84,7 @@ function remedyFor(node: NodeSnapshot | undefined, replicas: readonly ClusterMem
 }
 
 /** With cluster-require-full-coverage, a single unserved slot makes the cluster reject every command. */
-export const refusesAll: Rule = {
+export const refusesAll = defineRule({
   id: 'refuses-all',
   needs: ['cluster', 'config'],
   summary: 'All commands are rejected because some slots are not served',
@@ -106,24 +100,22 @@ export const refusesAll: Rule = {
     const holes = slotsWhere(claims, ({ claimants }) => claimants.length === 0);
     if (down.length === 0 || served.length === 0 || holes.length === 0 || majorityIsLost(snapshot)) return [];
     const nodes = down.map((m) => m.node);
-    return [
-      {
-        about: 'cluster',
-        what: text('All commands are rejected, even for slots that are served'),
-        why: text(
-          'With cluster-require-full-coverage yes, a cluster with one missing slot rejects everything.',
-        ),
-        nodes: idsOf(nodes),
-        evidence: nodes
-          .slice(0, 6)
-          .map((n) => evidenceLine(n, 'cluster_state:fail, cluster-require-full-coverage yes')),
-        remedy: repairWith({ kind: 'allowPartialCoverage', nodes: idsOf(nodes) }),
-      },
-    ];
+    return {
+      about: 'cluster',
+      what: text('All commands are rejected, even for slots that are served'),
+      why: text(
+        'With cluster-require-full-coverage yes, a cluster with one missing slot rejects everything.',
+      ),
+      nodes: idsOf(nodes),
+      evidence: nodes
+        .slice(0, 6)
+        .map((n) => evidenceLine(n, 'cluster_state:fail, cluster-require-full-coverage yes')),
+      remedy: repairWith({ kind: 'allowPartialCoverage', nodes: idsOf(nodes) }),
+    };
   },
-};
+});
 
-export const twoOwners: Rule = {
+export const twoOwners = defineRule({
   id: 'two-owners',
   needs: ['cluster'],
   summary: 'Slots have two owners',
@@ -135,23 +127,19 @@ export const twoOwners: Rule = {
     const slots = slotsWhere(claims, ({ claimants }) => claimants.length > 1);
     if (slots.length === 0) return [];
     const rivals = new Set(slots.flatMap(([first]) => claimedAt(claims, first)?.claimants ?? []));
-    return [
-      {
-        about: formatSlots(slots),
-        what: text('Slots {0} have two owners', formatSlots(slots)),
-        why: text(
-          'Both owners accept writes for these slots, so the same key may have two different values.',
-        ),
-        nodes: [...rivals].map((m) => m.node.id),
-        evidence: [...rivals].map((m) => evidenceLine(m.node, lineOf(m.self))),
-        remedy: repairWith({ kind: 'agreeOnSlots', slots }),
-      },
-    ];
+    return {
+      about: formatSlots(slots),
+      what: text('Slots {0} have two owners', formatSlots(slots)),
+      why: text('Both owners accept writes for these slots, so the same key may have two different values.'),
+      nodes: [...rivals].map((m) => m.node.id),
+      evidence: [...rivals].map((m) => evidenceLine(m.node, lineOf(m.self))),
+      remedy: repairWith({ kind: 'agreeOnSlots', slots }),
+    };
   },
-};
+});
 
 /** Slots that no node serves although all masters answer. */
-export const unassignedSlots: Rule = {
+export const unassignedSlots = defineRule({
   id: 'unassigned-slots',
   needs: ['cluster'],
   summary: 'Slots are unassigned',
@@ -168,30 +156,28 @@ export const unassignedSlots: Rule = {
         .map(({ slot, keys }) => observation(node, `keys in slot ${slot}: ${keys}`)),
     );
     const count = countSlots(slots);
-    return [
-      {
-        about: formatSlots(slots),
-        what:
-          strays.length > 0
-            ? text('{0} slots are unassigned, and some contain keys: {1}', count, formatSlots(slots))
-            : text('{0} slots are unassigned: {1}', count, formatSlots(slots)),
-        why: text('Keys in these slots cannot be read or written.'),
-        nodes: [],
-        evidence: [
-          ...members
-            .slice(0, 6)
-            .map((m) => evidenceLine(m.node, `cluster_slots_assigned:${m.view.slotsAssigned}`)),
-          ...strays.slice(0, 6),
-        ],
-        remedy: repairWith({ kind: 'coverSlots', slots }),
-        explains: [{ rules: ['refuses-all'] }],
-      },
-    ];
+    return {
+      about: formatSlots(slots),
+      what:
+        strays.length > 0
+          ? text('{0} slots are unassigned, and some contain keys: {1}', count, formatSlots(slots))
+          : text('{0} slots are unassigned: {1}', count, formatSlots(slots)),
+      why: text('Keys in these slots cannot be read or written.'),
+      nodes: [],
+      evidence: [
+        ...members
+          .slice(0, 6)
+          .map((m) => evidenceLine(m.node, `cluster_slots_assigned:${m.view.slotsAssigned}`)),
+        ...strays.slice(0, 6),
+      ],
+      remedy: repairWith({ kind: 'coverSlots', slots }),
+      explains: [{ rules: ['refuses-all'] }],
+    };
   },
-};
+});
 
 /** Nodes whose view of slot ownership differs from that of the majority ("Nodes don't agree about configuration"). */
-export const viewsDiffer: Rule = {
+export const viewsDiffer = defineRule({
   id: 'views-differ',
   needs: ['cluster'],
   summary: 'Nodes disagree about the owner of slots',
@@ -215,24 +201,22 @@ export const viewsDiffer: Rule = {
     );
     if (slots.length === 0) return [];
     const differing = rest.flat().map((m) => m.node);
-    return [
-      {
-        about: `${namesOf(differing)} ${formatSlots(slots)}`,
-        what: text(
-          '{0} and the other nodes disagree about the owner of slots {1}',
-          namesOf(differing),
-          formatSlots(slots),
-        ),
-        why: text('Clients are redirected back and forth, or to a node that does not own the slot.'),
-        nodes: idsOf(differing),
-        evidence: [...most.slice(0, 1), ...rest.flat()]
-          .slice(0, 6)
-          .map((m) => observation(m.node, ownerLine(m, slots[0]?.[0]))),
-        remedy: repairWith({ kind: 'agreeOnSlots', slots }),
-      },
-    ];
+    return {
+      about: `${namesOf(differing)} ${formatSlots(slots)}`,
+      what: text(
+        '{0} and the other nodes disagree about the owner of slots {1}',
+        namesOf(differing),
+        formatSlots(slots),
+      ),
+      why: text('Clients are redirected back and forth, or to a node that does not own the slot.'),
+      nodes: idsOf(differing),
+      evidence: [...most.slice(0, 1), ...rest.flat()]
+        .slice(0, 6)
+        .map((m) => observation(m.node, ownerLine(m, slots[0]?.[0]))),
+      remedy: repairWith({ kind: 'agreeOnSlots', slots }),
+    };
   },
-};
+});
 
 function ownersIn({ view }: ClusterMember): (string | undefined)[] {
   const owners: (string | undefined)[] = [];
@@ -267,7 +251,7 @@ function replicaCounts(snapshot: TopologySnapshot): (ListedMaster & { replicas: 
 }
 
 /** A master without a replica, if replicas were planned or other masters have one. Stopped replicas count. */
-export const bareMaster: Rule = {
+export const bareMaster = defineRule({
   id: 'bare-master',
   needs: ['cluster'],
   uses: ['container'],
@@ -286,7 +270,6 @@ export const bareMaster: Rule = {
       .map(({ node, by }) => ({ node, by, absent: returning(snapshot, node, by.view) }))
       .filter(({ absent }) => !absent.some(({ container }) => container?.machineIsAway))
       .map(({ node, by, absent }) => ({
-        about: node.id,
         ...(isAloneByChoice(node, snapshot) && { severity: 'info' }),
         what: text('{0} has no replica', node.name),
         why: text('If it fails, no replica can take over, and its slots are not served.'),
@@ -298,7 +281,7 @@ export const bareMaster: Rule = {
           repairWith({ kind: 'attachReplica', master: node.id }),
       }));
   },
-};
+});
 
 /** A pod that is down has a new address, so the cluster's entry for a replaced master does not lead to it. */
 function awaitPods({ nodes }: TopologySnapshot, { peers }: ClusterView): Remedy | undefined {
@@ -322,7 +305,7 @@ const returning = (
     .filter((n) => snapshot.origin === 'discovered' || n.shard === master.shard);
 
 /** Replicas that could be distributed better. Masters without any have their own finding. */
-export const unevenReplicas: Rule = {
+export const unevenReplicas = defineRule({
   id: 'uneven-replicas',
   needs: ['cluster'],
   summary: 'Replicas are distributed unevenly over the masters',
@@ -335,31 +318,28 @@ export const unevenReplicas: Rule = {
     const least = Math.min(...numbers);
     const most = Math.max(...numbers);
     if (counts.length < 2 || least === 0 || most - least < 2) return [];
-    return [
-      {
-        about: 'cluster',
-        what: text('Replicas are distributed unevenly: {0} to {1} per master', least, most),
-        why: text('Masters with few replicas are at the greatest risk.'),
-        nodes: [],
-        evidence: counts.map(({ node, by, replicas }) =>
-          observation(by.node, `replicas of ${node.name} that it lists: ${replicas}`),
-        ),
-        remedy: repairWith({ kind: 'spreadReplicas' }),
-      },
-    ];
+    return {
+      about: 'cluster',
+      what: text('Replicas are distributed unevenly: {0} to {1} per master', least, most),
+      why: text('Masters with few replicas are at the greatest risk.'),
+      nodes: [],
+      evidence: counts.map(({ node, by, replicas }) =>
+        observation(by.node, `replicas of ${node.name} that it lists: ${replicas}`),
+      ),
+      remedy: repairWith({ kind: 'spreadReplicas' }),
+    };
   },
-};
+});
 
 /** The first major version in which nodes can announce a host name to clients (cluster-announce-hostname). */
 const ANNOUNCES = 7;
 
-export const unreachableRedirection: Rule = {
+export const unreachableRedirection = defineRule({
   id: 'unreachable-redirection',
   needs: ['cluster', 'container', 'config'],
   summary: 'Clients on this machine are redirected to addresses that they cannot reach',
   severities: ['info'],
   repairs: ['publishPort'],
-  afterMs: 0,
   find: (snapshot) => {
     const unreachable = membersIn(snapshot).filter(({ node }) => {
       const { addressReachable, config } = node.evidence ?? {};
@@ -368,28 +348,26 @@ export const unreachableRedirection: Rule = {
     });
     if (unreachable.length === 0) return [];
     const nodes = unreachable.map((m) => m.node);
-    return [
-      {
-        about: 'cluster',
-        what: text('Clients on this machine are redirected to addresses that they cannot reach'),
-        why: text(
-          'A cluster client connects to the address in MOVED replies, which here is inside a container network.',
-        ),
-        nodes: idsOf(nodes),
-        evidence: unreachable
-          .slice(0, 6)
-          .map((m) => observation(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`)),
-        remedy: canBePublished(snapshot)
-          ? repairWith({ kind: 'publishPort', nodes: idsOf(nodes) })
-          : advise(
-              text(
-                'Run the client in a container on the same network, use an address map, or let the nodes announce a host name that is reachable from here.',
-              ),
+    return {
+      about: 'cluster',
+      what: text('Clients on this machine are redirected to addresses that they cannot reach'),
+      why: text(
+        'A cluster client connects to the address in MOVED replies, which here is inside a container network.',
+      ),
+      nodes: idsOf(nodes),
+      evidence: unreachable
+        .slice(0, 6)
+        .map((m) => observation(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`)),
+      remedy: canBePublished(snapshot)
+        ? repairWith({ kind: 'publishPort', nodes: idsOf(nodes) })
+        : advise(
+            text(
+              'Run the client in a container on the same network, use an address map, or let the nodes announce a host name that is reachable from here.',
             ),
-      },
-    ];
+          ),
+    };
   },
-};
+});
 
 /** Whether every node can publish the port number it announces on this machine, and can announce a host name. */
 function canBePublished({ nodes }: TopologySnapshot): boolean {

@@ -1,23 +1,18 @@
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
 import { repairWith } from '../../../core/model/rules/remedy';
-import {
-  type EvidenceLine,
-  evidenceLine,
-  type Match,
-  observation,
-  type Rule,
-} from '../../../core/model/rules/rule';
+import { type EvidenceLine, evidenceLine, type Match, observation } from '../../../core/model/rules/rule';
 import { formatSlots, rangesOf } from '../../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
+import { defineRule } from '../define-rule';
 import { type ClusterMember, claimedAt, membersIn, slotClaims } from './cluster-views';
 
 /**
  * Slots whose migration started but never finished. Slots that are open in the same way between the same nodes share a
  * finding.
  */
-export const openSlotsRule: Rule = {
+export const openSlotsRule = defineRule({
   id: 'open-slots',
   needs: ['cluster'],
   summary: 'A slot migration was started but not completed',
@@ -30,7 +25,7 @@ export const openSlotsRule: Rule = {
     );
     return alike.map((open) => finding(open, snapshot));
   },
-};
+});
 
 function finding(alike: readonly [OpenedSlot, ...OpenedSlot[]], snapshot: TopologySnapshot): Match {
   const [first] = alike;

@@ -1,11 +1,12 @@
 import { repairWith } from '../../../core/model/rules/remedy';
-import { observation, type Rule } from '../../../core/model/rules/rule';
+import { observation } from '../../../core/model/rules/rule';
 import { formatSlots, rangesOf } from '../../../core/model/slot-ranges';
 import { strandedOn } from '../../../core/model/slots/stranded-keys';
 import { text } from '../../../core/model/text';
+import { defineRule } from '../define-rule';
 import { membersIn, unownedSlots } from './cluster-views';
 
-export const strandedKeysRule: Rule = {
+export const strandedKeysRule = defineRule({
   id: 'stranded-keys',
   needs: ['cluster', 'keys'],
   summary: 'A master has keys in slots that it does not own',
@@ -20,7 +21,6 @@ export const strandedKeysRule: Rule = {
       const { keys, slots } = stranded;
       const ranges = slots && formatSlots(rangesOf(slots.map(({ slot }) => slot)));
       return {
-        about: node.id,
         what: ranges
           ? text('{0} has {1} keys in slots that it does not own: {2}', node.name, keys, ranges)
           : text('{0} has {1} keys in slots that it does not own', node.name, keys),
@@ -34,4 +34,4 @@ export const strandedKeysRule: Rule = {
         remedy: repairWith({ kind: 'returnKeys', node: node.id }),
       };
     }),
-};
+});

@@ -1,39 +1,36 @@
 import { someNames } from '../../../core/model/node-names';
 import { advise } from '../../../core/model/rules/remedy';
-import { idsOf, observation, type Rule } from '../../../core/model/rules/rule';
+import { idsOf, observation } from '../../../core/model/rules/rule';
 import { text } from '../../../core/model/text';
 import { ownSlots } from '../../../core/model/topology';
+import { defineRule } from '../define-rule';
 
-export const timeSeriesOneShard: Rule = {
+export const timeSeriesOneShard = defineRule({
   id: 'time-series-one-shard',
   needs: ['cluster'],
   summary: 'Time series are in use, and a master has no record of TIMESERIES.REFRESHCLUSTER',
   severities: ['warning', 'info'],
-  repairs: [],
-  afterMs: 0,
   find: ({ nodes }) => {
     const masters = nodes.filter((node) => ownSlots(node).length > 0);
     const untold = masters.filter(({ evidence }) => evidence?.timeSeries?.wasRefreshed === false);
     const uses = nodes.flatMap(({ evidence }) => evidence?.timeSeries ?? []);
     if (masters.length < 2 || untold.length === 0 || !uses.some(({ isUsed }) => isUsed)) return [];
-    return [
-      {
-        about: 'cluster',
-        // Commands that name their key are not affected.
-        severity: uses.some(({ isQueriedByLabel }) => isQueriedByLabel) ? 'warning' : 'info',
-        what: text('Time series queries by label may see only one shard on {0}', someNames(untold)),
-        brief: text('Label queries incomplete'),
-        why: text(
-          'Before Redis 8.10, the time series module forgets the other masters when its server restarts. TS.MRANGE and TS.MGET then leave out their series, without an error.',
-        ),
-        nodes: idsOf(untold),
-        evidence: untold
-          .slice(0, 5)
-          .map((node) => observation(node, 'INFO commandstats: no timeseries.REFRESHCLUSTER')),
-        remedy: advise(
-          text('Send TIMESERIES.REFRESHCLUSTER to every node, and again after each restart or failover.'),
-        ),
-      },
-    ];
+    return {
+      about: 'cluster',
+      // Commands that name their key are not affected.
+      severity: uses.some(({ isQueriedByLabel }) => isQueriedByLabel) ? 'warning' : 'info',
+      what: text('Time series queries by label may see only one shard on {0}', someNames(untold)),
+      brief: text('Label queries incomplete'),
+      why: text(
+        'Before Redis 8.10, the time series module forgets the other masters when its server restarts. TS.MRANGE and TS.MGET then leave out their series, without an error.',
+      ),
+      nodes: idsOf(untold),
+      evidence: untold
+        .slice(0, 5)
+        .map((node) => observation(node, 'INFO commandstats: no timeseries.REFRESHCLUSTER')),
+      remedy: advise(
+        text('Send TIMESERIES.REFRESHCLUSTER to every node, and again after each restart or failover.'),
+      ),
+    };
   },
-};
+});

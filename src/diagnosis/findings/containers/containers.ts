@@ -4,34 +4,25 @@ import { isBelow, type ModulesEvidence } from '../../../core/model/observed/evid
 import { HOST, networksOf } from '../../../core/model/rules/networks';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
-import {
-  evidenceLine,
-  idsOf,
-  type Match,
-  observation,
-  type Rule,
-  reconnect,
-  saidOnce,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation, reconnect, saidOnce } from '../../../core/model/rules/rule';
 import { exitsOf, symptomsOfAbsence } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { processOf, runnerOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { containerOf, isPaused } from '../../../core/model/topology';
 import { SOON_MS } from '../../../topologies/create/tls';
+import { defineRule, type Found } from '../define-rule';
 
-export const cutOff: Rule = {
+export const cutOff = defineRule({
   id: 'cut-off',
   needs: ['container'],
   summary: 'A running node is connected to no network',
   severities: ['error'],
   repairs: ['joinNetwork'],
-  afterMs: 0,
   find: (snapshot) =>
     [...new Set(snapshot.nodes.flatMap(({ container }) => container?.cutOffFrom ?? []))].map((network) => {
       const lost = snapshot.nodes.filter(({ container }) => container?.cutOffFrom === network);
       return {
-        about: idsOf(lost).join(' '),
         what:
           lost.length === 1
             ? text('{0} is cut off from its network', namesOf(lost))
@@ -45,40 +36,37 @@ export const cutOff: Rule = {
         explains: symptomsOfAbsence(lost, snapshot),
       };
     }),
-};
+});
 
 /** Certificates that have expired or soon will. The repair renews all of them, because they were issued together. */
-export const endingCertificate: Rule = {
+export const endingCertificate = defineRule({
   id: 'ending-certificate',
   needs: ['container'],
   summary: 'TLS certificates have expired, or will within a month',
   severities: ['error', 'info'],
   repairs: ['renewCertificates'],
-  afterMs: 0,
   find: ({ nodes }) => {
     const certified = nodes.filter((node) => node.evidence?.certificate);
     const ending = certified.filter((node) => leftMs(node) < SOON_MS);
     if (ending.length === 0) return [];
     const ended = ending.filter((node) => leftMs(node) <= 0);
     const names = namesOf(ended.length > 0 ? ended : ending);
-    return [
-      {
-        about: 'certificates',
-        severity: ended.length > 0 ? 'error' : 'info',
-        what:
-          ended.length > 0
-            ? text('The certificates of these nodes have expired: {0}', names)
-            : text('The certificates of these nodes expire within a month: {0}', names),
-        why: text(
-          'Clients, replicas and other nodes refuse to connect to a node whose certificate has expired.',
-        ),
-        nodes: idsOf(ending),
-        evidence: ending.map((node) => observation(node, `notAfter=${new Date(endOf(node)).toISOString()}`)),
-        remedy: repairWith({ kind: 'renewCertificates', nodes: idsOf(certified) }),
-      },
-    ];
+    return {
+      about: 'certificates',
+      severity: ended.length > 0 ? 'error' : 'info',
+      what:
+        ended.length > 0
+          ? text('The certificates of these nodes have expired: {0}', names)
+          : text('The certificates of these nodes expire within a month: {0}', names),
+      why: text(
+        'Clients, replicas and other nodes refuse to connect to a node whose certificate has expired.',
+      ),
+      nodes: idsOf(ending),
+      evidence: ending.map((node) => observation(node, `notAfter=${new Date(endOf(node)).toISOString()}`)),
+      remedy: repairWith({ kind: 'renewCertificates', nodes: idsOf(certified) }),
+    };
   },
-};
+});
 
 /** Expiry, in ms since 1970. A certificate is worthless once its authority's has expired. */
 function endOf({ evidence }: NodeSnapshot): number {
@@ -92,13 +80,12 @@ const leftMs = (node: NodeSnapshot): number => endOf(node) - (node.evidence?.at 
  * A node whose certificate does not cover all its current addresses, because it was moved or joined another network.
  * Only the address on the topology's network is a warning, because servers and applications use that one.
  */
-export const foreignCertificate: Rule = {
+export const foreignCertificate = defineRule({
   id: 'foreign-certificate',
   needs: ['container'],
   summary: 'A TLS certificate does not cover the current address of its node',
   severities: ['warning', 'info'],
   repairs: ['renewCertificates'],
-  afterMs: 0,
   find: ({ nodes }) =>
     nodes.flatMap((node) => {
       const { certificate, container } = node.evidence ?? {};
@@ -106,33 +93,28 @@ export const foreignCertificate: Rule = {
       const has = new Set([ip, ...(container?.networks ?? []).map(({ address }) => address)]);
       const missing = [...has].filter((one) => one && !certificate?.addresses.includes(one));
       if (!certificate || missing.length === 0) return [];
-      return [
-        {
-          about: node.id,
-          severity: missing.includes(ip) ? 'warning' : 'info',
-          what: text('The certificate of {0} does not cover its current address', node.name),
-          why: text('Clients that verify certificates refuse to connect to it at {0}.', missing.join(', ')),
-          nodes: [node.id],
-          evidence: [observation(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
-          remedy: repairWith({ kind: 'renewCertificates', nodes: [node.id] }),
-        },
-      ];
+      return {
+        severity: missing.includes(ip) ? 'warning' : 'info',
+        what: text('The certificate of {0} does not cover its current address', node.name),
+        why: text('Clients that verify certificates refuse to connect to it at {0}.', missing.join(', ')),
+        nodes: [node.id],
+        evidence: [observation(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
+        remedy: repairWith({ kind: 'renewCertificates', nodes: [node.id] }),
+      };
     }),
-};
+});
 
 /** Share of a core that rules out waiting for disk or memory, even if others compete for the processor. */
 const BUSY = 0.2;
 
-export const hanging: Rule = {
+export const hanging = defineRule({
   id: 'hanging',
   needs: ['container'],
   summary: 'A server is busy and does not respond',
   severities: ['error'],
-  repairs: [],
   afterMs: 5000,
   find: (snapshot) =>
     snapshot.nodes.filter(isBusy).map((node) => ({
-      about: node.id,
       what: text('{0} hangs: it is busy and does not respond', node.name),
       why: text(
         'Its server is executing a long command or script. In a cluster, Redis 7.2 to 8.0 can also get stuck in an endless loop when failover messages arrive out of order and nodes are listed as replicas of each other.',
@@ -153,7 +135,7 @@ export const hanging: Rule = {
       ),
       explains: symptomsOfAbsence([node], snapshot),
     })),
-};
+});
 
 const isBusy = ({ container, answer, evidence }: NodeSnapshot): boolean =>
   container?.state === 'running' &&
@@ -170,13 +152,12 @@ interface Affected {
  * Servers whose image loads modules that their configuration file also loads (redis/redis#14178): those that have
  * exited because of it, and those that will when anything but this extension restarts them.
  */
-export const modulesTwice: Rule = {
+export const modulesTwice = defineRule({
   id: 'modules-twice',
   needs: ['container'],
   summary: 'A module is configured twice, so the server exits at startup',
   severities: ['error', 'warning'],
   repairs: ['startNodes', 'loadModulesOnce'],
-  afterMs: 0,
   find: ({ nodes }) => {
     const affected = nodes.flatMap((node): Affected[] =>
       node.evidence?.modules ? [{ node, modules: node.evidence.modules }] : [],
@@ -185,18 +166,17 @@ export const modulesTwice: Rule = {
     const ended = affected.filter(({ modules }) => modules.ended !== undefined);
     return [...ended.map((one) => hasEnded(one, ended)), ...(running.length > 0 ? [willEnd(running)] : [])];
   },
-};
+});
 
 const why = () =>
   text(
     'The image’s entry point loads its modules at every start, and CONFIG REWRITE, which is part of every failover, also adds them to the configuration file. A server exits if it has to load a module twice. Starting or restarting a node from here removes the duplicates first; Docker does not.',
   );
 
-function hasEnded({ node, modules }: Affected, all: readonly Affected[]): Match {
+function hasEnded({ node, modules }: Affected, all: readonly Affected[]): Found {
   // A container that the engine keeps restarting cannot be started, only re-created.
   const stopped = node.container?.state === 'exited';
   return {
-    about: node.id,
     severity: 'error',
     what: text('{0} exited because it had to load a module twice', node.name),
     why: why(),
@@ -207,10 +187,9 @@ function hasEnded({ node, modules }: Affected, all: readonly Affected[]): Match 
   };
 }
 
-function willEnd(affected: readonly Affected[]): Match {
+function willEnd(affected: readonly Affected[]): Found {
   const nodes = affected.map(({ node }) => node);
   return {
-    about: idsOf(nodes).join(' '),
     severity: 'warning',
     what: text('These nodes will not start again when Docker restarts them: {0}', namesOf(nodes)),
     why: why(),
@@ -224,13 +203,12 @@ const linesOf = ({ node, modules }: Affected) =>
   modules.lines.map((line) => evidenceLine(node, `${modules.configFile}: ${line}`));
 
 /** A data node that stores its data in the container itself, where it is lost with the container. */
-export const noVolume: Rule = {
+export const noVolume = defineRule({
   id: 'no-volume',
   needs: ['container', 'config'],
   summary: 'A node stores its data in its container, not on a volume',
   severities: ['info'],
   repairs: ['recreateWithVolume'],
-  afterMs: 0,
   find: (snapshot) => {
     const exposed = snapshot.nodes.flatMap((node) => {
       const { config, container } = node.evidence ?? {};
@@ -258,7 +236,7 @@ export const noVolume: Rule = {
       };
     });
   },
-};
+});
 
 /**
  * Engines keep reporting an OOM kill after a manual restart, when it no longer matters. It does if the engine did the
@@ -271,17 +249,14 @@ function wasKilled(node: NodeSnapshot): boolean {
   return oomKilled === true && !isLongAgo && (runnerOf(node)?.state !== 'running' || restartCount > 0);
 }
 
-export const outOfMemory: Rule = {
+export const outOfMemory = defineRule({
   id: 'out-of-memory',
   needs: ['process'],
   uses: ['container'],
   summary: 'A server was killed because it ran out of memory',
   severities: ['error'],
-  repairs: [],
-  afterMs: 0,
   find: ({ nodes }) =>
     nodes.filter(wasKilled).map((node) => ({
-      about: node.id,
       what: text('{0} was killed because it ran out of memory', node.name),
       why: text(
         'Any data that the node had not written to disk is lost, and the node will run out of memory again.',
@@ -296,82 +271,73 @@ export const outOfMemory: Rule = {
       ),
       explains: exitsOf([node]),
     })),
-};
+});
 
 /** A frozen container: its clock stands still, and its connections stay open but silent. */
-export const paused: Rule = {
+export const paused = defineRule({
   id: 'paused',
   needs: ['container'],
   summary: 'A container is paused',
   severities: ['warning'],
   repairs: ['unpauseNodes'],
-  afterMs: 0,
   find: (snapshot) => {
     const found = snapshot.nodes.filter(isPaused);
     if (found.length === 0) return [];
     const ours = found.filter(({ evidence }) => evidence?.isPausedByUs);
-    return [
-      {
-        about: idsOf(found).join(' '),
-        what:
-          found.length === 1
-            ? text('{0} is paused', namesOf(found))
-            : text('{0} nodes are paused: {1}', found.length, someNames(found)),
-        why:
-          ours.length > 0
-            ? text(
-                'Topology Lab has paused {0} for the start of an old master, and has not finished. Do not unpause it with Docker: it could make the new master copy older data. The repair first makes the old master a replica.',
-                someNames(ours),
-              )
-            : text(
-                'Clients wait for a paused node instead of getting an error. When the node is unpaused, it is unaware that time has passed.',
-              ),
-        nodes: idsOf(found),
-        evidence: found.slice(0, 6).map((node) => evidenceLine(node, containerOf(node).status)),
-        remedy: repairWith({ kind: 'unpauseNodes', nodes: idsOf(found) }),
-        explains: symptomsOfAbsence(found, snapshot),
-      },
-    ];
+    return {
+      what:
+        found.length === 1
+          ? text('{0} is paused', namesOf(found))
+          : text('{0} nodes are paused: {1}', found.length, someNames(found)),
+      why:
+        ours.length > 0
+          ? text(
+              'Topology Lab has paused {0} for the start of an old master, and has not finished. Do not unpause it with Docker: it could make the new master copy older data. The repair first makes the old master a replica.',
+              someNames(ours),
+            )
+          : text(
+              'Clients wait for a paused node instead of getting an error. When the node is unpaused, it is unaware that time has passed.',
+            ),
+      nodes: idsOf(found),
+      evidence: found.slice(0, 6).map((node) => evidenceLine(node, containerOf(node).status)),
+      remedy: repairWith({ kind: 'unpauseNodes', nodes: idsOf(found) }),
+      explains: symptomsOfAbsence(found, snapshot),
+    };
   },
-};
+});
 
 /** A host port that two containers publish, so that only one of them can run. */
-export const portTaken: Rule = {
+export const portTaken = defineRule({
   id: 'port-taken',
   needs: ['container'],
   summary: 'Two containers need the same port of the host',
   severities: ['warning'],
-  repairs: [],
-  afterMs: 0,
   find: ({ nodes }) =>
     nodes.flatMap((node) => {
       const taken = node.evidence?.container?.portTaken;
       if (!taken) return [];
       const isOnHost = networksOf(node)?.includes(HOST);
-      return [
-        {
-          about: node.id,
-          what: isOnHost
-            ? text(
-                '{0} and {1} both need port {2} of the host’s network, where “-p” has no effect',
-                node.name,
-                taken.by,
-                taken.port,
-              )
-            : text('{0} and {1} publish the same port, {2}', node.name, taken.by, taken.port),
-          why: text('Only one of them can run at a time.'),
-          nodes: [node.id],
-          evidence: [observation(node, `${containerOf(node).status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
-          remedy: advise(
-            withRecreation(
-              isOnHost
-                ? text('Give each server a port of its own, with “--port” or in its configuration file.')
-                : text('Recreate one of the containers with a different port.'),
-              [node],
-            ),
+      return {
+        what: isOnHost
+          ? text(
+              '{0} and {1} both need port {2} of the host’s network, where “-p” has no effect',
+              node.name,
+              taken.by,
+              taken.port,
+            )
+          : text('{0} and {1} publish the same port, {2}', node.name, taken.by, taken.port),
+        why: text('Only one of them can run at a time.'),
+        nodes: [node.id],
+        evidence: [observation(node, `${containerOf(node).status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
+        remedy: advise(
+          withRecreation(
+            isOnHost
+              ? text('Give each server a port of its own, with “--port” or in its configuration file.')
+              : text('Recreate one of the containers with a different port.'),
+            [node],
           ),
-          explains: exitsOf([node]),
-        },
-      ];
+        ),
+        explains: exitsOf([node]),
+      };
     }),
-};
+});

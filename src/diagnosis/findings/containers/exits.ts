@@ -9,19 +9,14 @@ import {
 import { someNames } from '../../../core/model/node-names';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
 import { adviseRestart } from '../../../core/model/rules/restart-advice';
-import {
-  type EvidenceLine,
-  evidenceLine,
-  idsOf,
-  type Match,
-  type Rule,
-} from '../../../core/model/rules/rule';
+import { type EvidenceLine, evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { processOf, runnerOf } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
 import { boundAddresses, setting, settingLine } from '../../links/ends';
+import { defineRule, type Found } from '../define-rule';
 import { logCommand, tryCommand } from '../next-step';
 import { mendInPod } from '../servers/damaged-aof';
 
@@ -74,29 +69,27 @@ function hasFailed(node: NodeSnapshot): boolean {
   );
 }
 
-export const exited: Rule = {
+export const exited = defineRule({
   id: 'exited',
   needs: ['container'],
   uses: ['log', 'config'],
   summary: 'A container exited by itself, or could not be started',
   severities: ['error'],
   repairs: ['startNodes'],
-  afterMs: 0,
   find: (snapshot) =>
     groupBy(
       snapshot.nodes.filter(hasFailed),
       (node) => meaningOfExit(node) ?? node.evidence?.fatalLine ?? node.evidence?.container?.exitCode,
     ).map((nodes) => exitOf(nodes, snapshot)),
-};
+});
 
-function exitOf(nodes: readonly [NodeSnapshot, ...NodeSnapshot[]], snapshot: TopologySnapshot): Match {
+function exitOf(nodes: readonly [NodeSnapshot, ...NodeSnapshot[]], snapshot: TopologySnapshot): Found {
   const [first] = nodes;
   const { fatalLine, container, log } = first.evidence ?? {};
   const meaning = meaningOfExit(first);
   const cause = meaning?.cause ?? fatalLine;
   const start = repairWith({ kind: 'startNodes', nodes: idsOf(nodes) });
   const match = {
-    about: idsOf(nodes).join(' '),
     nodes: idsOf(nodes),
     evidence: [
       ...nodes.slice(0, 6).flatMap(logEvidence),
@@ -134,20 +127,17 @@ export const isRestarting = (node: NodeSnapshot): boolean =>
 const isNotListening = (answer: NodeSnapshot['answer']): boolean =>
   answer.kind === 'unreachable' && (answer.reason === 'refused' || answer.reason === 'route');
 
-export const restarting: Rule = {
+export const restarting = defineRule({
   id: 'restarting',
   needs: ['process'],
   uses: ['container', 'log', 'config'],
   summary: 'A container keeps restarting',
   severities: ['error'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) =>
     snapshot.nodes.filter(isRestarting).map((node) => {
       const meaning = meaningOfExit(node);
       const cause = meaning?.cause ?? node.evidence?.fatalLine;
       return {
-        about: node.id,
         what:
           cause === undefined
             ? text('The container of {0} keeps restarting', node.name)
@@ -168,16 +158,15 @@ export const restarting: Rule = {
         explains: symptomsOfAbsence([node], snapshot),
       };
     }),
-};
+});
 
 /** A start script that is still waiting for something, or that outlived its server. */
-export const notListening: Rule = {
+export const notListening = defineRule({
   id: 'not-listening',
   needs: ['process', 'log'],
   uses: ['container', 'config'],
   summary: 'A container is running, but its server is not',
   severities: ['error'],
-  repairs: [],
   afterMs: 10_000,
   settleMs: 3000,
   find: (snapshot) =>
@@ -190,7 +179,6 @@ export const notListening: Rule = {
       if (line === undefined || !isNotListening(node.answer) || isRestarting(node)) return [];
       const meaning = meaningOfExit(node);
       return {
-        about: node.id,
         what: text('{0} accepts no connections: {1}', node.name, meaning?.cause ?? line),
         why: text('Its container is running, but its log does not show a running server.'),
         nodes: [node.id],
@@ -199,17 +187,16 @@ export const notListening: Rule = {
         explains: [...symptomsOfAbsence([node], snapshot), { rules: ['server-down'], on: [node.id] }],
       };
     }),
-};
+});
 
 /** A server that runs, but has no IPv4 listener. */
-function closedBySettings(node: NodeSnapshot, snapshot: TopologySnapshot): Match | undefined {
+function closedBySettings(node: NodeSnapshot, snapshot: TopologySnapshot): Found | undefined {
   if (!isNotListening(node.answer) || node.evidence?.fatalLine !== undefined) return undefined;
   const bound = boundAddresses(node);
   const hasNoPort = node.evidence?.settings?.port === '0' && !setting(node, 'tls-port');
   if (!hasNoPort && (bound.length === 0 || !bound.every((address) => address.includes(':'))))
     return undefined;
   return {
-    about: node.id,
     what: hasNoPort
       ? text('{0} has “port 0” and no tls-port', node.name)
       : text('{0} does not listen on {1} (bind {2})', node.name, 'IPv4', bound.join(' ')),

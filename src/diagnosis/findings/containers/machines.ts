@@ -2,7 +2,7 @@ import { sentinelViews } from '../../../core/model/health/node-health';
 import { machinesOf } from '../../../core/model/machines';
 import { someNames } from '../../../core/model/node-names';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
-import { idsOf, type Match, type Rule } from '../../../core/model/rules/rule';
+import { idsOf, type Match } from '../../../core/model/rules/rule';
 import { majorityOf } from '../../../core/model/sizes';
 import { formatSlots, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -11,14 +11,13 @@ import { ownSlots, topologyStructure, votingMasters } from '../../../core/model/
 import { userAction } from '../../../core/model/user-actions';
 import { vitalMachines } from '../../../topologies/create/placement';
 import { unseenMachinesOf } from '../../../topologies/create/unseen-machines';
+import { defineRule } from '../define-rule';
 
-export const machineAway: Rule = {
+export const machineAway = defineRule({
   id: 'machine-away',
   needs: ['container'],
   summary: 'A machine of a Swarm is not responding',
   severities: ['warning'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) => {
     const away = snapshot.nodes.filter(({ container }) => container?.machineIsAway);
     const unseen = unseenMachinesOf(snapshot).map((machine) =>
@@ -47,10 +46,10 @@ export const machineAway: Rule = {
     });
     return [...known, ...unseen];
   },
-};
+});
 
 /** A machine of a Swarm that was switched off is back, but containers do not start by themselves. */
-export const machineStopped: Rule = {
+export const machineStopped = defineRule({
   id: 'machine-stopped',
   needs: ['container'],
   summary: 'All nodes on a machine of a Swarm are stopped',
@@ -74,12 +73,12 @@ export const machineStopped: Rule = {
       });
     });
   },
-};
+});
 
 /** With fewer masters or sentinels, any failure stops failover, wherever they are. */
 const MIN_VOTERS = 3;
 
-export const vitalMachine: Rule = {
+export const vitalMachine = defineRule({
   id: 'vital-machine',
   needs: ['container'],
   summary: 'If one machine of a Swarm fails, the others cannot take over',
@@ -92,7 +91,7 @@ export const vitalMachine: Rule = {
     if (machines.length < 2 || snapshot.nodes.some(({ container }) => container?.machineIsAway)) return [];
     return [...shardsOnOne(machines, snapshot), ...mostMasters(snapshot), ...mostSentinels(snapshot)];
   },
-};
+});
 
 const isOn =
   (machine: string) =>

@@ -6,6 +6,7 @@ import type { RuleId } from '../../../core/model/rules/rule-id';
 import { text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
 import { engineOf, ownCommand } from '../../repair/plans/by-hand';
+import { defineRule } from '../define-rule';
 
 /** What follows when the other nodes look for one that is gone. Their own repairs would give it up, with its data. */
 const WITHOUT_A_NODE: readonly RuleId[] = [
@@ -33,7 +34,7 @@ const WITHOUT_A_NODE: readonly RuleId[] = [
   'link-wrong-port',
 ];
 
-const partsRemoved: Rule = {
+const partsRemoved = defineRule({
   id: 'parts-removed',
   needs: ['container'],
   summary: 'Containers or the network were removed, but the volumes are still there',
@@ -44,32 +45,28 @@ const partsRemoved: Rule = {
   find: ({ name, nodes, missing }) => {
     if (!missing) return [];
     const isDown = missing.network || missing.holder || nodes.length === 0;
-    return [
-      {
-        about: 'parts',
-        severity: isDown ? 'error' : 'warning',
-        what: describeMissing(name, missing),
-        why: text(
-          '“docker system prune” removes stopped containers and unused networks. The nodes’ saved data is still in their volumes, so the repair can recreate the nodes. If you no longer need a node or its data, remove its volume.',
-        ),
-        nodes: [],
-        evidence: missing.nodes
-          .slice(0, 6)
-          .map((node) => observation(node, `volume ${node.remains.volumeName}`)),
-        remedy: repairWith({ kind: 'rebuild' }),
-        explains: [{ rules: [...WITHOUT_A_NODE, ...(isDown ? (['cut-off', 'exited'] as const) : [])] }],
-      },
-    ];
+    return {
+      about: 'parts',
+      severity: isDown ? 'error' : 'warning',
+      what: describeMissing(name, missing),
+      why: text(
+        '“docker system prune” removes stopped containers and unused networks. The nodes’ saved data is still in their volumes, so the repair can recreate the nodes. If you no longer need a node or its data, remove its volume.',
+      ),
+      nodes: [],
+      evidence: missing.nodes
+        .slice(0, 6)
+        .map((node) => observation(node, `volume ${node.remains.volumeName}`)),
+      remedy: repairWith({ kind: 'rebuild' }),
+      explains: [{ rules: [...WITHOUT_A_NODE, ...(isDown ? (['cut-off', 'exited'] as const) : [])] }],
+    };
   },
-};
+});
 
-const unfinishedRestore: Rule = {
+const unfinishedRestore = defineRule({
   id: 'unfinished-restore',
   needs: ['container'],
   summary: 'A restore or an import was interrupted, so the data may be incomplete',
   severities: ['error'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) => {
     const { unfinishedRestore } = snapshot;
     if (!unfinishedRestore) return [];
@@ -81,33 +78,29 @@ const unfinishedRestore: Rule = {
       evidence: [],
     };
     if (isDataWhole)
-      return [
-        {
-          ...common,
-          why: text('No data is missing, but clients may still be unable to read or write it.'),
-          remedy: advise(text('The next operation on the topology lets them in again.')),
-        },
-      ];
-    const keep = shellLine(...(engineOf(snapshot).docker ?? ['docker']), 'volume', 'rm', volume);
-    return [
-      {
+      return {
         ...common,
-        why: text('The previous data may already have been deleted, and the new data may be incomplete.'),
-        remedy: advise(
-          backup === undefined
-            ? text('Run the restore or import again. To keep the data as it is now instead, run this:')
-            : text(
-                'Run the restore or import again. To keep the data as it is now instead, run “{0}”. To get the previous data back, use {1} with the backup "{2}":',
-                keep,
-                userAction('restore'),
-                backup,
-              ),
-        ),
-        commands: [backup === undefined ? keep : ownCommand(snapshot, 'restore', backup, '--yes')],
-      },
-    ];
+        why: text('No data is missing, but clients may still be unable to read or write it.'),
+        remedy: advise(text('The next operation on the topology lets them in again.')),
+      };
+    const keep = shellLine(...(engineOf(snapshot).docker ?? ['docker']), 'volume', 'rm', volume);
+    return {
+      ...common,
+      why: text('The previous data may already have been deleted, and the new data may be incomplete.'),
+      remedy: advise(
+        backup === undefined
+          ? text('Run the restore or import again. To keep the data as it is now instead, run this:')
+          : text(
+              'Run the restore or import again. To keep the data as it is now instead, run “{0}”. To get the previous data back, use {1} with the backup "{2}":',
+              keep,
+              userAction('restore'),
+              backup,
+            ),
+      ),
+      commands: [backup === undefined ? keep : ownCommand(snapshot, 'restore', backup, '--yes')],
+    };
   },
-};
+});
 
 /** These rules need no running node, and no container at all. */
 export const MISSING_PARTS: readonly Rule[] = [partsRemoved, unfinishedRestore];

@@ -2,44 +2,41 @@ import { describeSplit, hurtsClients, splitConsequence } from '../../../core/mod
 import { splitOf } from '../../../core/model/health/sides';
 import { namesOf } from '../../../core/model/node-names';
 import { advise } from '../../../core/model/rules/remedy';
-import { idsOf, observation, type Rule } from '../../../core/model/rules/rule';
+import { idsOf, observation } from '../../../core/model/rules/rule';
 import { text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
+import { defineRule } from '../define-rule';
 
 /** Healing can discard writes, and the partition was made on purpose, so a repair leaves it alone. */
-export const partitioned: Rule = {
+export const partitioned = defineRule({
   id: 'partitioned',
   needs: [],
   summary: 'Some nodes were partitioned from the others, and the partition has not been healed',
   severities: ['error', 'warning'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) => {
     const split = splitOf(snapshot);
     if (!split) return [];
-    return [
-      {
-        about: 'network',
-        severity: hurtsClients(split, snapshot) ? 'error' : 'warning',
-        what: describeSplit(split),
-        why: text(
-          'Clients still reach both sides. {0}. Replication and failover are not checked until the partition is healed.',
-          splitConsequence(split, snapshot),
-        ),
-        nodes: idsOf(split.sides[0].nodes),
-        evidence: split.sides.flatMap(({ nodes, masters, down }) =>
-          nodes
-            .slice(0, 1)
-            .map((node) =>
-              observation(
-                node,
-                `on its side, master: ${namesOf(masters) || 'none'}; considered down: ${namesOf(down) || 'none'}`,
-              ),
+    return {
+      about: 'network',
+      severity: hurtsClients(split, snapshot) ? 'error' : 'warning',
+      what: describeSplit(split),
+      why: text(
+        'Clients still reach both sides. {0}. Replication and failover are not checked until the partition is healed.',
+        splitConsequence(split, snapshot),
+      ),
+      nodes: idsOf(split.sides[0].nodes),
+      evidence: split.sides.flatMap(({ nodes, masters, down }) =>
+        nodes
+          .slice(0, 1)
+          .map((node) =>
+            observation(
+              node,
+              `on its side, master: ${namesOf(masters) || 'none'}; considered down: ${namesOf(down) || 'none'}`,
             ),
-        ),
-        remedy: advise(text('Use {0}.', userAction('heal'))),
-        explains: [{ rules: ['too-few-good-replicas'] }],
-      },
-    ];
+          ),
+      ),
+      remedy: advise(text('Use {0}.', userAction('heal'))),
+      explains: [{ rules: ['too-few-good-replicas'] }],
+    };
   },
-};
+});

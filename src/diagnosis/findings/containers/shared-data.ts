@@ -2,10 +2,10 @@ import { dataFilesOf } from '../../../core/model/config/data-files';
 import { someNames } from '../../../core/model/node-names';
 import type { DataFile } from '../../../core/model/observed/evidence';
 import { advise } from '../../../core/model/rules/remedy';
-import type { Match, Rule } from '../../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
+import { defineRule, type Found } from '../define-rule';
 
 /** A server's use of a file. Servers of other topologies have no id here. */
 interface Use extends DataFile {
@@ -39,19 +39,17 @@ function usesIn({ nodes }: TopologySnapshot): Use[] {
   return [...own, ...foreign.flatMap(([{ name, files }]) => files.map((file) => ({ ...file, name })))];
 }
 
-export const sharedData: Rule = {
+export const sharedData = defineRule({
   id: 'shared-data',
   needs: ['container', 'config'],
   summary: 'Several servers use the same snapshot, append-only or cluster configuration file',
   // Nothing is lost until one of them restarts.
   severities: ['info'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) => {
     const shared = groupBy(usesIn(snapshot), ({ machine, place }) => `${machine} ${place}`).filter(
       (uses) => uses.length > 1 && uses.some(({ writes }) => writes) && uses.some(({ id }) => id),
     );
-    return groupBy(shared, (uses) => uses.map(({ name }) => name).join()).map((files): Match => {
+    return groupBy(shared, (uses) => uses.map(({ name }) => name).join()).map((files): Found => {
       const [servers] = files;
       const ids = servers.flatMap(({ id }) => id ?? []);
       const settings = files.map(([{ setting }]) => setting);
@@ -82,4 +80,4 @@ export const sharedData: Rule = {
       };
     });
   },
-};
+});

@@ -2,42 +2,38 @@
 
 import { namesOf } from '../../../core/model/node-names';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
-import type { Rule } from '../../../core/model/rules/rule';
 import { text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
+import { defineRule } from '../define-rule';
 
-export const unfinishedCreation: Rule = {
+export const unfinishedCreation = defineRule({
   id: 'unfinished-creation',
   needs: ['container'],
   summary: 'Creating the topology was interrupted',
   severities: ['warning'],
   repairs: ['finishCreation'],
-  afterMs: 0,
-  find: ({ name, state, spec }) =>
-    state === 'incomplete'
-      ? [
-          {
-            about: 'topology',
-            what: text('{0} exists, but its creation was not finished', name),
-            why: text('Its nodes may not be connected to each other, and have not been checked.'),
-            nodes: [],
-            evidence: [],
-            // Loading the seed again could overwrite what programs have written since.
-            remedy: spec?.seeded
-              ? advise(text('Remove it, which deletes its data, and create it again.'))
-              : repairWith({ kind: 'finishCreation' }),
-          },
-        ]
-      : [],
-};
+  find: ({ name, state, spec }) => {
+    if (state !== 'incomplete') return [];
+    return {
+      about: 'topology',
+      what: text('{0} exists, but its creation was not finished', name),
+      why: text('Its nodes may not be connected to each other, and have not been checked.'),
+      nodes: [],
+      evidence: [],
+      // Loading the seed again could overwrite what programs have written since.
+      remedy: spec?.seeded
+        ? advise(text('Remove it, which deletes its data, and create it again.'))
+        : repairWith({ kind: 'finishCreation' }),
+    };
+  },
+});
 
-export const unfinishedAddition: Rule = {
+export const unfinishedAddition = defineRule({
   id: 'unfinished-addition',
   needs: ['container'],
   summary: 'Adding nodes was interrupted',
   severities: ['warning'],
   repairs: ['settleAddition'],
-  afterMs: 0,
   find: ({ joining = [] }) =>
     groupBy(
       joining.filter(({ state }) => state === 'abandoned'),
@@ -52,29 +48,26 @@ export const unfinishedAddition: Rule = {
       // The members may know the new nodes already. Forgetting them would leave their containers behind.
       explains: [{ rules: ['leftovers', 'not-in-cluster', 'stale-replicas', 'stale-sentinels'] }],
     })),
-};
+});
 
-export const unfinishedChange: Rule = {
+export const unfinishedChange = defineRule({
   id: 'unfinished-change',
   needs: ['container'],
   summary: 'A change of settings, version or size has not finished',
   severities: ['warning'],
   repairs: ['finishChange'],
   afterMs: 5000,
-  find: ({ name, unfinishedChange: change, isBeingChanged }) =>
-    change && !isBeingChanged
-      ? [
-          {
-            about: 'topology',
-            what: text('A change of {0} has not finished', name),
-            why: text('Some nodes may have the change, and others not.'),
-            nodes: [],
-            evidence:
-              change.fields.length > 0 ? [{ node: name, words: `(${change.fields.join(', ')})` }] : [],
-            remedy: change.request
-              ? repairWith({ kind: 'finishChange', request: change.request })
-              : advise(text('If it was interrupted, apply it again.')),
-          },
-        ]
-      : [],
-};
+  find: ({ name, unfinishedChange: change, isBeingChanged }) => {
+    if (!change || isBeingChanged) return [];
+    return {
+      about: 'topology',
+      what: text('A change of {0} has not finished', name),
+      why: text('Some nodes may have the change, and others not.'),
+      nodes: [],
+      evidence: change.fields.length > 0 ? [{ node: name, words: `(${change.fields.join(', ')})` }] : [],
+      remedy: change.request
+        ? repairWith({ kind: 'finishChange', request: change.request })
+        : advise(text('If it was interrupted, apply it again.')),
+    };
+  },
+});

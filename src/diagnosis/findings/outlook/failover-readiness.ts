@@ -1,14 +1,7 @@
 import { someNames } from '../../../core/model/node-names';
 import { isWritten, splitByChoice } from '../../../core/model/rules/owners-choice';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
-import {
-  evidenceLine,
-  idsOf,
-  type Match,
-  type Rule,
-  saidOnce,
-  shardsIn,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, type Match, saidOnce, shardsIn } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { sourceCan } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
@@ -17,6 +10,7 @@ import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
 import { loginMismatch } from '../../links/handshake';
 import { LINK_INPUTS } from '../../links/link';
 import { membersIn } from '../cluster/cluster-views';
+import { defineRule } from '../define-rule';
 import { brokenLinks } from '../replication/replication-links';
 import { opinionsIn } from '../sentinel/sentinel-views';
 
@@ -35,7 +29,7 @@ export const possibleLinks = (
       .flatMap((master) => nodes.filter((n) => n !== master).map((replica) => ({ replica, master }))),
   );
 
-export const failoverLogin: Rule = {
+export const failoverLogin = defineRule({
   id: 'failover-login',
   needs: ['config'],
   uses: LINK_INPUTS,
@@ -55,28 +49,25 @@ export const failoverLogin: Rule = {
     const lacksPassword = nodes.every(
       ({ evidence }) => !evidence?.config?.masterLogin && evidence?.config?.access.unnamed !== 'open',
     );
-    return [
-      {
-        about: idsOf(nodes).join(' '),
-        // Nothing fails over by itself in plain replication.
-        severity: snapshot.shape === 'replication' ? 'info' : 'warning',
-        what: text('After a failover, {0} would be unable to log in to the new master', someNames(nodes)),
-        why: text(
-          'Any node can become a replica, so all other nodes must accept the password in its masterauth.',
-        ),
-        nodes: idsOf(nodes),
-        evidence: failing.slice(0, 3).flatMap(({ mismatch }) => mismatch.evidence),
-        remedy: lacksPassword
-          ? repairWith({ kind: 'setMasterPassword', nodes: idsOf(nodes) })
-          : advise(
-              text(
-                'Set the same requirepass and masterauth on every node, or remove both settings from every node.',
-              ),
+    return {
+      // Nothing fails over by itself in plain replication.
+      severity: snapshot.shape === 'replication' ? 'info' : 'warning',
+      what: text('After a failover, {0} would be unable to log in to the new master', someNames(nodes)),
+      why: text(
+        'Any node can become a replica, so all other nodes must accept the password in its masterauth.',
+      ),
+      nodes: idsOf(nodes),
+      evidence: failing.slice(0, 3).flatMap(({ mismatch }) => mismatch.evidence),
+      remedy: lacksPassword
+        ? repairWith({ kind: 'setMasterPassword', nodes: idsOf(nodes) })
+        : advise(
+            text(
+              'Set the same requirepass and masterauth on every node, or remove both settings from every node.',
             ),
-      },
-    ];
+          ),
+    };
   },
-};
+});
 
 /**
  * The replicas that would reject writes as masters, because they ask for more replicas than they would have.
@@ -95,12 +86,11 @@ export const demandingReplicas = (
       : [],
   );
 
-export const failoverWrites: Rule = {
+export const failoverWrites = defineRule({
   id: 'failover-writes',
   needs: ['config', 'everyNode'],
   summary: 'After a failover, the new master would have too few replicas to accept writes',
   severities: ['warning'],
-  repairs: [],
   afterMs: 10_000,
   find: (snapshot) => {
     // Whoever sets this for a topology that is created here wants to see its effect.
@@ -118,39 +108,35 @@ export const failoverWrites: Rule = {
       remedy: advise(text('Add a replica, or lower min-replicas-to-write.')),
     }));
   },
-};
+});
 
-export const noReplica: Rule = {
+export const noReplica = defineRule({
   id: 'no-replica',
   needs: [],
   summary: 'Sentinels monitor a master that has no replica',
   severities: ['warning', 'info'],
-  repairs: [],
   afterMs: 10_000,
   find: (snapshot) => {
     const [only, ...others] = dataNodes(snapshot);
     if (only?.answer.kind !== 'data' || others.length > 0 || opinionsIn(snapshot).length === 0) return [];
     const { replication } = only.answer;
     if (replication.role !== 'master' || replication.replicas.length > 0) return [];
-    return [
-      {
-        about: only.id,
-        ...(hasChosenNodes(snapshot) && { severity: 'info' }),
-        what: text('{0} has no replica', only.name),
-        why: text('If the master fails, the sentinels have no replica to promote.'),
-        nodes: [only.id],
-        evidence: [evidenceLine(only, 'connected_slaves:0')],
-        remedy: advise(text('Add a replica, or set replicaof on the server that was meant to be one.')),
-      },
-    ];
+    return {
+      ...(hasChosenNodes(snapshot) && { severity: 'info' }),
+      what: text('{0} has no replica', only.name),
+      why: text('If the master fails, the sentinels have no replica to promote.'),
+      nodes: [only.id],
+      evidence: [evidenceLine(only, 'connected_slaves:0')],
+      remedy: advise(text('Add a replica, or set replicaof on the server that was meant to be one.')),
+    };
   },
-};
+});
 
 export const neverFailsOver = (node: NodeSnapshot): boolean =>
   node.evidence?.settings?.['cluster-replica-no-failover'] === 'yes' ||
   selfPeer(node)?.flags.includes('nofailover') === true;
 
-export const failoverDisabled: Rule = {
+export const failoverDisabled = defineRule({
   id: 'failover-disabled',
   needs: ['cluster'],
   uses: ['config', 'container'],
@@ -180,12 +166,12 @@ export const failoverDisabled: Rule = {
       (nodes) => (nodes.length === 0 ? [] : [matchOf(nodes)]),
     );
   },
-};
+});
 
 /** The default of the servers, in milliseconds. */
 const USUAL_NODE_TIMEOUT_MS = 15_000;
 
-export const shortNodeTimeout: Rule = {
+export const shortNodeTimeout = defineRule({
   id: 'short-node-timeout',
   needs: ['config'],
   summary: 'The node timeout is so short that healthy nodes are marked as failed',
@@ -196,27 +182,24 @@ export const shortNodeTimeout: Rule = {
     const timeoutOf = ({ evidence }: NodeSnapshot) => Number(evidence?.settings?.['cluster-node-timeout']);
     const nodes = snapshot.nodes.filter((node) => selfPeer(node) && timeoutOf(node) < MIN_NODE_TIMEOUT_MS);
     if (nodes.length === 0) return [];
-    return [
-      {
-        about: idsOf(nodes).join(' '),
-        what: text('The node timeout is under {0} ms on {1}', MIN_NODE_TIMEOUT_MS, someNames(nodes)),
-        why: text(
-          'cluster-node-timeout is in milliseconds, not seconds. Even a very short delay can cause a failover, or make the cluster reject commands.',
-        ),
+    return {
+      what: text('The node timeout is under {0} ms on {1}', MIN_NODE_TIMEOUT_MS, someNames(nodes)),
+      why: text(
+        'cluster-node-timeout is in milliseconds, not seconds. Even a very short delay can cause a failover, or make the cluster reject commands.',
+      ),
+      nodes: idsOf(nodes),
+      evidence: nodes
+        .slice(0, 6)
+        .map((node) => evidenceLine(node, `cluster-node-timeout ${timeoutOf(node)}`)),
+      remedy: repairWith({
+        kind: 'setConfig',
         nodes: idsOf(nodes),
-        evidence: nodes
-          .slice(0, 6)
-          .map((node) => evidenceLine(node, `cluster-node-timeout ${timeoutOf(node)}`)),
-        remedy: repairWith({
-          kind: 'setConfig',
-          nodes: idsOf(nodes),
-          settings: { 'cluster-node-timeout': String(USUAL_NODE_TIMEOUT_MS) },
-        }),
-        explains: [{ rules: ['settings-differ'], on: idsOf(nodes) }],
-      },
-    ];
+        settings: { 'cluster-node-timeout': String(USUAL_NODE_TIMEOUT_MS) },
+      }),
+      explains: [{ rules: ['settings-differ'], on: idsOf(nodes) }],
+    };
   },
-};
+});
 
 /** Providers name themselves or refuse CONFIG. Dragonfly has no cluster bus, and lists its client port as that. */
 const seemsManaged = (node: NodeSnapshot): boolean =>
@@ -224,12 +207,11 @@ const seemsManaged = (node: NodeSnapshot): boolean =>
   (node.evidence !== undefined && node.evidence.config === undefined) ||
   selfPeer(node)?.busPort === selfPeer(node)?.port;
 
-export const tooFewMasters: Rule = {
+export const tooFewMasters = defineRule({
   id: 'too-few-masters',
   needs: ['cluster'],
   summary: 'A cluster has replicas, but too few masters to elect one',
   severities: ['warning', 'info'],
-  repairs: [],
   afterMs: 10_000,
   find: (snapshot) => {
     const [member] = membersIn(snapshot);
@@ -240,24 +222,22 @@ export const tooFewMasters: Rule = {
     if (voters === 1 && snapshot.origin === 'created') return [];
     if (voters >= 3 || !peers.some(({ masterId }) => masterId !== undefined)) return [];
     const isManaged = !sourceCan(snapshot, 'members') && seemsManaged(member.node);
-    return [
-      {
-        about: 'cluster',
-        ...((hasChosenNodes(snapshot) || isManaged) && { severity: 'info' }),
-        what: text('No replica can be elected: fewer than 3 masters serve slots'),
-        why: text(
-          'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
-        ),
-        nodes: [],
-        evidence: [evidenceLine(member.node, `cluster_size:${voters}`)],
-        remedy: advise(
-          isManaged
-            ? text(
-                'A managed service promotes replicas itself; that was not checked. If this is not a managed service, use at least 3 masters.',
-              )
-            : text('Spread the slots over at least 3 masters.'),
-        ),
-      },
-    ];
+    return {
+      about: 'cluster',
+      ...((hasChosenNodes(snapshot) || isManaged) && { severity: 'info' }),
+      what: text('No replica can be elected: fewer than 3 masters serve slots'),
+      why: text(
+        'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
+      ),
+      nodes: [],
+      evidence: [evidenceLine(member.node, `cluster_size:${voters}`)],
+      remedy: advise(
+        isManaged
+          ? text(
+              'A managed service promotes replicas itself; that was not checked. If this is not a managed service, use at least 3 masters.',
+            )
+          : text('Spread the slots over at least 3 masters.'),
+      ),
+    };
   },
-};
+});

@@ -5,41 +5,33 @@ import { maskSecrets } from '../../../core/model/mask';
 import { someNames } from '../../../core/model/node-names';
 import { shortStatus } from '../../../core/model/observed/pod-facts';
 import { advise } from '../../../core/model/rules/remedy';
-import {
-  evidenceLine,
-  idsOf,
-  type Match,
-  observation,
-  type Rule,
-  type Symptoms,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation, type Rule, type Symptoms } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence } from '../../../core/model/rules/symptoms';
 import { render, type Text, text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
 import { groupBy } from '../../../core/model/util/group-by';
 import { describeLine, logLine } from '../../kubernetes/kubectl-lines';
 import { isRestarting } from '../containers/exits';
+import { defineRule, type Found } from '../define-rule';
 import { tryCommand } from '../next-step';
 import { type InPod, inPods, podNames, serviceMissesMaster } from './services';
 
-const podNotRunning: Rule = {
+const podNotRunning = defineRule({
   id: 'pod-not-running',
   needs: [],
   uses: ['log'],
   summary: 'A pod is pending, cannot start its container, or has failed',
   severities: ['error'],
-  repairs: [],
   // Every pod is pending for a moment.
   afterMs: 10_000,
   find: (snapshot) =>
     groupBy(
       inPods(snapshot.nodes).filter(({ pod }) => pod.state === 'waiting' || pod.state === 'exited'),
       ({ pod }) => pod.status,
-    ).map((nodes): Match => {
+    ).map((nodes): Found => {
       const [{ pod, evidence }] = nodes;
       const said = pod.waitsFor && (evidence?.fatalLine ?? evidence?.log?.at(-1)?.message);
       return {
-        about: idsOf(nodes).join(' '),
         what: said
           ? text(
               '{0} is not running, because its init container {1} does not finish: {2}',
@@ -56,36 +48,32 @@ const podNotRunning: Rule = {
         explains: symptomsOfAbsence(nodes, snapshot),
       };
     }),
-};
+});
 
-const podNotReady: Rule = {
+const podNotReady = defineRule({
   id: 'pod-not-ready',
   needs: [],
   summary: 'A server responds, but its pod is not ready',
   severities: ['warning'],
-  repairs: [],
   // Charts wait up to 20 s before the first probe.
   afterMs: 30_000,
   find: ({ nodes }) =>
     groupBy(inPods(nodes), ({ pod }) => pod.uid)
       .filter((same) => same.every((node) => 'server' in node.answer && !isRestarting(node)))
-      .flatMap(([node]): Match[] => {
+      .flatMap(([node]): Found | [] => {
         const { pod } = node;
         if (pod.notReady === undefined || pod.isTerminating) return [];
-        return [
-          {
-            about: node.id,
-            what: text('{0} responds, but its pod is not ready', node.name),
-            why: text(
-              'Services send no clients to a pod until all its containers pass their readiness probes.',
-            ),
-            nodes: [node.id],
-            evidence: [evidenceLine(node, pod.notReady)],
-            remedy: advise(tryCommand(describeLine(pod))),
-          },
-        ];
+        return {
+          what: text('{0} responds, but its pod is not ready', node.name),
+          why: text(
+            'Services send no clients to a pod until all its containers pass their readiness probes.',
+          ),
+          nodes: [node.id],
+          evidence: [evidenceLine(node, pod.notReady)],
+          remedy: advise(tryCommand(describeLine(pod))),
+        };
       }),
-};
+});
 
 /** Pods that have restarted since have the new password, and the others turn them away. */
 const OF_CHANGED_PASSWORD: readonly Symptoms[] = [
@@ -142,19 +130,17 @@ function whatIsUnchecked(same: readonly [InPod, ...InPod[]]): Text {
 }
 
 /** The pod is there, so a verdict without it would be one on a part of the topology. */
-const podNotChecked: Rule = {
+const podNotChecked = defineRule({
   id: 'pod-not-checked',
   needs: [],
   summary: 'The server in a running pod could not be queried',
   severities: ['warning'],
-  repairs: [],
   afterMs: 3000,
   find: ({ nodes }) =>
     groupBy(
       inPods(nodes).filter(({ answer }) => answer.kind === 'notAsked'),
       (node) => `${whyNotAsked(node)?.key} ${changedSecretOf(node)}`,
     ).map((same) => ({
-      about: idsOf(same).join(' '),
       what: whatIsUnchecked(same),
       why: text('Its pod is running, but whether its server works is not known.'),
       nodes: idsOf(same),
@@ -166,15 +152,14 @@ const podNotChecked: Rule = {
       remedy: advise(howToAsk(same[0])),
       ...(changedSecretOf(same[0]) !== undefined && { explains: OF_CHANGED_PASSWORD }),
     })),
-};
+});
 
 /** Shown only if no other finding explains why a topology is not healthy (evaluate-rules.ts). */
-export const podsUnwell: Rule = {
+export const podsUnwell = defineRule({
   id: 'pods-unwell',
   needs: [],
   summary: 'Servers in pods are not healthy, and no other finding says why',
   severities: ['warning'],
-  repairs: [],
   afterMs: 30_000,
   find: (snapshot) => {
     const all = inPods(snapshot.nodes);
@@ -193,7 +178,7 @@ export const podsUnwell: Rule = {
       remedy: advise(tryCommand(logLine(node.pod))),
     }));
   },
-};
+});
 
 export const PODS: readonly Rule[] = [
   podNotRunning,

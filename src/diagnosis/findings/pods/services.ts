@@ -1,13 +1,14 @@
 import { someNames } from '../../../core/model/node-names';
 import type { PodFacts, PodService } from '../../../core/model/observed/pod-facts';
 import { advise } from '../../../core/model/rules/remedy';
-import { evidenceLine, idsOf, type Match, observation, type Rule } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, type Match, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
 import { failingOver } from '../../../topologies/failover/plan-failover';
 import { labelLine, patchServiceLine } from '../../kubernetes/kubectl-lines';
 import { isSelected, POD_NAME_LABEL } from '../../kubernetes/services';
+import { defineRule } from '../define-rule';
 import { onlyMaster } from '../replication/replication-links';
 
 type Cure = Pick<Match, 'remedy' | 'commands'>;
@@ -122,12 +123,11 @@ const leadsNowhere = ({ targets, isHeadless }: PodService, master: InPod): boole
   String(targets[0]) !== master.evidence?.settings?.['tls-port'] &&
   String(targets[0]) !== master.evidence?.settings?.port;
 
-export const serviceMissesMaster: Rule = {
+export const serviceMissesMaster = defineRule({
   id: 'service-misses-master',
   needs: [],
   summary: 'A Service for writes selects a replica or no pod, or has the wrong port',
   severities: ['error'],
-  repairs: [],
   // Operators move the label some seconds after a failover.
   afterMs: 15_000,
   find: (snapshot) => {
@@ -144,7 +144,7 @@ export const serviceMissesMaster: Rule = {
         return isSelected(service) && leadsNowhere(service, master) ? [wrongPort(service, master)] : [];
       });
   },
-};
+});
 
 /** The Services that lead to a replica, of which nothing shows whether clients write through them. */
 export function servicesOfUnknownUse(snapshot: TopologySnapshot): string[] {

@@ -1,18 +1,12 @@
 import { someNames } from '../../../core/model/node-names';
 import { advise } from '../../../core/model/rules/remedy';
-import {
-  evidenceLine,
-  idsOf,
-  observation,
-  type Rule,
-  replicasIn,
-  shardsIn,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation, replicasIn, shardsIn } from '../../../core/model/rules/rule';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { masterOf, nodeAt } from '../../../core/model/topology';
 import { hasName } from '../../links/ends';
+import { defineRule } from '../define-rule';
 import { knownSentinels, opinionsIn } from '../sentinel/sentinel-views';
 
 // What stops with the master's container, and is needed to replace it.
@@ -33,12 +27,11 @@ export const mastersWithoutSurvivor = (snapshot: TopologySnapshot): NodeSnapshot
       : [],
   );
 
-export const sentinelsWithMaster: Rule = {
+export const sentinelsWithMaster = defineRule({
   id: 'sentinels-with-master',
   needs: ['container'],
   summary: 'Too many sentinels would stop together with the master’s container',
   severities: ['warning'],
-  repairs: [],
   afterMs: 10_000,
   find: (snapshot) => {
     const opinions = opinionsIn(snapshot);
@@ -53,34 +46,31 @@ export const sentinelsWithMaster: Rule = {
     const known = Math.max(knownSentinels(view), opinions.length);
     const needed = Math.max(view.quorum, majorityOf(known));
     if (!survives || lost.length === 0 || known - lost.length >= needed || needed > known) return [];
-    return [
-      {
-        about: master.id,
-        what: text(
-          'If the container of the master {0} stops, too few sentinels are left for a failover',
-          master.name,
+    return {
+      about: master.id,
+      what: text(
+        'If the container of the master {0} stops, too few sentinels are left for a failover',
+        master.name,
+      ),
+      why: text('A failover needs the quorum, and the votes of a majority of all sentinels.'),
+      nodes: idsOf(lost),
+      evidence: [
+        ...lost.map((node) => observation(node, `depends on the container ${master.container?.name}`)),
+        observation(
+          master,
+          `${known - lost.length} of ${known} sentinels would be left, ${needed} are needed`,
         ),
-        why: text('A failover needs the quorum, and the votes of a majority of all sentinels.'),
-        nodes: idsOf(lost),
-        evidence: [
-          ...lost.map((node) => observation(node, `depends on the container ${master.container?.name}`)),
-          observation(
-            master,
-            `${known - lost.length} of ${known} sentinels would be left, ${needed} are needed`,
-          ),
-        ],
-        remedy: advise(text('Run at least 3 sentinels with a quorum of 2, each in a container of its own.')),
-      },
-    ];
+      ],
+      remedy: advise(text('Run at least 3 sentinels with a quorum of 2, each in a container of its own.')),
+    };
   },
-};
+});
 
-export const slowLookups: Rule = {
+export const slowLookups = defineRule({
   id: 'slow-lookups',
   needs: ['container'],
   summary: 'Slow DNS lookups would block sentinels or replicas if the master stopped',
   severities: ['warning'],
-  repairs: [],
   afterMs: 5000,
   find: (snapshot) => {
     const askers = [
@@ -100,30 +90,28 @@ export const slowLookups: Rule = {
     const [first] = blocked;
     if (!first) return [];
     const nodes = blocked.map(({ node }) => node);
-    return [
-      {
-        about: first.name,
-        what: text(
-          'If “{0}” stops, DNS lookups of that host name will block {1}',
-          first.name,
-          someNames(nodes),
+    return {
+      about: first.name,
+      what: text(
+        'If “{0}” stops, DNS lookups of that host name will block {1}',
+        first.name,
+        someNames(nodes),
+      ),
+      why: text(
+        'When a container stops, its host name no longer resolves, and each failed DNS lookup blocks the server. This can prevent a failover: a blocked sentinel enters TILT mode, and a blocked replica is not promoted.',
+      ),
+      nodes: idsOf(nodes),
+      evidence: [
+        first.node.intended === 'sentinel'
+          ? evidenceLine(first.node, 'sentinel resolve-hostnames yes')
+          : evidenceLine(first.node, `master_host:${first.name}`),
+        ...nodes.map((node) => observation(node, 'no DNS reply about an unknown name within 2 s')),
+      ],
+      remedy: advise(
+        text(
+          'Give the nodes fixed IP addresses and use those, or give them a DNS server that answers at once.',
         ),
-        why: text(
-          'When a container stops, its host name no longer resolves, and each failed DNS lookup blocks the server. This can prevent a failover: a blocked sentinel enters TILT mode, and a blocked replica is not promoted.',
-        ),
-        nodes: idsOf(nodes),
-        evidence: [
-          first.node.intended === 'sentinel'
-            ? evidenceLine(first.node, 'sentinel resolve-hostnames yes')
-            : evidenceLine(first.node, `master_host:${first.name}`),
-          ...nodes.map((node) => observation(node, 'no DNS reply about an unknown name within 2 s')),
-        ],
-        remedy: advise(
-          text(
-            'Give the nodes fixed IP addresses and use those, or give them a DNS server that answers at once.',
-          ),
-        ),
-      },
-    ];
+      ),
+    };
   },
-};
+});

@@ -11,7 +11,6 @@ import {
   linkFields,
   mastersIn,
   observation,
-  type Rule,
   replicasIn,
   wakeNodes,
 } from '../../../core/model/rules/rule';
@@ -33,6 +32,7 @@ import { boundAddresses } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
 import { LINK_INPUTS } from '../../links/link';
 import { masterPlace } from '../../repair/plans/repair-plan';
+import { defineRule } from '../define-rule';
 import { unlessOutOfSight } from '../out-of-sight';
 import { masterLine, opinionsIn } from '../sentinel/sentinel-views';
 import { failoverEvidence, stalledFailover } from '../sentinel/stalled-failover';
@@ -48,7 +48,7 @@ function openAddressOf(node: NodeSnapshot): string | undefined {
   return `${publishedOn.includes(':') ? `[${publishedOn}]` : publishedOn}:${publishedPort}`;
 }
 
-export const demotedMaster: Rule = {
+export const demotedMaster = defineRule({
   id: 'demoted-master',
   needs: ['container'],
   uses: LINK_INPUTS,
@@ -71,7 +71,6 @@ export const demotedMaster: Rule = {
         return [];
       const open = openAddressOf(node);
       return {
-        about: node.id,
         what: text(
           '{0} is configured as a master, but a client made it a replica of {1}',
           node.name,
@@ -96,10 +95,10 @@ export const demotedMaster: Rule = {
       };
     });
   },
-};
+});
 
 /** No node answers as master, and sentinels, if any, have not promoted one either. */
-export const noMaster: Rule = {
+export const noMaster = defineRule({
   id: 'no-master',
   needs: [],
   uses: LINK_INPUTS,
@@ -121,28 +120,26 @@ export const noMaster: Rule = {
     const masters = replicas.map(({ node }) => masterOf(node, snapshot));
     const unseen = masters.find((master) => isOutOfSight(master, snapshot));
     const cutOff = replicas.filter((_, i) => masters[i] === unseen).map(({ node }) => node);
-    return [
-      {
-        about: 'master',
-        what: unseen
-          ? text('{0} cannot connect to the master {1}', someNames(cutOff), unseen.name)
-          : text('No master is responding'),
-        why: unseen
-          ? text('Whether the master still serves other clients cannot be seen from here.')
-          : replicas.some(({ node }) => isInRing(node, snapshot))
-            ? text('When replicas replicate each other in a loop, none of them accepts writes.')
-            : text('Writes are not possible.'),
-        nodes: data.filter((n) => n.answer.kind !== 'data').map((n) => n.id),
-        evidence: [
-          ...replicas.map(({ node, facts }) => evidenceLine(node, `role:slave, ${linkFields(facts)}`)),
-          ...failoverEvidence(snapshot),
-        ],
-        ...unlessOutOfSight(masters, remedyFor(snapshot, data), snapshot),
-        explains: replicas.some(({ facts }) => facts.priority !== 0) ? [{ rules: ['no-candidate'] }] : [],
-      },
-    ];
+    return {
+      about: 'master',
+      what: unseen
+        ? text('{0} cannot connect to the master {1}', someNames(cutOff), unseen.name)
+        : text('No master is responding'),
+      why: unseen
+        ? text('Whether the master still serves other clients cannot be seen from here.')
+        : replicas.some(({ node }) => isInRing(node, snapshot))
+          ? text('When replicas replicate each other in a loop, none of them accepts writes.')
+          : text('Writes are not possible.'),
+      nodes: data.filter((n) => n.answer.kind !== 'data').map((n) => n.id),
+      evidence: [
+        ...replicas.map(({ node, facts }) => evidenceLine(node, `role:slave, ${linkFields(facts)}`)),
+        ...failoverEvidence(snapshot),
+      ],
+      ...unlessOutOfSight(masters, remedyFor(snapshot, data), snapshot),
+      explains: replicas.some(({ facts }) => facts.priority !== 0) ? [{ rules: ['no-candidate'] }] : [],
+    };
   },
-};
+});
 
 function remedyFor(snapshot: TopologySnapshot, data: readonly NodeSnapshot[]): Remedy {
   const woken = wakeNodes(data);
@@ -152,7 +149,7 @@ function remedyFor(snapshot: TopologySnapshot, data: readonly NodeSnapshot[]): R
     : stalledFailover(snapshot);
 }
 
-export const upstreamAway: Rule = {
+export const upstreamAway = defineRule({
   id: 'upstream-away',
   needs: [],
   uses: LINK_INPUTS,
@@ -196,7 +193,7 @@ export const upstreamAway: Rule = {
       };
     });
   },
-};
+});
 
 /** The master that all the others left with REPLICAOF NO ONE: they still remember its replication id. */
 function abandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
@@ -206,7 +203,7 @@ function abandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
   )?.node;
 }
 
-export const twoMasters: Rule = {
+export const twoMasters = defineRule({
   id: 'two-masters',
   needs: [],
   uses: ['container', 'config'],
@@ -233,52 +230,49 @@ export const twoMasters: Rule = {
       nodes.map((node) => `${node.name} ${formatCount(keysOf(node))}`).join(', '),
     );
     const isClear = masters.every(({ node, facts }) => node === chosen || facts.replicas.length === 0);
-    return [
-      {
-        about: idsOf(nodes).join(' '),
-        what: text('{0} nodes claim to be master: {1}', masters.length, namesOf(nodes)),
-        why: text(
-          '{0} {1}',
-          chosen && isClear
-            ? text(
-                'Each accepts writes that the others do not have. Running “{0}” on {1} restores replication, but discards any writes that {2} does not have.',
-                replicaOfCommand(masterPlace(snapshot, chosen)).join(' '),
-                namesOf(others),
-                chosen.name,
-              )
-            : text(
-                'Each accepts writes that the others do not have. When one becomes a replica, its own writes are lost.',
-              ),
-          keys,
-        ),
-        nodes: idsOf(nodes),
-        evidence: [
-          ...masters.map(({ node, facts }) =>
-            evidenceLine(
-              node,
-              `role:master, connected_slaves:${facts.replicas.length}, master_repl_offset:${facts.offset}`,
+    return {
+      what: text('{0} nodes claim to be master: {1}', masters.length, namesOf(nodes)),
+      why: text(
+        '{0} {1}',
+        chosen && isClear
+          ? text(
+              'Each accepts writes that the others do not have. Running “{0}” on {1} restores replication, but discards any writes that {2} does not have.',
+              replicaOfCommand(masterPlace(snapshot, chosen)).join(' '),
+              namesOf(others),
+              chosen.name,
+            )
+          : text(
+              'Each accepts writes that the others do not have. When one becomes a replica, its own writes are lost.',
             ),
+        keys,
+      ),
+      nodes: idsOf(nodes),
+      evidence: [
+        ...masters.map(({ node, facts }) =>
+          evidenceLine(
+            node,
+            `role:master, connected_slaves:${facts.replicas.length}, master_repl_offset:${facts.offset}`,
           ),
-          ...others
-            .filter(({ evidence }) => evidence?.startsAsMaster)
-            .map((node) => observation(node, 'no replicaof in its command or file')),
-          ...opinionsIn(snapshot).map(masterLine),
-        ],
-        remedy:
-          chosen && isClear
-            ? repairWith({ kind: 'repoint', replicas: idsOf(others), master: chosen.id })
-            : advise(
-                text(
-                  'Compare their data, decide which one should be master, and make the others its replicas.',
-                ),
+        ),
+        ...others
+          .filter(({ evidence }) => evidence?.startsAsMaster)
+          .map((node) => observation(node, 'no replicaof in its command or file')),
+        ...opinionsIn(snapshot).map(masterLine),
+      ],
+      remedy:
+        chosen && isClear
+          ? repairWith({ kind: 'repoint', replicas: idsOf(others), master: chosen.id })
+          : advise(
+              text(
+                'Compare their data, decide which one should be master, and make the others its replicas.',
               ),
-      },
-    ];
+            ),
+    };
   },
-};
+});
 
 /** Also stops the sentinels, which have one password for all. That is the lesser fault, so this rule comes before theirs. */
-export const masterLacksPassword: Rule = {
+export const masterLacksPassword = defineRule({
   id: 'master-lacks-password',
   needs: ['config'],
   uses: LINK_INPUTS,
@@ -295,22 +289,20 @@ export const masterLacksPassword: Rule = {
     const [{ master, mismatch } = {}] = links;
     if (!master || !mismatch) return [];
     const replicas = links.map(({ node }) => node);
-    return [
-      {
-        about: master.id,
-        what: text(
-          'The master {0} has no password, although a password is required and sent by {1}',
-          master.name,
-          someNames(replicas),
-        ),
-        why: text(
-          'The master rejects the AUTH command of these replicas, so they get no data. A failover needs the same password on every node.',
-        ),
-        nodes: idsOf(replicas),
-        evidence: [...mismatch.evidence, ...replicas.map((node) => observation(node, 'requirepass is set'))],
-        remedy: repairWith({ kind: 'setMasterPassword', nodes: idsOf(replicas) }),
-        explains: [{ rules: ['sync-fails'], on: idsOf(replicas) }],
-      },
-    ];
+    return {
+      about: master.id,
+      what: text(
+        'The master {0} has no password, although a password is required and sent by {1}',
+        master.name,
+        someNames(replicas),
+      ),
+      why: text(
+        'The master rejects the AUTH command of these replicas, so they get no data. A failover needs the same password on every node.',
+      ),
+      nodes: idsOf(replicas),
+      evidence: [...mismatch.evidence, ...replicas.map((node) => observation(node, 'requirepass is set'))],
+      remedy: repairWith({ kind: 'setMasterPassword', nodes: idsOf(replicas) }),
+      explains: [{ rules: ['sync-fails'], on: idsOf(replicas) }],
+    };
   },
-};
+});

@@ -8,7 +8,6 @@ import {
   evidenceLine,
   idsOf,
   linkFields,
-  type Match,
   mastersIn,
   observation,
   type Rule,
@@ -26,10 +25,11 @@ import { LINK_INPUTS } from '../../links/link';
 import { bindMismatch, portMismatch } from '../../links/route';
 import { clusteredIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
+import { defineRule, type Found } from '../define-rule';
 import { commandOn } from '../next-step';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
 
-const clusterNeverCreated: Rule = {
+const clusterNeverCreated = defineRule({
   id: 'cluster-never-created',
   needs: ['cluster'],
   summary: 'Cluster nodes are running, but do not form a cluster',
@@ -41,39 +41,37 @@ const clusterNeverCreated: Rule = {
     const nodes = clusteredIn(snapshot);
     if (!isNeverCreated(nodes)) return [];
     const hasKeys = nodes.some(({ node }) => keysOf(node) > 0);
-    return [
-      {
-        about: 'cluster',
-        what: hasKeys
-          ? text(
-              'These {0} nodes have keys, but do not form a cluster: each knows only itself',
-              snapshot.nodes.length,
-            )
-          : text('These {0} nodes do not form a cluster: they do not know each other', snapshot.nodes.length),
-        why: hasKeys
-          ? text(
-              'They have lost their nodes.conf, or were never joined. “redis-cli --cluster create” refuses nodes with keys.',
-            )
-          : text(
-              '“cluster-enabled yes” only prepares a node. Until “redis-cli --cluster create” has succeeded, reads and writes fail with CLUSTERDOWN. A node that starts without its nodes.conf is alone again.',
-            ),
-        nodes: nodes.map(({ node }) => node.id),
-        evidence: nodes
-          .slice(0, 6)
-          .map(({ node, view }) =>
-            evidenceLine(
-              node,
-              `cluster_known_nodes:${view.peers.length}, cluster_slots_assigned:${view.slotsAssigned}`,
-            ),
+    return {
+      about: 'cluster',
+      what: hasKeys
+        ? text(
+            'These {0} nodes have keys, but do not form a cluster: each knows only itself',
+            snapshot.nodes.length,
+          )
+        : text('These {0} nodes do not form a cluster: they do not know each other', snapshot.nodes.length),
+      why: hasKeys
+        ? text(
+            'They have lost their nodes.conf, or were never joined. “redis-cli --cluster create” refuses nodes with keys.',
+          )
+        : text(
+            '“cluster-enabled yes” only prepares a node. Until “redis-cli --cluster create” has succeeded, reads and writes fail with CLUSTERDOWN. A node that starts without its nodes.conf is alone again.',
           ),
-        remedy: repairWith({ kind: 'createCluster' }),
-        explains: [
-          { rules: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'] },
-        ],
-      },
-    ];
+      nodes: nodes.map(({ node }) => node.id),
+      evidence: nodes
+        .slice(0, 6)
+        .map(({ node, view }) =>
+          evidenceLine(
+            node,
+            `cluster_known_nodes:${view.peers.length}, cluster_slots_assigned:${view.slotsAssigned}`,
+          ),
+        ),
+      remedy: repairWith({ kind: 'createCluster' }),
+      explains: [
+        { rules: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'] },
+      ],
+    };
   },
-};
+});
 
 /** What follows when sentinels do not know each other. */
 const NO_MAJORITY: readonly RuleId[] = ['quorum-too-large', 'no-quorum', 'sentinels-apart'];
@@ -136,7 +134,7 @@ const isAbandoned = (
   view.flags.includes('s_down') &&
   replicasIn(snapshot).every(({ node }) => masterOf(node, snapshot) === master);
 
-const sentinelWrongAddress: Rule = {
+const sentinelWrongAddress = defineRule({
   id: 'sentinel-wrong-address',
   needs: [],
   uses: LINK_INPUTS,
@@ -164,36 +162,33 @@ const sentinelWrongAddress: Rule = {
       { ip: first.view.masterIp, port: first.view.masterPort },
       ...first.view.replicas,
     ].flatMap(({ ip, port }) => nodeAt(snapshot, ip, port) ?? []);
-    return [
-      {
-        about: sentinels.join(' '),
-        what: wrongAddress(first, someNames(lost.map(({ node }) => node)), snapshot),
-        why: text(
-          'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
-        ),
-        nodes: sentinels,
-        evidence: [...(mismatchAtMaster(first, master)?.evidence ?? []), ...lost.map(viewLine)],
-        remedy: master
-          ? repairWith({ kind: 'monitorMaster', sentinels, masterName: first.view.masterName })
-          : advise(
-              text(
-                'In “sentinel monitor”, use the master’s address on a network that it shares with the sentinels.',
-              ),
+    return {
+      what: wrongAddress(first, someNames(lost.map(({ node }) => node)), snapshot),
+      why: text(
+        'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
+      ),
+      nodes: sentinels,
+      evidence: [...(mismatchAtMaster(first, master)?.evidence ?? []), ...lost.map(viewLine)],
+      remedy: master
+        ? repairWith({ kind: 'monitorMaster', sentinels, masterName: first.view.masterName })
+        : advise(
+            text(
+              'In “sentinel monitor”, use the master’s address on a network that it shares with the sentinels.',
             ),
-        explains: [
-          { rules: MASTER_NOT_REACHED },
-          { rules: ['stale-replicas', 'stale-sentinels'], on: sentinels },
-          ...(first.node.container
-            ? []
-            : [
-                { rules: ['no-candidate'] as const },
-                { rules: ['server-down'] as const, on: idsOf(forgotten) },
-              ]),
-        ],
-      },
-    ];
+          ),
+      explains: [
+        { rules: MASTER_NOT_REACHED },
+        { rules: ['stale-replicas', 'stale-sentinels'], on: sentinels },
+        ...(first.node.container
+          ? []
+          : [
+              { rules: ['no-candidate'] as const },
+              { rules: ['server-down'] as const, on: idsOf(forgotten) },
+            ]),
+      ],
+    };
   },
-};
+});
 
 function wrongAddress({ node, view }: MonitoringSentinel, names: string, snapshot: TopologySnapshot): Text {
   const master = onlyMaster(snapshot);
@@ -242,7 +237,7 @@ function mismatchAtMaster(
   return portMismatch(link) ?? bindMismatch(link);
 }
 
-const sentinelOtherNetwork: Rule = {
+const sentinelOtherNetwork = defineRule({
   id: 'sentinel-other-network',
   needs: ['container'],
   summary: 'Sentinels share no network with their master',
@@ -261,65 +256,54 @@ const sentinelOtherNetwork: Rule = {
         : [],
     );
     if (apart.length === 0) return [];
-    return [
-      {
-        about: idsOf(apart).join(' '),
-        what: text(
-          'These sentinels share no network with the master {0}: {1}',
-          master.name,
-          someNames(apart),
-        ),
-        why: text(
-          'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
-        ),
-        nodes: idsOf(apart),
-        evidence: [master, ...apart].map((node) => observation(node, networkWords(node))),
-        remedy: repairWith({ kind: 'joinNetwork', nodes: idsOf(apart), network }),
-        explains: [{ rules: [...MASTER_NOT_REACHED, 'sentinel-wrong-address'] }],
-      },
-    ];
+    return {
+      what: text('These sentinels share no network with the master {0}: {1}', master.name, someNames(apart)),
+      why: text(
+        'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
+      ),
+      nodes: idsOf(apart),
+      evidence: [master, ...apart].map((node) => observation(node, networkWords(node))),
+      remedy: repairWith({ kind: 'joinNetwork', nodes: idsOf(apart), network }),
+      explains: [{ rules: [...MASTER_NOT_REACHED, 'sentinel-wrong-address'] }],
+    };
   },
-};
+});
 
-const sameSentinelId: Rule = {
+const sameSentinelId = defineRule({
   id: 'same-sentinel-id',
   needs: [],
   summary: 'Sentinels have the same id, because sentinel.conf was copied or is shared',
   severities: ['error'],
   repairs: ['renewSentinelIds'],
-  afterMs: 0,
   find: (snapshot) => {
     const sentinels = sentinelsIn(snapshot);
-    return [...new Set(sentinels.map(({ answer }) => answer.myId))].flatMap((id): Match[] => {
+    return [...new Set(sentinels.map(({ answer }) => answer.myId))].flatMap((id): Found | [] => {
       const nodes = sentinels.filter(({ answer }) => answer.myId === id).map(({ node }) => node);
       if (id === '' || nodes.length < 2) return [];
-      return [
-        {
-          about: id,
-          what: text(
-            '{0} have the same sentinel id: their configuration file was copied or is shared',
-            someNames(nodes),
-          ),
-          why: text(
-            'Each sentinel mistakes the others’ messages for its own, so together they have only one vote.',
-          ),
-          nodes: idsOf(nodes),
-          evidence: nodes.map((node) => evidenceLine(node, id)),
-          remedy: repairWith({ kind: 'renewSentinelIds', sentinels: idsOf(nodes) }),
-          explains: [{ rules: NO_MAJORITY }],
-        },
-      ];
+      return {
+        about: id,
+        what: text(
+          '{0} have the same sentinel id: their configuration file was copied or is shared',
+          someNames(nodes),
+        ),
+        why: text(
+          'Each sentinel mistakes the others’ messages for its own, so together they have only one vote.',
+        ),
+        nodes: idsOf(nodes),
+        evidence: nodes.map((node) => evidenceLine(node, id)),
+        remedy: repairWith({ kind: 'renewSentinelIds', sentinels: idsOf(nodes) }),
+        explains: [{ rules: NO_MAJORITY }],
+      };
     });
   },
-};
+});
 
-const sentinelsApart: Rule = {
+const sentinelsApart = defineRule({
   id: 'sentinels-apart',
   needs: [],
   uses: LINK_INPUTS,
   summary: 'Sentinels monitor the same master, but have not found each other',
   severities: ['error'],
-  repairs: [],
   // Sentinels announce themselves every two seconds.
   afterMs: 10_000,
   settleMs: 4000,
@@ -333,32 +317,30 @@ const sentinelsApart: Rule = {
     );
     const [first] = apart;
     if (!first) return [];
-    return [
-      {
-        about: 'sentinels',
-        what: text(
-          'These sentinels have not discovered all the other sentinels: {0}',
-          someNames(apart.map(({ node }) => node)),
+    return {
+      about: 'sentinels',
+      what: text(
+        'These sentinels have not discovered all the other sentinels: {0}',
+        someNames(apart.map(({ node }) => node)),
+      ),
+      why: text('Only sentinels that know each other can agree on a failover.'),
+      nodes: idsOfSentinels(apart),
+      evidence: apart.map(({ node, view }) =>
+        evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
+      ),
+      remedy: advise(
+        text(
+          'Sentinels discover each other through a Pub/Sub channel on the master, where each must announce a unique address. This command shows what they announce: {0}',
+          commandOn(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
         ),
-        why: text('Only sentinels that know each other can agree on a failover.'),
-        nodes: idsOfSentinels(apart),
-        evidence: apart.map(({ node, view }) =>
-          evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
-        ),
-        remedy: advise(
-          text(
-            'Sentinels discover each other through a Pub/Sub channel on the master, where each must announce a unique address. This command shows what they announce: {0}',
-            commandOn(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
-          ),
-        ),
-        explains: [{ rules: ['quorum-too-large', 'no-quorum'] }],
-      },
-    ];
+      ),
+      explains: [{ rules: ['quorum-too-large', 'no-quorum'] }],
+    };
   },
-};
+});
 
 /** With its own port, the replica replicates itself, which `link-to-itself` reports. */
-const linkToLoopback: Rule = {
+const linkToLoopback = defineRule({
   id: 'link-to-loopback',
   needs: ['members'],
   uses: ['container'],
@@ -368,7 +350,7 @@ const linkToLoopback: Rule = {
   afterMs: 5000,
   find: (snapshot) => {
     if (snapshot.shape === 'cluster') return [];
-    return replicasIn(snapshot).flatMap(({ node, facts }): Match[] => {
+    return replicasIn(snapshot).flatMap(({ node, facts }): Found | [] => {
       const { link, masterHost, masterPort } = facts;
       const master =
         onlyMaster(snapshot) ??
@@ -377,40 +359,37 @@ const linkToLoopback: Rule = {
       if (!master || (link === 'up' && !snapshot.exercise) || masterPort === node.port) return [];
       if (!isOwnContainer(masterHost, node, master) || nodeAt(snapshot, masterHost, masterPort)) return [];
       const address = `${masterHost}:${masterPort}`;
-      return [
-        {
-          about: node.id,
-          what:
-            link === 'up'
-              ? text(
-                  '{0} replicates from the loopback address {1}, which works only without containers',
-                  node.name,
-                  address,
-                )
-              : text(
-                  '{0} replicates from the loopback address {1}, which points to its own container',
-                  node.name,
-                  address,
-                ),
-          why: text(
-            'Each container has its own loopback address. Other nodes reach {0} at {1}.',
-            master.name,
-            addressOf(master) ?? '?',
-          ),
-          nodes: [node.id],
-          evidence: [evidenceLine(node, linkFields(facts))],
-          remedy: repairWith({ kind: 'repoint', replicas: [node.id], master: master.id }),
-          explains: [
-            {
-              rules: ['link-refused', 'link-wrong-port', 'no-candidate', 'unreachable-replica'],
-              on: [node.id],
-            },
-          ],
-        },
-      ];
+      return {
+        what:
+          link === 'up'
+            ? text(
+                '{0} replicates from the loopback address {1}, which works only without containers',
+                node.name,
+                address,
+              )
+            : text(
+                '{0} replicates from the loopback address {1}, which points to its own container',
+                node.name,
+                address,
+              ),
+        why: text(
+          'Each container has its own loopback address. Other nodes reach {0} at {1}.',
+          master.name,
+          addressOf(master) ?? '?',
+        ),
+        nodes: [node.id],
+        evidence: [evidenceLine(node, linkFields(facts))],
+        remedy: repairWith({ kind: 'repoint', replicas: [node.id], master: master.id }),
+        explains: [
+          {
+            rules: ['link-refused', 'link-wrong-port', 'no-candidate', 'unreachable-replica'],
+            on: [node.id],
+          },
+        ],
+      };
     });
   },
-};
+});
 
 /** Nodes that were meant to form a topology, but have not connected. */
 export const NEVER_CONNECTED: readonly Rule[] = [

@@ -3,27 +3,26 @@ import { formatBytes } from '../../../core/model/format';
 import { lastingLag } from '../../../core/model/health/replica-lag';
 import type { LogEntry } from '../../../core/model/observed/evidence';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
-import { evidenceLine, mastersIn, type Rule, replicasIn } from '../../../core/model/rules/rule';
+import { evidenceLine, mastersIn, replicasIn } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
+import { defineRule } from '../define-rule';
 import { commandOn, logCommand, nextStep, tryCommand } from '../next-step';
 
-export const replicaBehind: Rule = {
+export const replicaBehind = defineRule({
   id: 'replica-behind',
   needs: [],
   uses: ['config', 'acl'],
   summary: 'A connected replica stays behind its master',
   severities: ['warning'],
-  repairs: [],
   afterMs: 2000,
   find: (snapshot) =>
     replicasIn(snapshot).flatMap(({ node, facts }) => {
       const lag = facts.link === 'up' ? lastingLag(node, snapshot) : undefined;
       if (lag === undefined) return [];
       return {
-        about: node.id,
         what: text('{0} keeps lagging behind its master, currently by {1}', node.name, formatBytes(lag)),
         why: text(
           'The replica returns outdated data. If it is promoted, the writes that it has not received are lost.',
@@ -44,7 +43,7 @@ export const replicaBehind: Rule = {
         explains: symptomsOfLostReplica(node, snapshot),
       };
     }),
-};
+});
 
 /** Full syncs per replica within a minute that restarts and a change of master cannot explain. */
 const TOO_MANY = 4;
@@ -75,14 +74,13 @@ function whySyncsRepeat(log: readonly LogEntry[] | undefined, overflow: LogEntry
 }
 
 /** A master that keeps starting full syncs, according to its counters or its log. */
-export const syncLoop: Rule = {
+export const syncLoop = defineRule({
   id: 'sync-loop',
   needs: [],
   uses: ['config', 'log', 'acl'],
   summary: 'Full synchronizations are repeated again and again',
   severities: ['error'],
   repairs: ['enlargeReplicaBuffer'],
-  afterMs: 0,
   find: (snapshot) =>
     mastersIn(snapshot).flatMap(({ node, facts }) => {
       const { counters, earlier = counters, config, log } = node.evidence ?? {};
@@ -104,7 +102,6 @@ export const syncLoop: Rule = {
         (log ?? []).filter(({ message }) => SYNC_REQUEST.test(message)).length >
         Math.max(1, facts.replicas.length, unlinked.length);
       return {
-        about: node.id,
         what: isCounted
           ? text(
               '{0} performed {1} full synchronizations within {2} s',
@@ -131,4 +128,4 @@ export const syncLoop: Rule = {
         explains: [{ rules: ['link-unexplained'], on: unlinked.map((r) => r.node.id) }],
       };
     }),
-};
+});

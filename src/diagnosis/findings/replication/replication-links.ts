@@ -39,6 +39,7 @@ import { boundAddresses, isOwnHost, isOwnLoopback } from '../../links/ends';
 import type { Mismatch } from '../../links/link';
 import { LINK_INPUTS } from '../../links/link';
 import { isRunning } from '../../links/unreached';
+import { defineRule, type RuleDefinition } from '../define-rule';
 import { commandOn, unexplainedLink } from '../next-step';
 import { checkItsMachine } from '../out-of-sight';
 import { breakLoop } from './replica-loop';
@@ -191,7 +192,7 @@ export function onlyMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined
   return only(mastersOf(snapshot));
 }
 
-interface LinkRule extends Pick<Rule, 'id' | 'needs' | 'summary' | 'repairs' | 'settleMs'> {
+interface LinkRule extends Pick<RuleDefinition, 'id' | 'needs' | 'summary' | 'repairs' | 'settleMs'> {
   readonly what: (link: BrokenLink, snapshot: TopologySnapshot) => Text;
   readonly why: Text;
   readonly remedy: (link: BrokenLink, master: NodeSnapshot | undefined) => Remedy;
@@ -208,7 +209,7 @@ const withHint = (why: Text, hint: Text | undefined): Text => (hint && joinTexts
 
 /** Creates the rule for one cause of a broken link. */
 function linkRule(cause: LinkCause, { what, why, hint, remedy, byHand, ...rule }: LinkRule): Rule {
-  return {
+  return defineRule({
     ...rule,
     uses: LINK_INPUTS,
     severities: ['error'],
@@ -217,7 +218,6 @@ function linkRule(cause: LinkCause, { what, why, hint, remedy, byHand, ...rule }
       brokenLinks(snapshot)
         .filter((link) => link.cause === cause)
         .map((link) => ({
-          about: link.node.id,
           what: what(link, snapshot),
           why: withHint(why, hint?.(link)),
           nodes: [link.node.id],
@@ -245,7 +245,7 @@ function linkRule(cause: LinkCause, { what, why, hint, remedy, byHand, ...rule }
               : []),
           ],
         })),
-  };
+  });
 }
 
 /** Points the replica to the only master. If there is none or several, that must be repaired first. */
@@ -277,7 +277,6 @@ export const linkProtectedMode = linkRule('protectedMode', {
   id: 'link-protected-mode',
   needs: ['log'],
   summary: 'A master in protected mode rejects its replica',
-  repairs: [],
   what: ({ node, address }) =>
     text('The master {1} is in protected mode and rejects {0}', node.name, address),
   why: text('Without a password, protected mode accepts only clients from the same container.'),
@@ -359,7 +358,6 @@ export const linkUnexplained = linkRule('unexplained', {
   id: 'link-unexplained',
   needs: [],
   summary: 'A replica is not connected to its master, although the master responds',
-  repairs: [],
   // By default, a master waits five seconds for more replicas before it sends its snapshot.
   settleMs: 7000,
   what: ({ node, address }) =>

@@ -10,7 +10,6 @@ import {
   mastersIn,
   observation,
   type ReplicaNode,
-  type Rule,
   replicasIn,
   saidOnce,
 } from '../../../core/model/rules/rule';
@@ -20,9 +19,10 @@ import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
 import { offsetRate } from '../../../core/monitor/history/replication-history';
 import { LINK_INPUTS } from '../../links/link';
+import { defineRule } from '../define-rule';
 import { brokenLinks, onlyMaster } from './replication-links';
 
-export const chainedReplica: Rule = {
+export const chainedReplica = defineRule({
   id: 'chained-replica',
   needs: [],
   uses: LINK_INPUTS,
@@ -66,51 +66,43 @@ export const chainedReplica: Rule = {
       }),
     );
   },
-};
+});
 
 /** Containers with the same image name that was pulled at different times, so that for example `latest` differs. */
-export const differingImages: Rule = {
+export const differingImages = defineRule({
   id: 'differing-images',
   needs: ['container'],
   summary: 'Nodes run different images under the same tag',
   severities: ['info'],
-  repairs: [],
-  afterMs: 0,
   find: ({ nodes }) => {
     const byName = Map.groupBy(nodes, (n) => n.evidence?.container?.image);
     return [...byName].flatMap(([image, same]) => {
       const ids = new Set(same.map((n) => n.evidence?.container?.imageId));
       if (image === undefined || ids.size < 2) return [];
-      return [
-        {
-          about: image,
-          what: text('Containers with the image name {0} were created from different images', image),
-          why: text('The image name now refers to a different image, so the nodes run different versions.'),
-          nodes: same.map((n) => n.id),
-          evidence: same.map((n) =>
-            observation(n, `image ${n.evidence?.container?.imageId.slice(0, 19) ?? '?'}`),
-          ),
-          remedy: advise(
-            withRecreation(
-              text('Use a tag with a specific version, and recreate the older containers.'),
-              same,
-            ),
-          ),
-        },
-      ];
+      return {
+        about: image,
+        what: text('Containers with the image name {0} were created from different images', image),
+        why: text('The image name now refers to a different image, so the nodes run different versions.'),
+        nodes: same.map((n) => n.id),
+        evidence: same.map((n) =>
+          observation(n, `image ${n.evidence?.container?.imageId.slice(0, 19) ?? '?'}`),
+        ),
+        remedy: advise(
+          withRecreation(text('Use a tag with a specific version, and recreate the older containers.'), same),
+        ),
+      };
     });
   },
-};
+});
 
 /** A master without persistence that the engine restarts automatically: it comes back empty. */
-export const forgetfulMaster: Rule = {
+export const forgetfulMaster = defineRule({
   id: 'no-persistence',
   needs: ['process', 'config'],
   uses: ['container'],
   summary: 'A master does not persist its data but restarts automatically',
   severities: ['error'],
   repairs: ['enablePersistence'],
-  afterMs: 0,
   find: (snapshot) =>
     mastersIn(snapshot).flatMap(({ node, facts }) => {
       const config = node.evidence?.config;
@@ -118,87 +110,76 @@ export const forgetfulMaster: Rule = {
       if (!config || config.persistent || !process || process.restartPolicy === 'no') return [];
       // A master that starts with `appendonly yes` loads its old append-only file, so it comes back outdated, not empty.
       if (facts.replicas.length === 0 || node.evidence?.persistenceAtStart === 'aof') return [];
-      return [
-        {
-          about: node.id,
-          what: text('{0} does not persist its data and restarts automatically', node.name),
-          why: text(
-            'The master restarts within a second without any data. Its replicas then replicate the empty dataset, so all data is lost.',
-          ),
-          nodes: [node.id],
-          evidence: [
-            evidenceLine(node, 'save "", appendonly no'),
-            observation(node, `restart policy: ${process.restartPolicy}`),
-          ],
-          remedy: repairWith({ kind: 'enablePersistence', nodes: [node.id] }),
-        },
-      ];
+      return {
+        what: text('{0} does not persist its data and restarts automatically', node.name),
+        why: text(
+          'The master restarts within a second without any data. Its replicas then replicate the empty dataset, so all data is lost.',
+        ),
+        nodes: [node.id],
+        evidence: [
+          evidenceLine(node, 'save "", appendonly no'),
+          observation(node, `restart policy: ${process.restartPolicy}`),
+        ],
+        remedy: repairWith({ kind: 'enablePersistence', nodes: [node.id] }),
+      };
     }),
-};
+});
 
 /** A master whose append-only file was turned on or off with CONFIG SET only. */
-export const outdatedAtStart: Rule = {
+export const outdatedAtStart = defineRule({
   id: 'outdated-at-start',
   needs: ['container'],
   summary: 'A master will load outdated data when it restarts',
   severities: ['error', 'warning'],
   repairs: ['enablePersistence'],
-  afterMs: 0,
   find: (snapshot) =>
     mastersIn(snapshot).flatMap(({ node }) => {
       const atStart = node.evidence?.persistenceAtStart;
       const isOn = node.answer.kind === 'data' && node.answer.server.appendOnlyFile;
       if (atStart === undefined || isOn === (atStart === 'aof')) return [];
-      return [
-        {
-          about: node.id,
-          severity: isOn ? 'warning' : 'error',
-          what: text('{0} will load outdated data when it restarts', node.name),
-          why: isOn
-            ? text(
-                'Its append-only file is on now, but not in its command or configuration file, so the node will not load that file after a restart.',
-              )
-            : text(
-                'Its append-only file is off now, but on in its command or configuration file, so the node will load the old file after a restart, and its replicas will replicate the old data.',
-              ),
-          nodes: [node.id],
-          evidence: [
-            evidenceLine(node, `aof_enabled:${isOn ? 1 : 0}`),
-            observation(node, `starts with appendonly ${isOn ? 'no' : 'yes'}`),
-          ],
-          remedy: isOn
-            ? advise(text('Save the setting in the node’s configuration file with CONFIG REWRITE.'))
-            : repairWith({ kind: 'enablePersistence', nodes: [node.id] }),
-        },
-      ];
+      return {
+        severity: isOn ? 'warning' : 'error',
+        what: text('{0} will load outdated data when it restarts', node.name),
+        why: isOn
+          ? text(
+              'Its append-only file is on now, but not in its command or configuration file, so the node will not load that file after a restart.',
+            )
+          : text(
+              'Its append-only file is off now, but on in its command or configuration file, so the node will load the old file after a restart, and its replicas will replicate the old data.',
+            ),
+        nodes: [node.id],
+        evidence: [
+          evidenceLine(node, `aof_enabled:${isOn ? 1 : 0}`),
+          observation(node, `starts with appendonly ${isOn ? 'no' : 'yes'}`),
+        ],
+        remedy: isOn
+          ? advise(text('Save the setting in the node’s configuration file with CONFIG REWRITE.'))
+          : repairWith({ kind: 'enablePersistence', nodes: [node.id] }),
+      };
     }),
-};
+});
 
-export const mixedVersions: Rule = {
+export const mixedVersions = defineRule({
   id: 'mixed-versions',
   needs: [],
   summary: 'Nodes run different versions',
   severities: ['info'],
-  repairs: [],
-  afterMs: 0,
   find: ({ nodes }) => {
     const told = nodes.flatMap((node) =>
       node.answer.kind === 'data' ? [{ node, version: versionOf(node.answer.server) }] : [],
     );
     const versions = [...new Set(told.map((v) => v.version))].sort();
     if (versions.length < 2) return [];
-    return [
-      {
-        about: versions.join(' '),
-        what: text('Nodes run different versions: {0}', versions.join(', ')),
-        why: text('A replica that is older than its master may not understand the replication stream.'),
-        nodes: told.map((v) => v.node.id),
-        evidence: told.map(({ node, version }) => observation(node, version)),
-        remedy: advise(text('Upgrade all nodes to the same version, replicas first.')),
-      },
-    ];
+    return {
+      about: versions.join(' '),
+      what: text('Nodes run different versions: {0}', versions.join(', ')),
+      why: text('A replica that is older than its master may not understand the replication stream.'),
+      nodes: told.map((v) => v.node.id),
+      evidence: told.map(({ node, version }) => observation(node, version)),
+      remedy: advise(text('Upgrade all nodes to the same version, replicas first.')),
+    };
   },
-};
+});
 
 const versionOf = ({ product, version }: ServerFacts): string => `${product} ${version}`;
 
@@ -211,7 +192,7 @@ const MIN_MS = 10_000;
 const MB = 1024 * 1024;
 
 /** A backlog that fills within seconds at the write rate of the last minute. */
-export const smallBacklog: Rule = {
+export const smallBacklog = defineRule({
   id: 'small-backlog',
   needs: [],
   uses: ['container'],
@@ -225,29 +206,26 @@ export const smallBacklog: Rule = {
       if (facts.replicas.length === 0 || facts.backlogSize <= 0 || !(rate * SHOULD_LAST > facts.backlogSize))
         return [];
       const seconds = Math.max(1, Math.floor(facts.backlogSize / rate));
-      return [
-        {
-          about: node.id,
-          what: text(
-            'The backlog of {0} ({1}) holds {2} s of writes',
-            node.name,
-            formatBytes(facts.backlogSize),
-            seconds,
-          ),
-          why: text(
-            'The backlog keeps recent writes for replicas that lose their connection. A replica that is disconnected for longer than the backlog covers needs a full synchronization.',
-          ),
-          nodes: [node.id],
-          evidence: [
-            evidenceLine(node, `repl_backlog_size:${facts.backlogSize}`),
-            observation(node, `${Math.round(rate)} bytes of writes a second`),
-          ],
-          remedy: largerBacklog(node, rate),
-          isChoice: isWritten(node, snapshot, 'repl-backlog-size'),
-        },
-      ];
+      return {
+        what: text(
+          'The backlog of {0} ({1}) holds {2} s of writes',
+          node.name,
+          formatBytes(facts.backlogSize),
+          seconds,
+        ),
+        why: text(
+          'The backlog keeps recent writes for replicas that lose their connection. A replica that is disconnected for longer than the backlog covers needs a full synchronization.',
+        ),
+        nodes: [node.id],
+        evidence: [
+          evidenceLine(node, `repl_backlog_size:${facts.backlogSize}`),
+          observation(node, `${Math.round(rate)} bytes of writes a second`),
+        ],
+        remedy: largerBacklog(node, rate),
+        isChoice: isWritten(node, snapshot, 'repl-backlog-size'),
+      };
     }),
-};
+});
 
 /**
  * The backlog is part of the memory that a server may use: a large one evicts keys, or stops all writes. This is how
@@ -281,12 +259,11 @@ function rateOf({ evidence }: NodeSnapshot): number {
     : (counters?.currentRate ?? Number.NaN);
 }
 
-export const tooFewGoodReplicas: Rule = {
+export const tooFewGoodReplicas = defineRule({
   id: 'too-few-good-replicas',
   needs: ['config'],
   summary: 'A master rejects writes because too few replicas are up to date',
   severities: ['error'],
-  repairs: [],
   afterMs: 5000,
   find: (snapshot) =>
     mastersIn(snapshot).flatMap(({ node, facts }) => {
@@ -296,41 +273,36 @@ export const tooFewGoodReplicas: Rule = {
         (r) => r.state === 'online' && r.lagSeconds <= minReplicasMaxLag,
       ).length;
       if (good >= minReplicasToWrite) return [];
-      return [
-        {
-          about: node.id,
-          what: text(
-            '{0} rejects writes: {1} replicas are up to date, but {2} are required',
-            node.name,
-            good,
-            minReplicasToWrite,
+      return {
+        what: text(
+          '{0} rejects writes: {1} replicas are up to date, but {2} are required',
+          node.name,
+          good,
+          minReplicasToWrite,
+        ),
+        why: text('With min-replicas-to-write, a master rejects writes rather than risk losing them.'),
+        nodes: [node.id],
+        evidence: [
+          evidenceLine(
+            node,
+            `min-replicas-to-write ${minReplicasToWrite}, min-replicas-max-lag ${minReplicasMaxLag}`,
           ),
-          why: text('With min-replicas-to-write, a master rejects writes rather than risk losing them.'),
-          nodes: [node.id],
-          evidence: [
-            evidenceLine(
-              node,
-              `min-replicas-to-write ${minReplicasToWrite}, min-replicas-max-lag ${minReplicasMaxLag}`,
-            ),
-            observation(node, `replicas that are online and within the lag: ${good}`),
-          ],
-          remedy: advise(text('Restore the missing replicas, or lower min-replicas-to-write.')),
-        },
-      ];
+          observation(node, `replicas that are online and within the lag: ${good}`),
+        ],
+        remedy: advise(text('Restore the missing replicas, or lower min-replicas-to-write.')),
+      };
     }),
-};
+});
 
 /** Nodes without a memory limit matter from this share of the machine's memory on. */
 const LARGE = 0.1;
 
 /** Nodes without a memory limit that together could exhaust the machine's memory. */
-export const unlimitedMemory: Rule = {
+export const unlimitedMemory = defineRule({
   id: 'unlimited-memory',
   needs: ['container'],
   summary: 'Large nodes share a host without a memory limit',
   severities: ['info'],
-  repairs: [],
-  afterMs: 0,
   find: ({ nodes }) => {
     const free = nodes.flatMap((node) => {
       const { counters, container } = node.evidence ?? {};
@@ -343,34 +315,31 @@ export const unlimitedMemory: Rule = {
         : [{ node, usedMemory, machine: counters.machineMemory }];
     });
     if (free.length === 0) return [];
-    return [
-      {
-        about: 'memory',
-        what: text(
-          'Large nodes have no memory limit and share a host: {0}',
-          free.map((f) => f.node.name).join(', '),
-        ),
-        why: text(
-          'If one grows too large, the host runs out of memory, and its kernel kills one of the processes.',
-        ),
-        nodes: free.map((f) => f.node.id),
-        evidence: free.map(({ node, usedMemory, machine }) =>
-          observation(node, `maxmemory 0, used_memory ${formatBytes(usedMemory)} of ${formatBytes(machine)}`),
-        ),
-        remedy: advise(text('Set maxmemory and an eviction policy.')),
-      },
-    ];
+    return {
+      about: 'memory',
+      what: text(
+        'Large nodes have no memory limit and share a host: {0}',
+        free.map((f) => f.node.name).join(', '),
+      ),
+      why: text(
+        'If one grows too large, the host runs out of memory, and its kernel kills one of the processes.',
+      ),
+      nodes: free.map((f) => f.node.id),
+      evidence: free.map(({ node, usedMemory, machine }) =>
+        observation(node, `maxmemory 0, used_memory ${formatBytes(usedMemory)} of ${formatBytes(machine)}`),
+      ),
+      remedy: advise(text('Set maxmemory and an eviction policy.')),
+    };
   },
-};
+});
 
-export const writableReplica: Rule = {
+export const writableReplica = defineRule({
   id: 'writable-replica',
   needs: [],
   uses: ['container'],
   summary: 'A replica accepts writes',
   severities: ['warning'],
   repairs: ['makeReadOnly'],
-  afterMs: 0,
   find: (snapshot) =>
     splitByChoice(
       replicasIn(snapshot).flatMap(({ node, facts }) => (facts.readOnly ? [] : node)),
@@ -390,4 +359,4 @@ export const writableReplica: Rule = {
           remedy: repairWith({ kind: 'makeReadOnly', nodes: idsOf(nodes) }),
         })),
     ),
-};
+});

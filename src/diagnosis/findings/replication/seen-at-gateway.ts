@@ -11,7 +11,6 @@ import {
   linkFields,
   observation,
   type ReplicaNode,
-  type Rule,
   replicasIn,
   sentinelsIn,
 } from '../../../core/model/rules/rule';
@@ -19,6 +18,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 import { isOwnHost, setting, settingLine } from '../../links/ends';
+import { defineRule } from '../define-rule';
 
 /**
  * A connection through a published port seems to come from the network's gateway. There, the port that a replica tells its
@@ -76,13 +76,12 @@ function seenFromAfar(node: NodeSnapshot): Pick<Match, 'what' | 'why' | 'remedy'
   };
 }
 
-export const seenAtGateway: Rule = {
+export const seenAtGateway = defineRule({
   id: 'seen-at-gateway',
   needs: ['container', 'config'],
   summary: 'Replicas connect through a published port, so the sentinels look for them in the wrong place',
   severities: ['error'],
   repairs: ['announcePublishedPorts'],
-  afterMs: 0,
   find: (snapshot) => {
     const replicas = replicasIn(snapshot).filter((one) => isSeenAtGateway(one, snapshot));
     const [first] = replicas;
@@ -91,62 +90,60 @@ export const seenAtGateway: Rule = {
     const nodes = replicas.map(({ node }) => node);
     const host = first.facts.masterHost;
     const hidden = nodes.filter(({ container }) => container?.publishedPort === undefined);
-    return [
-      {
-        about: master.id,
-        what: text(
-          'The sentinels cannot find {0}: replica-announce-ip and replica-announce-port are not set',
-          someNames(nodes),
+    return {
+      about: master.id,
+      what: text(
+        'The sentinels cannot find {0}: replica-announce-ip and replica-announce-port are not set',
+        someNames(nodes),
+      ),
+      why: text(
+        'Through a published port, the master sees its replicas at the gateway of the network, with the port inside their containers. No failover can succeed. If that address leads to the master, the sentinels make it replicate itself, and writes fail.',
+      ),
+      nodes: idsOf(nodes),
+      evidence: [
+        evidenceLine(first.node, linkFields(first.facts)),
+        settingLine(first.node, 'replica-announce-ip'),
+        observation(
+          first.node,
+          `port ${first.node.port} is published as ${first.node.container?.publishedPort ?? 'none'}`,
         ),
-        why: text(
-          'Through a published port, the master sees its replicas at the gateway of the network, with the port inside their containers. No failover can succeed. If that address leads to the master, the sentinels make it replicate itself, and writes fail.',
-        ),
-        nodes: idsOf(nodes),
-        evidence: [
-          evidenceLine(first.node, linkFields(first.facts)),
-          settingLine(first.node, 'replica-announce-ip'),
-          observation(
-            first.node,
-            `port ${first.node.port} is published as ${first.node.container?.publishedPort ?? 'none'}`,
-          ),
-        ],
-        remedy:
-          hidden.length === 0
-            ? repairWith({ kind: 'announcePublishedPorts', replicas: idsOf(nodes), master: master.id, host })
-            : advise(
-                text(
-                  '{0} has no published port. Give the replicas and the sentinels the address of {1} in a network that they share, instead of {2}.',
-                  someNames(hidden),
-                  master.name,
-                  host,
-                ),
+      ],
+      remedy:
+        hidden.length === 0
+          ? repairWith({ kind: 'announcePublishedPorts', replicas: idsOf(nodes), master: master.id, host })
+          : advise(
+              text(
+                '{0} has no published port. Give the replicas and the sentinels the address of {1} in a network that they share, instead of {2}.',
+                someNames(hidden),
+                master.name,
+                host,
               ),
-        ...(!master.container && seenFromAfar(first.node)),
-        isLasting: true,
-        explains: [
-          {
-            rules: [
-              'chained-replica',
-              'demoted-master',
-              'ghost-failover',
-              'link-refused',
-              'link-ring',
-              'link-to-itself',
-              'link-unexplained',
-              'masters-differ',
-              'monitors-replica',
-              'no-candidate',
-              'no-master',
-              'sentinel-cannot-reach',
-              'sentinel-wrong-address',
-              'stale-replicas',
-              'sync-fails',
-              'two-addresses',
-              'unreachable-replica',
-            ],
-          },
-        ],
-      },
-    ];
+            ),
+      ...(!master.container && seenFromAfar(first.node)),
+      isLasting: true,
+      explains: [
+        {
+          rules: [
+            'chained-replica',
+            'demoted-master',
+            'ghost-failover',
+            'link-refused',
+            'link-ring',
+            'link-to-itself',
+            'link-unexplained',
+            'masters-differ',
+            'monitors-replica',
+            'no-candidate',
+            'no-master',
+            'sentinel-cannot-reach',
+            'sentinel-wrong-address',
+            'stale-replicas',
+            'sync-fails',
+            'two-addresses',
+            'unreachable-replica',
+          ],
+        },
+      ],
+    };
   },
-};
+});

@@ -2,11 +2,12 @@ import { isDown } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import type { ForeignSentinel } from '../../../core/model/observed/evidence';
 import { advise } from '../../../core/model/rules/remedy';
-import { evidenceLine, mastersIn, observation, type Rule } from '../../../core/model/rules/rule';
+import { evidenceLine, mastersIn, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
+import { defineRule } from '../define-rule';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
 const hasLiveMaster = ({ masterRunId, flags }: SentinelView): boolean =>
@@ -51,12 +52,11 @@ function rivalsWithin(sentinel: MonitoringSentinel, snapshot: TopologySnapshot):
   );
 }
 
-export const mixedGroups: Rule = {
+export const mixedGroups = defineRule({
   id: 'mixed-groups',
   needs: [],
   summary: 'Two separate Sentinel setups are connected by mistake',
   severities: ['error'],
-  repairs: [],
   afterMs: 10_000,
   settleMs: 3000,
   find: (snapshot) => {
@@ -70,49 +70,47 @@ export const mixedGroups: Rule = {
     if (!first) return [];
     const { node, view, foreign } = first;
     const replica = foreign.find(({ sharedReplica }) => sharedReplica)?.sharedReplica;
-    return [
-      {
-        about: 'sentinels',
-        what: text('Two groups of sentinels are mixed: {0} monitor another master', someNames(foreign)),
-        why: text(
-          'Each group of sentinels treats the other group’s replicas as its own, which overwrites the data on those replicas. If both groups use the same master name, they also count each other’s votes, and one failover redirects both groups.',
+    return {
+      about: 'sentinels',
+      what: text('Two groups of sentinels are mixed: {0} monitor another master', someNames(foreign)),
+      why: text(
+        'Each group of sentinels treats the other group’s replicas as its own, which overwrites the data on those replicas. If both groups use the same master name, they also count each other’s votes, and one failover redirects both groups.',
+      ),
+      nodes: idsOfSentinels(mixed),
+      evidence: [
+        evidenceLine(
+          node,
+          `${view.masterName} ${view.masterIp}:${view.masterPort}, num-other-sentinels ${view.otherSentinels.length}`,
         ),
-        nodes: idsOfSentinels(mixed),
-        evidence: [
-          evidenceLine(
-            node,
-            `${view.masterName} ${view.masterIp}:${view.masterPort}, num-other-sentinels ${view.otherSentinels.length}`,
-          ),
-          ...foreign.slice(0, 1).map(({ name, master }) => observation(node, `${name} monitors ${master}`)),
-          ...(replica ? [observation(node, `both groups list the replica ${replica}`)] : []),
-        ],
-        remedy: advise(
-          text(
-            'Back up the master of each group. Move each master, with its replicas and sentinels, to a separate network. Make every replica replicate the master of its own group. Then send “{0}” to one sentinel at a time, waiting 30 s in between.',
-            `SENTINEL RESET ${view.masterName}`,
-          ),
+        ...foreign.slice(0, 1).map(({ name, master }) => observation(node, `${name} monitors ${master}`)),
+        ...(replica ? [observation(node, `both groups list the replica ${replica}`)] : []),
+      ],
+      remedy: advise(
+        text(
+          'Back up the master of each group. Move each master, with its replicas and sentinels, to a separate network. Make every replica replicate the master of its own group. Then send “{0}” to one sentinel at a time, waiting 30 s in between.',
+          `SENTINEL RESET ${view.masterName}`,
         ),
-        // Their repairs would decide for one master, and overwrite the other's data.
-        explains: [
-          {
-            rules: [
-              'masters-differ',
-              'names-differ',
-              'two-masters',
-              'two-addresses',
-              'no-quorum',
-              'no-replica',
-              'sentinels-apart',
-              'stale-replicas',
-              'stale-sentinels',
-              'link-refused',
-              'link-unexplained',
-              'unreachable-replica',
-              'sentinel-cannot-reach',
-            ],
-          },
-        ],
-      },
-    ];
+      ),
+      // Their repairs would decide for one master, and overwrite the other's data.
+      explains: [
+        {
+          rules: [
+            'masters-differ',
+            'names-differ',
+            'two-masters',
+            'two-addresses',
+            'no-quorum',
+            'no-replica',
+            'sentinels-apart',
+            'stale-replicas',
+            'stale-sentinels',
+            'link-refused',
+            'link-unexplained',
+            'unreachable-replica',
+            'sentinel-cannot-reach',
+          ],
+        },
+      ],
+    };
   },
-};
+});

@@ -11,7 +11,6 @@ import {
   type Match,
   observation,
   oncePerSnapshot,
-  type Rule,
   type Symptoms,
   wakeNodes,
 } from '../../../core/model/rules/rule';
@@ -45,6 +44,7 @@ import {
   type Unreached,
   unreachedNodes,
 } from '../../links/unreached';
+import { defineRule } from '../define-rule';
 import { unexplainedLink } from '../next-step';
 import { onlyMaster } from '../replication/replication-links';
 import type { MonitoringSentinel } from './sentinel-views';
@@ -64,7 +64,7 @@ const unreachedHosts = (node: NodeSnapshot): string[] =>
     .flatMap((view) => [{ ip: view.masterIp, flags: view.flags }, ...view.replicas, ...view.otherSentinels])
     .flatMap(({ ip, flags }) => (isDown(flags) ? ip : []));
 
-export const unresolvedName: Rule = {
+export const unresolvedName = defineRule({
   id: 'unresolved-name',
   needs: ['log'],
   uses: ['container'],
@@ -126,7 +126,7 @@ export const unresolvedName: Rule = {
       };
     });
   },
-};
+});
 
 /** A sentinel's link to a node, unless it lists that node as reached. */
 function linkIfDown(link: Link, listed: readonly SentinelEntry[], snapshot: TopologySnapshot): DownLink[] {
@@ -227,7 +227,7 @@ function matchOf(
   };
 }
 
-export const sentinelCannotReach: Rule = {
+export const sentinelCannotReach = defineRule({
   id: 'sentinel-cannot-reach',
   needs: [],
   uses: LINK_INPUTS,
@@ -254,9 +254,9 @@ export const sentinelCannotReach: Rule = {
       ...match,
       why: text('The node is responding, but these sentinels consider it down, so a failover may not work.'),
     })),
-};
+});
 
-export const unreachableReplica: Rule = {
+export const unreachableReplica = defineRule({
   id: 'unreachable-replica',
   needs: [],
   uses: LINK_INPUTS,
@@ -276,12 +276,12 @@ export const unreachableReplica: Rule = {
       ...match,
       why: text('Sentinels promote only a replica that they are connected to.'),
     })),
-};
+});
 
 const runIdOf = (node: NodeSnapshot | undefined): string | undefined =>
   node?.answer.kind === 'data' ? node.answer.server.runId : undefined;
 
-export const monitorsReplica: Rule = {
+export const monitorsReplica = defineRule({
   id: 'monitors-replica',
   needs: [],
   summary: 'All sentinels mistake a replica for the master',
@@ -296,24 +296,22 @@ export const monitorsReplica: Rule = {
     );
     const master = onlyMaster(snapshot);
     if (!master || !named || others.length > 0 || observedRole(named) !== 'replica') return [];
-    return [
-      {
-        about: named.id,
-        what: text(
-          'The sentinels send clients to the replica {0}, but the master is {1}',
-          named.name,
-          master.name,
-        ),
-        why: text('Writes fail with READONLY, and nothing monitors the real master.'),
-        nodes: idsOfSentinels(opinions),
-        evidence: [evidenceLine(named, 'role:slave'), ...opinions.map(masterLine)],
-        remedy: repairWith({
-          kind: 'monitorMaster',
-          sentinels: idsOfSentinels(opinions),
-          masterName: opinions[0]?.view.masterName ?? '',
-        }),
-        explains: [SENTINELS_WITHOUT_MASTER, { rules: ['two-addresses'] }],
-      },
-    ];
+    return {
+      about: named.id,
+      what: text(
+        'The sentinels send clients to the replica {0}, but the master is {1}',
+        named.name,
+        master.name,
+      ),
+      why: text('Writes fail with READONLY, and nothing monitors the real master.'),
+      nodes: idsOfSentinels(opinions),
+      evidence: [evidenceLine(named, 'role:slave'), ...opinions.map(masterLine)],
+      remedy: repairWith({
+        kind: 'monitorMaster',
+        sentinels: idsOfSentinels(opinions),
+        masterName: opinions[0]?.view.masterName ?? '',
+      }),
+      explains: [SENTINELS_WITHOUT_MASTER, { rules: ['two-addresses'] }],
+    };
   },
-};
+});

@@ -4,15 +4,7 @@ import { namesOf } from '../../../core/model/node-names';
 import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
 import { advise, type Repair, repairWith } from '../../../core/model/rules/remedy';
 import type { EvidenceLine } from '../../../core/model/rules/rule';
-import {
-  evidenceLine,
-  idsOf,
-  type Match,
-  type Rule,
-  replicasIn,
-  sentinelsIn,
-  wakeNodes,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, replicasIn, sentinelsIn, wakeNodes } from '../../../core/model/rules/rule';
 import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
@@ -21,6 +13,7 @@ import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, sentinelNodes } from '../../../core/model/topology';
 import { loginMismatch } from '../../links/handshake';
 import type { Mismatch } from '../../links/link';
+import { defineRule, type Found } from '../define-rule';
 import { commandOn } from '../next-step';
 import {
   idsOfSentinels,
@@ -39,7 +32,7 @@ interface Refused {
 }
 
 /** Sentinels that lack the master's password or log in as a user the master rejects. */
-export const noAuthPass: Rule = {
+export const noAuthPass = defineRule({
   id: 'no-auth-pass',
   needs: ['file', 'config'],
   uses: ['acl', 'container'],
@@ -60,7 +53,7 @@ export const noAuthPass: Rule = {
       ),
     ];
   },
-};
+});
 
 function refusal(sentinel: MonitoringSentinel, { nodes }: TopologySnapshot): Refused | undefined {
   const isMaster = (node: NodeSnapshot): boolean => observedRole(node) === 'master';
@@ -72,13 +65,12 @@ function refusal(sentinel: MonitoringSentinel, { nodes }: TopologySnapshot): Ref
   return undefined;
 }
 
-function found(refused: readonly Refused[], what: (names: string) => Text): Match[] {
+function found(refused: readonly Refused[], what: (names: string) => Text): Found[] {
   const [first] = refused;
   if (!first) return [];
   const sentinels = refused.map((r) => r.sentinel.node);
   return [
     {
-      about: idsOf(sentinels).join(' '),
       what:
         observedRole(first.by) === 'master' || first.fault === 'wrongPassword'
           ? what(namesOf(sentinels))
@@ -112,7 +104,7 @@ function found(refused: readonly Refused[], what: (names: string) => Text): Matc
 }
 
 /** The sentinels may not promote any replica: all have priority 0 or were disconnected for too long. */
-export const noCandidate: Rule = {
+export const noCandidate = defineRule({
   id: 'no-candidate',
   needs: ['everyNode'],
   summary: 'No replica is allowed to become master',
@@ -138,28 +130,26 @@ export const noCandidate: Rule = {
     const nodes = [...never, ...late].map((r) => r.node);
     const masters = new Set(late.flatMap(({ node }) => masterOf(node, snapshot) ?? []));
     const [master] = masters;
-    return [
-      {
-        about: 'replicas',
-        what: text('No replica is allowed to become master'),
-        why: text('If the master fails, the sentinels have no replica to promote.'),
-        nodes: idsOf(nodes),
-        evidence: [
-          ...never.map(({ node }) => evidenceLine(node, 'slave_priority:0')),
-          ...late.map(({ node, facts }) =>
-            evidenceLine(node, `master_link_down_since_seconds:${facts.linkDownSeconds}`),
-          ),
-        ],
-        remedy:
-          never.length === 0 && master
-            ? repairWith({ kind: 'repoint', replicas: late.map((r) => r.node.id), master: master.id })
-            : repairWith({ kind: 'allowPromotion', nodes: never.map((r) => r.node.id) }),
-      },
-    ];
+    return {
+      about: 'replicas',
+      what: text('No replica is allowed to become master'),
+      why: text('If the master fails, the sentinels have no replica to promote.'),
+      nodes: idsOf(nodes),
+      evidence: [
+        ...never.map(({ node }) => evidenceLine(node, 'slave_priority:0')),
+        ...late.map(({ node, facts }) =>
+          evidenceLine(node, `master_link_down_since_seconds:${facts.linkDownSeconds}`),
+        ),
+      ],
+      remedy:
+        never.length === 0 && master
+          ? repairWith({ kind: 'repoint', replicas: late.map((r) => r.node.id), master: master.id })
+          : repairWith({ kind: 'allowPromotion', nodes: never.map((r) => r.node.id) }),
+    };
   },
-};
+});
 
-export const noQuorum: Rule = {
+export const noQuorum = defineRule({
   id: 'no-quorum',
   needs: ['quorum'],
   uses: ['container', 'acl', 'config'],
@@ -173,25 +163,23 @@ export const noQuorum: Rule = {
     );
     const [first] = without;
     if (!first || snapshot.nodes.some(changedSecretOf)) return [];
-    return [
-      {
-        about: 'sentinels',
-        what: text('Too few sentinels are available to agree on a failover'),
-        why: text('If the master fails now, no replica takes over.'),
-        nodes: idsOfSentinels(without),
-        evidence: without.map(({ node, view }) => evidenceLine(node, view.quorumVerdict)),
-        remedy:
-          wakeNodes(sentinelNodes(snapshot)) ??
-          advise(
-            text(
-              'This command lists the missing sentinels as s_down. Start them if they are stopped: {0}',
-              commandOn(first.node, 'SENTINEL', 'SENTINELS', first.view.masterName),
-            ),
+    return {
+      about: 'sentinels',
+      what: text('Too few sentinels are available to agree on a failover'),
+      why: text('If the master fails now, no replica takes over.'),
+      nodes: idsOfSentinels(without),
+      evidence: without.map(({ node, view }) => evidenceLine(node, view.quorumVerdict)),
+      remedy:
+        wakeNodes(sentinelNodes(snapshot)) ??
+        advise(
+          text(
+            'This command lists the missing sentinels as s_down. Start them if they are stopped: {0}',
+            commandOn(first.node, 'SENTINEL', 'SENTINELS', first.view.masterName),
           ),
-      },
-    ];
+        ),
+    };
   },
-};
+});
 
 /**
  * Below `least`, a short pause on a busy machine looks like a failure. Above `most`, an outage lasts for minutes. ms
@@ -200,7 +188,7 @@ const DOWN_AFTER = { least: 500, most: 120_000 };
 
 const MAX_FAILOVER_MS = 3_600_000;
 
-export const oddTimes: Rule = {
+export const oddTimes = defineRule({
   id: 'sentinel-timeouts',
   needs: [],
   uses: ['container'],
@@ -228,42 +216,38 @@ export const oddTimes: Rule = {
       downAfterMs: 5000,
       failoverTimeoutMs: 60_000,
     };
-    return [
-      {
-        about: first.m.name,
-        what: first.what,
-        why: text(
-          'down-after-milliseconds determines how long an outage lasts. failover-timeout determines how long the sentinels wait before they retry a failed failover.',
+    return {
+      about: first.m.name,
+      what: first.what,
+      why: text(
+        'down-after-milliseconds determines how long an outage lasts. failover-timeout determines how long the sentinels wait before they retry a failed failover.',
+      ),
+      nodes: odd.map((o) => o.node.id),
+      evidence: odd.map(({ node, m }) =>
+        evidenceLine(
+          node,
+          `down-after-milliseconds ${m.downAfterMs}, failover-timeout ${m.failoverTimeoutMs}`,
         ),
-        nodes: odd.map((o) => o.node.id),
-        evidence: odd.map(({ node, m }) =>
-          evidenceLine(
-            node,
-            `down-after-milliseconds ${m.downAfterMs}, failover-timeout ${m.failoverTimeoutMs}`,
-          ),
-        ),
-        ...(isChosen
-          ? {
-              severity: 'info',
-              remedy: advise(text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.')),
-              withheld: repair,
-            }
-          : {
-              severity: odd.some(
-                ({ m }) => m.downAfterMs < DOWN_AFTER.least || m.downAfterMs > DOWN_AFTER.most,
-              )
-                ? 'warning'
-                : 'info',
-              remedy: repairWith(repair),
-            }),
-        // A sentinel saves every SENTINEL SET in its file, so its timeouts are always written.
-        isChoice:
-          isChosen || (snapshot.origin === 'discovered' && !odd.some(({ node }) => node.evidence?.hold)),
-        explains: [{ rules: ['settings-differ'], on: odd.map((o) => o.node.id) }],
-      },
-    ];
+      ),
+      ...(isChosen
+        ? {
+            severity: 'info',
+            remedy: advise(text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.')),
+            withheld: repair,
+          }
+        : {
+            severity: odd.some(({ m }) => m.downAfterMs < DOWN_AFTER.least || m.downAfterMs > DOWN_AFTER.most)
+              ? 'warning'
+              : 'info',
+            remedy: repairWith(repair),
+          }),
+      // A sentinel saves every SENTINEL SET in its file, so its timeouts are always written.
+      isChoice:
+        isChosen || (snapshot.origin === 'discovered' && !odd.some(({ node }) => node.evidence?.hold)),
+      explains: [{ rules: ['settings-differ'], on: odd.map((o) => o.node.id) }],
+    };
   },
-};
+});
 
 function wordsFor({ downAfterMs, failoverTimeoutMs }: MonitoredEvidence): Text | undefined {
   const down = formatDuration(downAfterMs);
@@ -288,7 +272,7 @@ const sentinelSpecOf = ({ spec }: TopologySnapshot): SentinelSpec | undefined =>
 
 const asksTooMuch = (view: SentinelView): boolean => view.quorum > knownSentinels(view);
 
-export const quorumTooLarge: Rule = {
+export const quorumTooLarge = defineRule({
   id: 'quorum-too-large',
   needs: [],
   uses: ['container'],
@@ -305,52 +289,47 @@ export const quorumTooLarge: Rule = {
     const count = knownSentinels(first.view);
     const present = sentinelNodes(snapshot);
     const chosen = sentinelSpecOf(snapshot)?.quorum;
-    return [
-      {
-        about: 'sentinels',
-        what:
-          present.length > count
-            ? text(
-                'The quorum is {0}, but {1} knows only {2} of the sentinels',
-                first.view.quorum,
-                first.node.name,
-                count,
-              )
-            : count === 1
-              ? text('The quorum is {0}, but there is only one sentinel', first.view.quorum)
-              : text('The quorum is {0}, but there are {1} sentinels', first.view.quorum, count),
-        why: text('They can never agree that the master is down, so there will be no failover.'),
-        nodes: idsOfSentinels(wrong),
-        evidence: wrong.map(({ node, view }) =>
-          evidenceLine(node, `quorum ${view.quorum}, num-other-sentinels ${view.otherSentinels.length}`),
-        ),
-        remedy:
-          wakeNodes(present) ??
-          repairWith({
-            kind: 'setQuorum',
-            sentinels: idsOfSentinels(wrong),
-            masterName: first.view.masterName,
-            quorum: chosen !== undefined && chosen <= count ? chosen : majorityOf(count),
-          }),
-      },
-    ];
+    return {
+      about: 'sentinels',
+      what:
+        present.length > count
+          ? text(
+              'The quorum is {0}, but {1} knows only {2} of the sentinels',
+              first.view.quorum,
+              first.node.name,
+              count,
+            )
+          : count === 1
+            ? text('The quorum is {0}, but there is only one sentinel', first.view.quorum)
+            : text('The quorum is {0}, but there are {1} sentinels', first.view.quorum, count),
+      why: text('They can never agree that the master is down, so there will be no failover.'),
+      nodes: idsOfSentinels(wrong),
+      evidence: wrong.map(({ node, view }) =>
+        evidenceLine(node, `quorum ${view.quorum}, num-other-sentinels ${view.otherSentinels.length}`),
+      ),
+      remedy:
+        wakeNodes(present) ??
+        repairWith({
+          kind: 'setQuorum',
+          sentinels: idsOfSentinels(wrong),
+          masterName: first.view.masterName,
+          quorum: chosen !== undefined && chosen <= count ? chosen : majorityOf(count),
+        }),
+    };
   },
-};
+});
 
 /** A sentinel that noticed a jump of its clock or was not scheduled for a while. */
-export const tilt: Rule = {
+export const tilt = defineRule({
   id: 'tilt',
   needs: [],
   uses: ['log'],
   summary: 'A sentinel is in TILT mode, in which it only observes',
   severities: ['warning'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) =>
     sentinelsIn(snapshot)
       .filter(({ answer }) => answer.tilt)
       .map(({ node }) => ({
-        about: node.id,
         what: text('{0} is in TILT mode', node.name),
         why: text(
           'The sentinel was blocked or paused for more than two seconds, or its clock jumped. For 30 seconds, it keeps monitoring but takes no action.',
@@ -366,37 +345,32 @@ export const tilt: Rule = {
           ),
         ),
       })),
-};
+});
 
 /** Fewer than three sentinels: if one of two fails, the other has no majority. */
-export const tooFewSentinels: Rule = {
+export const tooFewSentinels = defineRule({
   id: 'too-few-sentinels',
   needs: [],
   summary: 'There are fewer than three sentinels',
   severities: ['info'],
-  repairs: [],
   afterMs: 5000,
   find: (snapshot) => {
     const opinions = opinionsIn(snapshot);
     const made = sentinelNodes(snapshot).length;
     const most = Math.max(made, ...opinions.map(({ view }) => knownSentinels(view)));
     if (opinions.length === 0 || most >= 3) return [];
-    return [
-      {
-        about: 'sentinels',
-        what:
-          most === 1
-            ? text('There is only one sentinel; at least 3 are needed')
-            : text('There are {0} sentinels; at least 3 are needed', most),
-        why: text('A failover needs a majority: with fewer than 3 sentinels, losing one prevents failover.'),
-        nodes: idsOfSentinels(opinions),
-        evidence: opinions.map(({ node, view }) =>
-          evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
-        ),
-        remedy: advise(
-          text('Add sentinels until there are 3, on machines that do not fail at the same time.'),
-        ),
-      },
-    ];
+    return {
+      about: 'sentinels',
+      what:
+        most === 1
+          ? text('There is only one sentinel; at least 3 are needed')
+          : text('There are {0} sentinels; at least 3 are needed', most),
+      why: text('A failover needs a majority: with fewer than 3 sentinels, losing one prevents failover.'),
+      nodes: idsOfSentinels(opinions),
+      evidence: opinions.map(({ node, view }) =>
+        evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
+      ),
+      remedy: advise(text('Add sentinels until there are 3, on machines that do not fail at the same time.')),
+    };
   },
-};
+});

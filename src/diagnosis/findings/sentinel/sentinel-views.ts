@@ -10,7 +10,6 @@ import {
   type Match,
   mastersIn,
   observation,
-  type Rule,
   replicasIn,
   type SentinelNode,
   sentinelsIn,
@@ -23,6 +22,7 @@ import { groupBy } from '../../../core/model/util/group-by';
 import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
 import { LINK_INPUTS } from '../../links/link';
+import { defineRule } from '../define-rule';
 import { unexplainedLink } from '../next-step';
 
 /** A responding sentinel that monitors a master. */
@@ -60,13 +60,12 @@ const adviceOnSuspended = ({ node, view }: MonitoringSentinel): Text =>
         node.name,
       );
 
-export const ghostFailover: Rule = {
+export const ghostFailover = defineRule({
   id: 'ghost-failover',
   needs: [],
   uses: LINK_INPUTS,
   summary: 'Sentinels keep trying to replace a master that is responding',
   severities: ['error'],
-  repairs: [],
   afterMs: 20_000,
   find: (snapshot) => {
     const failing = opinionsIn(snapshot).filter(({ view }) => {
@@ -89,33 +88,28 @@ export const ghostFailover: Rule = {
         to.answer.kind === 'data' &&
         view.masterRunId === to.answer.server.runId,
     );
-    return [
-      {
-        about: addressIn(first.view),
-        what: text(
-          'Sentinels keep trying to replace a master that is responding: {0}',
-          addressIn(first.view),
-        ),
-        why: text(
-          'If this failover succeeds, the writes that the master accepts after the promotion are lost. No other failover can start in the meantime.',
-        ),
-        nodes: idsOfSentinels(failing),
-        evidence: failing.map(({ node, view }) =>
-          evidenceLine(node, `${view.flags.join(',')} ${view.failoverState ?? ''}`.trim()),
-        ),
-        remedy: mismatch
-          ? advise(text('The sentinels cannot reach {0}: {1}.', to.name, mismatch.cause))
-          : suspended
-            ? advise(adviceOnSuspended(suspended))
-            : unexplainedLink(link),
-        explains: [{ rules: ['sentinel-cannot-reach', 'unreachable-replica'] }],
-      },
-    ];
+    return {
+      about: addressIn(first.view),
+      what: text('Sentinels keep trying to replace a master that is responding: {0}', addressIn(first.view)),
+      why: text(
+        'If this failover succeeds, the writes that the master accepts after the promotion are lost. No other failover can start in the meantime.',
+      ),
+      nodes: idsOfSentinels(failing),
+      evidence: failing.map(({ node, view }) =>
+        evidenceLine(node, `${view.flags.join(',')} ${view.failoverState ?? ''}`.trim()),
+      ),
+      remedy: mismatch
+        ? advise(text('The sentinels cannot reach {0}: {1}.', to.name, mismatch.cause))
+        : suspended
+          ? advise(adviceOnSuspended(suspended))
+          : unexplainedLink(link),
+      explains: [{ rules: ['sentinel-cannot-reach', 'unreachable-replica'] }],
+    };
   },
-};
+});
 
 /** A sentinel that monitors nothing, for example after SENTINEL REMOVE. */
-export const idleSentinel: Rule = {
+export const idleSentinel = defineRule({
   id: 'idle-sentinel',
   needs: [],
   summary: 'A sentinel does not monitor any master',
@@ -127,7 +121,6 @@ export const idleSentinel: Rule = {
     return sentinelsIn(snapshot)
       .filter(({ node, answer }) => (node.evidence?.monitored ?? answer.views).length === 0)
       .map(({ node }) => ({
-        about: node.id,
         what: text('{0} does not monitor any master', node.name),
         why: text('It does not vote. If one more sentinel fails, there may be no majority for a failover.'),
         nodes: [node.id],
@@ -141,9 +134,9 @@ export const idleSentinel: Rule = {
             ),
       }));
   },
-};
+});
 
-export const mastersDiffer: Rule = {
+export const mastersDiffer = defineRule({
   id: 'masters-differ',
   needs: [],
   summary: 'Sentinels disagree about the master',
@@ -167,33 +160,28 @@ export const mastersDiffer: Rule = {
     if (groups.size < 2) return [];
     const wrong = astray(snapshot, groups);
     const nodes = wrong.map((o) => o.node);
-    return [
-      {
-        about: [...groups.keys()].sort().join(' '),
-        what: text('Sentinels disagree about the master: {0}', [...groups.keys()].join(', ')),
-        why: text(
-          'Clients are sent to different masters, and each group of sentinels may fail over independently.',
-        ),
-        nodes: idsOfSentinels(wrong),
-        evidence: opinions.map(masterLine),
-        remedy:
-          mastersIn(snapshot).length === 1 && nodes.length > 0
-            ? repairWith({
-                kind: 'monitorMaster',
-                sentinels: idsOfSentinels(wrong),
-                masterName: opinions[0]?.view.masterName ?? '',
-              })
-            : advise(
-                text(
-                  'First decide which node should be master. Sentinels that disagree: {0}',
-                  namesOf(nodes),
-                ),
-              ),
-        explains: [MISSING_SENTINELS, { rules: ['settings-differ'], on: idsOfSentinels(wrong) }],
-      },
-    ];
+    return {
+      about: [...groups.keys()].sort().join(' '),
+      what: text('Sentinels disagree about the master: {0}', [...groups.keys()].join(', ')),
+      why: text(
+        'Clients are sent to different masters, and each group of sentinels may fail over independently.',
+      ),
+      nodes: idsOfSentinels(wrong),
+      evidence: opinions.map(masterLine),
+      remedy:
+        mastersIn(snapshot).length === 1 && nodes.length > 0
+          ? repairWith({
+              kind: 'monitorMaster',
+              sentinels: idsOfSentinels(wrong),
+              masterName: opinions[0]?.view.masterName ?? '',
+            })
+          : advise(
+              text('First decide which node should be master. Sentinels that disagree: {0}', namesOf(nodes)),
+            ),
+      explains: [MISSING_SENTINELS, { rules: ['settings-differ'], on: idsOfSentinels(wrong) }],
+    };
   },
-};
+});
 
 /** The sentinels that do not report the only responding master. Without one, those outside the largest group. */
 function astray(
@@ -209,12 +197,11 @@ function astray(
 }
 
 /** Sentinels that monitor under different names never vote together. */
-export const namesDiffer: Rule = {
+export const namesDiffer = defineRule({
   id: 'names-differ',
   needs: [],
   summary: 'Sentinels monitor the master under different names',
   severities: ['error'],
-  repairs: [],
   afterMs: 5000,
   find: (snapshot) => {
     const told = sentinelsIn(snapshot).map(({ node, answer }) => ({
@@ -224,21 +211,19 @@ export const namesDiffer: Rule = {
     if (snapshot.exercise) return told.flatMap(({ node, names }) => mistypedNames(node, names));
     const sets = new Set(told.filter((s) => s.names.length > 0).map((s) => s.names.join(', ')));
     if (sets.size < 2) return [];
-    return [
-      {
-        about: [...sets].sort().join(' | '),
-        what: text('Sentinels use different master names: {0}', [...sets].join(' | ')),
-        why: text(
-          'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
-        ),
-        nodes: told.map((s) => s.node.id),
-        evidence: told.map(({ node, names }) => observation(node, `monitors ${names.join(', ') || '-'}`)),
-        remedy: advise(text('Choose one name, and use it on every sentinel.')),
-        explains: [MISSING_SENTINELS],
-      },
-    ];
+    return {
+      about: [...sets].sort().join(' | '),
+      what: text('Sentinels use different master names: {0}', [...sets].join(' | ')),
+      why: text(
+        'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
+      ),
+      nodes: told.map((s) => s.node.id),
+      evidence: told.map(({ node, names }) => observation(node, `monitors ${names.join(', ') || '-'}`)),
+      remedy: advise(text('Choose one name, and use it on every sentinel.')),
+      explains: [MISSING_SENTINELS],
+    };
   },
-};
+});
 
 /** In an exercise the right name is known, so even the first sentinel can be wrong. */
 const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
@@ -271,12 +256,11 @@ const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
  * Sentinels that know the master by another address than its replicas do, for example the host's instead of the
  * bridge's.
  */
-export const twoAddresses: Rule = {
+export const twoAddresses = defineRule({
   id: 'two-addresses',
   needs: [],
   summary: 'Sentinels and replicas use different addresses for the master',
   severities: ['warning'],
-  repairs: [],
   afterMs: 15_000,
   find: (snapshot) => {
     const opinions = opinionsIn(snapshot);
@@ -297,68 +281,58 @@ export const twoAddresses: Rule = {
     const [first] = other;
     if (!first || other.length < linked.length || isElsewhere) return [];
     const replicaSays = `${first.facts.masterHost}:${first.facts.masterPort}`;
-    return [
-      {
-        about: `${address} ${replicaSays}`,
-        what: text(
-          'Sentinels reach the master at {0}, but the replicas reach it at {1}',
-          address,
-          replicaSays,
-        ),
-        why: text(
-          'After a failover, either the sentinels or the replicas get addresses that only the other group can reach.',
-        ),
-        nodes: [master.node.id, ...idsOfSentinels(opinions)],
-        evidence: [
-          ...opinions.map(masterLine),
-          ...other.map(({ node, facts }) => evidenceLine(node, linkFields(facts))),
-        ],
-        remedy: advise(
-          text('Put sentinels, master and replicas on one network, and use only addresses of that network.'),
-        ),
-      },
-    ];
+    return {
+      about: `${address} ${replicaSays}`,
+      what: text('Sentinels reach the master at {0}, but the replicas reach it at {1}', address, replicaSays),
+      why: text(
+        'After a failover, either the sentinels or the replicas get addresses that only the other group can reach.',
+      ),
+      nodes: [master.node.id, ...idsOfSentinels(opinions)],
+      evidence: [
+        ...opinions.map(masterLine),
+        ...other.map(({ node, facts }) => evidenceLine(node, linkFields(facts))),
+      ],
+      remedy: advise(
+        text('Put sentinels, master and replicas on one network, and use only addresses of that network.'),
+      ),
+    };
   },
-};
+});
 
 /**
  * A configuration file with settings for a master name that it does not monitor. The server refuses to start with it.
  */
-export const unmonitoredName: Rule = {
+export const unmonitoredName = defineRule({
   id: 'unmonitored-name',
   needs: ['file'],
   uses: ['log'],
   summary: 'A sentinel has settings for a master that it does not monitor',
   severities: ['error', 'warning'],
   repairs: ['moveSentinelFile'],
-  afterMs: 0,
   find: ({ nodes }) =>
     nodes.flatMap((node) => {
       const file = node.evidence?.file;
       const stray = file?.settings.filter(({ name }) => !file.monitors.includes(name)) ?? [];
       const [first] = stray;
       if (!file || !first) return [];
-      return [
-        {
-          about: node.id,
-          severity: node.answer.kind === 'sentinel' ? 'warning' : 'error',
-          what: text(
-            '{0} has a setting for the master name “{1}”, but monitors {2}',
-            node.name,
-            first.name,
-            file.monitors.join(', ') || '–',
-          ),
-          why: text('The setting has no effect, and most versions refuse to start with such a file.'),
-          nodes: [node.id],
-          evidence: stray.map(({ setting, name }) => evidenceLine(node, `sentinel ${setting} ${name} …`)),
-          remedy:
-            file.monitors.length === 1
-              ? repairWith({ kind: 'moveSentinelFile', sentinels: [node.id], path: file.path })
-              : advise(text('Correct the master name in {0}, then start the sentinel again.', file.path)),
-          explains: /No such \w+ with specified name/.test(node.evidence?.fatalLine ?? '')
-            ? exitsOf(nodes.filter((n) => n.evidence?.fatalLine?.includes('with specified name')))
-            : [],
-        },
-      ];
+      return {
+        severity: node.answer.kind === 'sentinel' ? 'warning' : 'error',
+        what: text(
+          '{0} has a setting for the master name “{1}”, but monitors {2}',
+          node.name,
+          first.name,
+          file.monitors.join(', ') || '–',
+        ),
+        why: text('The setting has no effect, and most versions refuse to start with such a file.'),
+        nodes: [node.id],
+        evidence: stray.map(({ setting, name }) => evidenceLine(node, `sentinel ${setting} ${name} …`)),
+        remedy:
+          file.monitors.length === 1
+            ? repairWith({ kind: 'moveSentinelFile', sentinels: [node.id], path: file.path })
+            : advise(text('Correct the master name in {0}, then start the sentinel again.', file.path)),
+        explains: /No such \w+ with specified name/.test(node.evidence?.fatalLine ?? '')
+          ? exitsOf(nodes.filter((n) => n.evidence?.fatalLine?.includes('with specified name')))
+          : [],
+      };
     }),
-};
+});

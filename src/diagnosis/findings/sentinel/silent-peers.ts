@@ -5,14 +5,7 @@ import { isDown, peerReportsIn } from '../../../core/model/answers/peer-reports'
 import { someNames } from '../../../core/model/node-names';
 import { mayBeOutOfSight } from '../../../core/model/rules/address-place';
 import { advise, type Repair, repairWith } from '../../../core/model/rules/remedy';
-import {
-  evidenceLine,
-  type Match,
-  observation,
-  type Rule,
-  saidOnce,
-  wakeNodes,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, type Match, observation, saidOnce, wakeNodes } from '../../../core/model/rules/rule';
 import type {
   SentinelEntry,
   SentinelPeer,
@@ -25,6 +18,7 @@ import { isAt, sentinelNodes } from '../../../core/model/topology';
 import { lacksContext, mayBeOurs } from '../../../topologies/create/unseen-machines';
 import { resetCommand } from '../../../topologies/failover/sentinel-reset';
 import type { Unreached } from '../../links/unreached';
+import { defineRule } from '../define-rule';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
 /** Whether the peer that a sentinel considers down may still have a container or a pod. Then it is not stale, only down. */
@@ -191,7 +185,7 @@ function stale(
   });
 }
 
-export const staleSentinels: Rule = {
+export const staleSentinels = defineRule({
   id: 'stale-sentinels',
   needs: ['members'],
   uses: ['container'],
@@ -214,9 +208,9 @@ export const staleSentinels: Rule = {
         ...(wakeNodes(sentinelNodes(snapshot)) ? [] : [{ rules: ['no-quorum'] as const }]),
       ],
     })),
-};
+});
 
-export const staleReplicas: Rule = {
+export const staleReplicas = defineRule({
   id: 'stale-replicas',
   needs: ['members'],
   uses: ['container'],
@@ -231,4 +225,4 @@ export const staleReplicas: Rule = {
         'The sentinels keep trying to connect to that address. If another server gets the address, they will make it a replica of this master.',
       ),
     }),
-};
+});

@@ -1,12 +1,13 @@
 import { someNames } from '../../../core/model/node-names';
 import { PEER_COMMANDS, REPLICA_COMMANDS, SENTINEL_COMMANDS } from '../../../core/model/observed/evidence';
 import { advise } from '../../../core/model/rules/remedy';
-import { idsOf, type Match, observation, type Rule, wakeNodes } from '../../../core/model/rules/rule';
+import { idsOf, type Match, observation, wakeNodes } from '../../../core/model/rules/rule';
 import { recentRefusals, refusalLine } from '../../../core/model/rules/server-records';
 import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes } from '../../../core/model/topology';
+import { defineRule } from '../define-rule';
 import { possibleLinks } from '../outlook/failover-readiness';
 import { type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
 
@@ -87,13 +88,12 @@ function blockedForReplicas(snapshot: TopologySnapshot): Blocked[] {
   );
 }
 
-export const blockedCommands: Rule = {
+export const blockedCommands = defineRule({
   id: 'blocked-commands',
   needs: ['acl', 'file', 'config'],
   uses: ['container'],
   summary: 'A command that a failover needs is renamed or not permitted',
   severities: ['error'],
-  repairs: [],
   afterMs: 5000,
   find: (snapshot) => {
     const blocked = [...blockedForSentinels(snapshot), ...blockedForReplicas(snapshot)];
@@ -105,7 +105,7 @@ export const blockedCommands: Rule = {
       ...blockedMatch('denied', blocked, keepsMasterDown),
     ];
   },
-};
+});
 
 /** A server that knows a command by its own name knows it by no other. */
 function needlesslyRenamed(snapshot: TopologySnapshot): Match[] {

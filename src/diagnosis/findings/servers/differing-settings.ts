@@ -1,11 +1,12 @@
 import { someNames } from '../../../core/model/node-names';
 import type { SettingName } from '../../../core/model/observed/evidence';
 import { advise } from '../../../core/model/rules/remedy';
-import { evidenceLine, idsOf, type Match, type Rule, shardsIn } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, type Match, shardsIn } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
+import { defineRule } from '../define-rule';
 import { monitoredIn } from '../sentinel/sentinel-views';
 
 /** A setting that should be the same on several nodes. */
@@ -77,15 +78,14 @@ const SHARED_SETTINGS: readonly SharedSetting[] = [
   onSentinels('failover-timeout', (node) => monitoredIn(node)?.[0]?.failoverTimeoutMs),
 ];
 
-export const settingsDiffer: Rule = {
+export const settingsDiffer = defineRule({
   id: 'settings-differ',
   needs: ['config'],
   summary: 'Nodes differ in a setting that matters in a failover',
   severities: ['warning', 'info'],
-  repairs: [],
   afterMs: 10_000,
   find: (snapshot) => SHARED_SETTINGS.flatMap((setting) => difference(setting, snapshot) ?? []),
-};
+});
 
 function difference(
   { name, read, among, isVital, why }: SharedSetting,

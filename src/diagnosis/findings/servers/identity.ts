@@ -17,6 +17,7 @@ import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 import { howToSettle } from '../../repair/plans/fragment-guard';
 import { isRestarting } from '../containers/exits';
+import { defineRule, type Found } from '../define-rule';
 import { logCommand, tryCommand } from '../next-step';
 import { announcesMaster } from '../replication/announces-master';
 import { masterLacksPassword } from '../replication/masters';
@@ -59,40 +60,35 @@ function stateLine(node: NodeSnapshot): Match['evidence'] {
   ];
 }
 
-const possibleFragment: Rule = {
+const possibleFragment = defineRule({
   id: 'possible-fragment',
   needs: [],
   summary: 'Other, unconnected servers may belong to this topology',
   severities: ['warning', 'info'],
-  repairs: [],
   // Servers that are started together find each other within seconds.
   afterMs: 5000,
   find: (snapshot) => {
     const { doubt, name, nodes } = snapshot;
     if (!doubt) return [];
-    return [
-      {
-        about: doubt.about,
-        ...(doubt.isUnlikely && { severity: 'info' }),
-        what: questionOf(doubt, name),
-        why: GROUNDS[doubt.about],
-        nodes: [],
-        evidence: nodes.flatMap(stateLine).slice(0, 6),
-        remedy: advise(howToSettle(snapshot, doubt)),
-        explains:
-          doubt.about === 'cluster' ? [{ rules: ['unassigned-slots', 'refuses-all', 'bare-master'] }] : [],
-      },
-    ];
+    return {
+      about: doubt.about,
+      ...(doubt.isUnlikely && { severity: 'info' }),
+      what: questionOf(doubt, name),
+      why: GROUNDS[doubt.about],
+      nodes: [],
+      evidence: nodes.flatMap(stateLine).slice(0, 6),
+      remedy: advise(howToSettle(snapshot, doubt)),
+      explains:
+        doubt.about === 'cluster' ? [{ rules: ['unassigned-slots', 'refuses-all', 'bare-master'] }] : [],
+    };
   },
-};
+});
 
-const sharedAddress: Rule = {
+const sharedAddress = defineRule({
   id: 'shared-address',
   needs: [],
   summary: 'An address is a load balancer or DNS name for several servers',
   severities: ['info'],
-  repairs: [],
-  afterMs: 0,
   find: ({ sharedAddresses = [], shape }) =>
     sharedAddresses.map((address) => ({
       about: address,
@@ -115,7 +111,7 @@ const sharedAddress: Rule = {
             ),
       ),
     })),
-};
+});
 
 const ifReplaced = (name: string): Text =>
   text('If a replica was promoted manually to replace it, start {0} as a replica of the new master.', name);
@@ -182,32 +178,29 @@ function unmatchedMaster(
 }
 
 /** For a server in a container, the engine says more (exits.ts). */
-const serverDown: Rule = {
+const serverDown = defineRule({
   id: 'server-down',
   needs: [],
   summary: 'A server outside Docker is not responding',
   severities: ['warning'],
-  repairs: [],
   afterMs: 1000,
   find: (snapshot) =>
-    snapshot.nodes.flatMap((node): Match[] => {
+    snapshot.nodes.flatMap((node): Found | [] => {
       const { answer, id, pod } = node;
       if (sourceCan(snapshot, 'containers') || answer.kind !== 'unreachable' || answer.failure) return [];
       // Other rules say why its container is not running.
       if (pod && (pod.state !== 'running' || isRestarting(node))) return [];
       if (answer.reason === 'loading' || clientRefusal(node) || hasRenamedSentinel(node)) return [];
-      return [
-        {
-          about: id,
-          ...describeSilence(node, snapshot),
-          why: text('It serves no clients, and takes no part in replication or a failover.'),
-          nodes: [id],
-          evidence: [evidenceLine(node, answer.cause)],
-          ...unmatchedMaster(node, snapshot),
-        },
-      ];
+      return {
+        about: id,
+        ...describeSilence(node, snapshot),
+        why: text('It serves no clients, and takes no part in replication or a failover.'),
+        nodes: [id],
+        evidence: [evidenceLine(node, answer.cause)],
+        ...unmatchedMaster(node, snapshot),
+      };
     }),
-};
+});
 
 /** Who is a server, and what belongs together. */
 export const IDENTITY: readonly Rule[] = [

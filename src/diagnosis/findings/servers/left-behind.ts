@@ -5,22 +5,16 @@ import type { LeftContainer } from '../../../core/model/observed/evidence';
 import { HELD } from '../../../core/model/observed/hold';
 import { shellWord } from '../../../core/model/quoting';
 import { advise, repairWith } from '../../../core/model/rules/remedy';
-import {
-  evidenceLine,
-  idsOf,
-  type Match,
-  observation,
-  type Rule,
-  wakeNodes,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { containerOf, masterOf } from '../../../core/model/topology';
 import { shardFor } from '../../../topologies/failover/plan-failover';
 import { isInEffect } from '../../../topologies/start-stop/succession';
 import { canPutBack } from '../../repair/plans/left-behind';
+import { defineRule, type Found } from '../define-rule';
 
-export const setAside: Rule = {
+export const setAside = defineRule({
   id: 'set-aside',
   needs: ['container'],
   summary: 'Recreating a container was interrupted, and the previous container may hold the data',
@@ -30,11 +24,10 @@ export const setAside: Rule = {
   afterMs: 15_000,
   find: ({ nodes }) =>
     nodes.flatMap((node) => (node.evidence?.left ? [matchFor(node, node.evidence.left)] : [])),
-};
+});
 
-function matchFor(node: NodeSnapshot, left: LeftContainer): Match {
+function matchFor(node: NodeSnapshot, left: LeftContainer): Found {
   const common = {
-    about: node.id,
     nodes: [node.id],
     evidence: [observation(node, `container ${left.name}: ${left.status}`)],
     remedy: repairWith({ kind: 'settleContainers', nodes: [node.id] }),
@@ -82,7 +75,7 @@ function matchFor(node: NodeSnapshot, left: LeftContainer): Match {
   };
 }
 
-export const heldBack: Rule = {
+export const heldBack = defineRule({
   id: 'held-back',
   needs: ['container'],
   summary: 'Topology Lab has held off a failover that would have lost data, and has not allowed it again',
@@ -99,30 +92,28 @@ export const heldBack: Rule = {
     const nodes = held.map(({ node }) => node);
     const away = nodes.flatMap((node) => absentMasterOf(node, snapshot) ?? []);
     const wake = wakeNodes([...new Set(away)]);
-    return [
-      {
-        about: 'nodes',
-        what: text('Topology Lab is holding off a failover on {0}', someNames(nodes)),
-        why: wake
-          ? text(
-              'A replica lacks data that its master {0} has. If it were promoted, that data would be lost.',
-              someNames(away),
-            )
-          : text(
-              'The operation that did so has not set this back, so a master that fails may not be replaced.',
-            ),
-        nodes: idsOf(nodes),
-        evidence: held.map(({ node, setting }) => evidenceLine(node, `${setting} ${HELD[setting]}`)),
-        remedy: wake ?? repairWith({ kind: 'releaseHolds', nodes: idsOf(nodes) }),
-        explains: [
-          { rules: ['no-candidate', 'failover-disabled', 'sentinel-timeouts'] },
-          // Their repairs would promote the replica.
-          ...(wake ? [{ rules: ['no-master', 'owner-away'] as const }] : []),
-        ],
-      },
-    ];
+    return {
+      about: 'nodes',
+      what: text('Topology Lab is holding off a failover on {0}', someNames(nodes)),
+      why: wake
+        ? text(
+            'A replica lacks data that its master {0} has. If it were promoted, that data would be lost.',
+            someNames(away),
+          )
+        : text(
+            'The operation that did so has not set this back, so a master that fails may not be replaced.',
+          ),
+      nodes: idsOf(nodes),
+      evidence: held.map(({ node, setting }) => evidenceLine(node, `${setting} ${HELD[setting]}`)),
+      remedy: wake ?? repairWith({ kind: 'releaseHolds', nodes: idsOf(nodes) }),
+      explains: [
+        { rules: ['no-candidate', 'failover-disabled', 'sentinel-timeouts'] },
+        // Their repairs would promote the replica.
+        ...(wake ? [{ rules: ['no-master', 'owner-away'] as const }] : []),
+      ],
+    };
   },
-};
+});
 
 function absentMasterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   if (shardFor(snapshot, node.id)?.master) return undefined;

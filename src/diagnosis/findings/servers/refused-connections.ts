@@ -9,7 +9,6 @@ import {
   evidenceLine,
   idsOf,
   observation,
-  type Rule,
   saidOnce,
 } from '../../../core/model/rules/rule';
 import { replicasOf, symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
@@ -18,6 +17,7 @@ import { text } from '../../../core/model/text';
 import { isLocked } from '../../../core/model/topology';
 import { setting, settingLine } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
+import { defineRule } from '../define-rule';
 
 // Why a server turns clients away, whatever their commands: acceptCommonHandler and clientAcceptHandler in
 // networking.c, and processCommand in server.c.
@@ -34,14 +34,12 @@ const seemsFull = (node: NodeSnapshot): boolean =>
   setting(node, 'maxclients') !== undefined &&
   node.evidence?.fatalLine === undefined;
 
-export const tooManyClients: Rule = {
+export const tooManyClients = defineRule({
   id: 'too-many-clients',
   needs: [],
   uses: ['config', 'log'],
   summary: 'A server has reached maxclients, or is close to it',
   severities: ['error', 'warning'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) =>
     snapshot.nodes.flatMap((node) => {
       const { used = 0, limit = Number.POSITIVE_INFINITY } =
@@ -50,7 +48,6 @@ export const tooManyClients: Rule = {
       const isFull = isRefused || used >= limit;
       if (!isFull && used < limit * NEARLY_ALL) return [];
       return {
-        about: node.id,
         severity: isFull ? 'error' : 'warning',
         what: seemsFull(node)
           ? text('{0} closes new connections at once: it has probably reached maxclients', node.name)
@@ -73,20 +70,17 @@ export const tooManyClients: Rule = {
         ],
       };
     }),
-};
+});
 
-export const busyScript: Rule = {
+export const busyScript = defineRule({
   id: 'busy-script',
   needs: [],
   summary: 'A server rejects all commands while it runs a script',
   severities: ['error'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) =>
     snapshot.nodes
       .filter((node) => clientRefusal(node) === 'busy')
       .map((node) => ({
-        about: node.id,
         what: text('{0} rejects all commands: it is busy with a script or module command', node.name),
         why: text('Clients get BUSY errors until the script or command ends.'),
         nodes: [node.id],
@@ -98,21 +92,19 @@ export const busyScript: Rule = {
         ),
         explains: symptomsOfAbsence([node], snapshot),
       })),
-};
+});
 
-export const loading: Rule = {
+export const loading = defineRule({
   id: 'loading',
   needs: [],
   summary: 'A server is still loading its data',
   severities: ['warning'],
-  repairs: [],
   afterMs: 10_000,
   settleMs: 2000,
   find: (snapshot) =>
     snapshot.nodes
       .filter(({ answer }) => answer.kind === 'unreachable' && answer.reason === 'loading')
       .map((node) => ({
-        about: node.id,
         what: text('{0} is still loading its data', node.name),
         why: text('Clients get LOADING errors until it is done.'),
         nodes: [node.id],
@@ -122,7 +114,7 @@ export const loading: Rule = {
         ),
         explains: symptomsOfAbsence([node], snapshot),
       })),
-};
+});
 
 /** Whether others have to reach a running node at its container's address, rather than over a shared loopback. */
 function isReachedFromOutside(node: NodeSnapshot): boolean {
@@ -141,82 +133,68 @@ function isReachedFromOutside(node: NodeSnapshot): boolean {
 const bindsLoopback = ({ evidence }: NodeSnapshot): boolean =>
   isBoundLocally((evidence?.settings?.bind ?? '').split(' '));
 
-export const loopbackOnly: Rule = {
+export const loopbackOnly = defineRule({
   id: 'loopback-only',
   needs: ['members', 'config'],
   uses: ['container'],
   summary: 'A server listens only on the loopback address of its container',
   severities: ['error'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) => {
     const nodes = snapshot.nodes.filter((node) => bindsLoopback(node) && isReachedFromOutside(node));
     if (nodes.length === 0) return [];
-    return [
-      {
-        about: idsOf(nodes).join(' '),
-        what: text('The bind setting of {0} allows only loopback connections', someNames(nodes)),
-        why: text('Nothing outside the container can connect, not even through a published port.'),
-        nodes: idsOf(nodes),
-        evidence: nodes
-          .slice(0, 6)
-          .map((node) => evidenceLine(node, `bind ${node.evidence?.settings?.bind}`)),
-        remedy: adviseRestart(text('Change the line to “bind 0.0.0.0”, and set a password.'), nodes),
-        explains: [
-          ...symptomsOfRefusal(nodes, snapshot),
-          { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], on: idsOf(nodes) },
-          { rules: ['sync-fails'], on: idsOf(replicasOf(nodes, snapshot)) },
-          { rules: ['cut-peers', 'cluster-never-created', 'unreachable-redirection'] },
-        ],
-      },
-    ];
+    return {
+      what: text('The bind setting of {0} allows only loopback connections', someNames(nodes)),
+      why: text('Nothing outside the container can connect, not even through a published port.'),
+      nodes: idsOf(nodes),
+      evidence: nodes.slice(0, 6).map((node) => evidenceLine(node, `bind ${node.evidence?.settings?.bind}`)),
+      remedy: adviseRestart(text('Change the line to “bind 0.0.0.0”, and set a password.'), nodes),
+      explains: [
+        ...symptomsOfRefusal(nodes, snapshot),
+        { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], on: idsOf(nodes) },
+        { rules: ['sync-fails'], on: idsOf(replicasOf(nodes, snapshot)) },
+        { rules: ['cut-peers', 'cluster-never-created', 'unreachable-redirection'] },
+      ],
+    };
   },
-};
+});
 
-export const protectedMode: Rule = {
+export const protectedMode = defineRule({
   id: 'protected-mode',
   needs: ['members', 'config'],
   uses: ['container', 'acl'],
   summary: 'A server in protected mode rejects everything outside its container',
   severities: ['error'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) => {
     const nodes = snapshot.nodes.filter((node) => isProtected(node) && isReachedFromOutside(node));
     if (nodes.length === 0) return [];
 
-    return [
-      {
-        about: idsOf(nodes).join(' '),
-        what: text('Protected mode rejects connections to {0}', someNames(nodes)),
-        why: text('Without a password, protected mode accepts only clients from the same container.'),
-        nodes: idsOf(nodes),
-        evidence: nodes
-          .slice(0, 6)
-          .flatMap((node) => [
-            evidenceLine(node, 'protected-mode yes'),
-            observation(node, 'requirepass is not set'),
-          ]),
-        remedy: advise(text('Set a password on all nodes, or set “protected-mode no”.')),
-        explains: symptomsOfRefusal(nodes, snapshot),
-      },
-    ];
+    return {
+      what: text('Protected mode rejects connections to {0}', someNames(nodes)),
+      why: text('Without a password, protected mode accepts only clients from the same container.'),
+      nodes: idsOf(nodes),
+      evidence: nodes
+        .slice(0, 6)
+        .flatMap((node) => [
+          evidenceLine(node, 'protected-mode yes'),
+          observation(node, 'requirepass is not set'),
+        ]),
+      remedy: advise(text('Set a password on all nodes, or set “protected-mode no”.')),
+      explains: symptomsOfRefusal(nodes, snapshot),
+    };
   },
-};
+});
 
 const hasNoUser = (node: NodeSnapshot): boolean =>
   isLocked(node) &&
   setting(node, 'user default') === 'off' &&
   !(['user', 'aclfile', 'include'] as const).some((name) => setting(node, name));
 
-export const noUser: Rule = {
+export const noUser = defineRule({
   id: 'no-user',
   needs: ['container'],
   uses: ['config'],
   summary: 'A server’s configuration lets nobody log in',
   severities: ['error'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) =>
     saidOnce(snapshot.nodes.filter(hasNoUser), (nodes) => ({
       about: idsOf(nodes).join(' '),
@@ -227,14 +205,13 @@ export const noUser: Rule = {
       remedy: advise(text('Add a user or remove that line, and restart the container.')),
       explains: [...symptomsOfAbsence(nodes, snapshot), ...symptomsOfRefusal(nodes, snapshot)],
     })),
-};
+});
 
-export const noHostname: Rule = {
+export const noHostname = defineRule({
   id: 'no-hostname',
   needs: ['cluster', 'config'],
   summary: 'A cluster redirects clients by host name, but a node announces none',
   severities: ['error'],
-  repairs: [],
   afterMs: 10_000,
   find: ({ shape, nodes }) => {
     const redirecting = nodes.find(
@@ -242,23 +219,18 @@ export const noHostname: Rule = {
     );
     const nameless = nodes.filter(({ evidence }) => evidence?.config?.announceHostname === '');
     if (shape !== 'cluster' || !redirecting || nameless.length === 0) return [];
-    return [
-      {
-        about: 'cluster',
-        what: text(
-          'Clients are redirected by host name, but no host name is set for {0}',
-          someNames(nameless),
-        ),
-        why: text('Redirections to these nodes name the host “?”, which clients cannot connect to.'),
-        nodes: idsOf(nameless),
-        evidence: [
-          evidenceLine(redirecting, 'cluster-preferred-endpoint-type hostname'),
-          ...nameless.slice(0, 5).map((node) => evidenceLine(node, 'cluster-announce-hostname ""')),
-        ],
-        remedy: advise(
-          text('Set cluster-announce-hostname on every node, or set “cluster-preferred-endpoint-type ip”.'),
-        ),
-      },
-    ];
+    return {
+      about: 'cluster',
+      what: text('Clients are redirected by host name, but no host name is set for {0}', someNames(nameless)),
+      why: text('Redirections to these nodes name the host “?”, which clients cannot connect to.'),
+      nodes: idsOf(nameless),
+      evidence: [
+        evidenceLine(redirecting, 'cluster-preferred-endpoint-type hostname'),
+        ...nameless.slice(0, 5).map((node) => evidenceLine(node, 'cluster-announce-hostname ""')),
+      ],
+      remedy: advise(
+        text('Set cluster-announce-hostname on every node, or set “cluster-preferred-endpoint-type ip”.'),
+      ),
+    };
   },
-};
+});

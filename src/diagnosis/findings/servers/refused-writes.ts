@@ -3,21 +3,20 @@ import { saveErrorLine } from '../../../core/logs/log-causes';
 import { memoryPressure } from '../../../core/model/answers/refusals';
 import { WRITE_COMMANDS } from '../../../core/model/observed/evidence';
 import { advise } from '../../../core/model/rules/remedy';
-import { evidenceLine, mastersIn, observation, type Rule } from '../../../core/model/rules/rule';
+import { evidenceLine, mastersIn, observation } from '../../../core/model/rules/rule';
 import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
+import { defineRule } from '../define-rule';
 
 // Why a server that responds does not accept writes (processCommand in server.c). NOREPLICAS and CLUSTERDOWN are with
 // the rules for replication and slots.
 
-export const cannotSave: Rule = {
+export const cannotSave = defineRule({
   id: 'cannot-save',
   needs: [],
   uses: ['log'],
   summary: 'A server cannot write its snapshot or append-only file',
   severities: ['error', 'warning'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) =>
     snapshot.nodes.flatMap((node) => {
       const { failedSave, diskError } = node.answer.kind === 'data' ? node.answer.server : {};
@@ -32,7 +31,6 @@ export const cannotSave: Rule = {
           ? text('{0} cannot save its {1}', node.name, file)
           : text('{0} rejects writes because it cannot save its {1}', node.name, file);
       return {
-        about: node.id,
         severity: diskError === undefined ? 'warning' : 'error',
         what: meaning ? text('{0}: {1}', what, meaning.cause) : what,
         why: text(
@@ -55,19 +53,17 @@ export const cannotSave: Rule = {
         ],
       };
     }),
-};
+});
 
 /** A full server hovers around its limit, because the buffers of its clients count too. */
 const NEARLY_FULL = 0.9;
 
-export const memoryFull: Rule = {
+export const memoryFull = defineRule({
   id: 'memory-full',
   needs: [],
   uses: ['config'],
   summary: 'A master has reached maxmemory, or is close to it, and has no keys to evict',
   severities: ['error', 'warning'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) =>
     mastersIn(snapshot).flatMap(({ node }) => {
       if (node.answer.kind !== 'data' || memoryPressure(node.answer.server) < NEARLY_FULL) return [];
@@ -75,7 +71,6 @@ export const memoryFull: Rule = {
       const isFull = memoryPressure(server) > 1;
       const policy = node.evidence?.settings?.['maxmemory-policy'];
       return {
-        about: node.id,
         severity: isFull ? 'error' : 'warning',
         what: isFull
           ? text('{0} rejects writes: it has reached maxmemory', node.name)
@@ -93,14 +88,13 @@ export const memoryFull: Rule = {
         ),
       };
     }),
-};
+});
 
-export const writesPaused: Rule = {
+export const writesPaused = defineRule({
   id: 'writes-paused',
   needs: ['pause'],
   summary: 'A master has paused all writes',
   severities: ['error'],
-  repairs: [],
   // Failovers and backups pause writes for a moment.
   afterMs: 15_000,
   settleMs: 3000,
@@ -108,7 +102,6 @@ export const writesPaused: Rule = {
     mastersIn(snapshot)
       .filter(({ node }) => node.evidence?.writesPaused === true)
       .map(({ node }) => ({
-        about: node.id,
         what: text('{0} has paused all writes', node.name),
         why: text(
           'Clients that write get no reply. The cause is CLIENT PAUSE, or a failover or shutdown that is waiting for a replica.',
@@ -119,15 +112,13 @@ export const writesPaused: Rule = {
         // Sentinels publish their hello messages through the master, and PUBLISH is paused too.
         explains: symptomsOfRefusal([node], snapshot),
       })),
-};
+});
 
-export const writesDenied: Rule = {
+export const writesDenied = defineRule({
   id: 'writes-denied',
   needs: ['acl'],
   summary: 'No user of a master is allowed to write',
   severities: ['error'],
-  repairs: [],
-  afterMs: 0,
   find: (snapshot) =>
     mastersIn(snapshot).flatMap(({ node }) => {
       const { access, deniedCommands = [] } = node.evidence ?? {};
@@ -136,7 +127,6 @@ export const writesDenied: Rule = {
       );
       if (readers.length === 0 || readers.length !== access?.users?.length) return [];
       return {
-        about: node.id,
         what: text('No user is allowed to write to {0}', node.name),
         why: text('Its ACL makes writes fail with NOPERM.'),
         nodes: [node.id],
@@ -144,4 +134,4 @@ export const writesDenied: Rule = {
         remedy: advise(text('Give your application’s user the ACL permission +@write.')),
       };
     }),
-};
+});

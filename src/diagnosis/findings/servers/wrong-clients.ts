@@ -1,10 +1,11 @@
 import { someNames } from '../../../core/model/node-names';
 import type { WrongClients } from '../../../core/model/observed/evidence';
 import { advise } from '../../../core/model/rules/remedy';
-import { idsOf, type Match, observation, type Rule } from '../../../core/model/rules/rule';
+import { idsOf, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
+import { defineRule, type Found } from '../define-rule';
 
 interface Mistake {
   readonly kind: keyof WrongClients;
@@ -52,21 +53,19 @@ const MISTAKES: readonly Mistake[] = [
 ];
 
 /** Healthy servers do not help a client of the wrong kind. Their counts may be old, so this raises no alarm. */
-export const wrongClients: Rule = {
+export const wrongClients = defineRule({
   id: 'wrong-clients',
   needs: [],
   summary: 'Clients were refused because they took a server for a cluster node, a master or a single server',
   severities: ['info'],
-  repairs: [],
-  afterMs: 0,
   // In our own topologies, the console and the exercises invite such mistakes.
   find: ({ origin, nodes }) =>
-    (origin === 'created' ? [] : MISTAKES).flatMap(({ kind, error, stillApplies, what, advice }): Match[] => {
-      const countOn = ({ evidence }: NodeSnapshot): number => evidence?.wrongClients?.[kind] ?? 0;
-      const refusing = nodes.filter((node) => countOn(node) > 0 && stillApplies(node));
-      if (refusing.length === 0) return [];
-      return [
-        {
+    (origin === 'created' ? [] : MISTAKES).flatMap(
+      ({ kind, error, stillApplies, what, advice }): Found | [] => {
+        const countOn = ({ evidence }: NodeSnapshot): number => evidence?.wrongClients?.[kind] ?? 0;
+        const refusing = nodes.filter((node) => countOn(node) > 0 && stillApplies(node));
+        if (refusing.length === 0) return [];
+        return {
           about: kind,
           what: what(someNames(refusing)),
           why: text(
@@ -75,7 +74,7 @@ export const wrongClients: Rule = {
           nodes: idsOf(refusing),
           evidence: refusing.slice(0, 6).map((node) => observation(node, `${error}: ${countOn(node)} times`)),
           remedy: advise(advice),
-        },
-      ];
-    }),
-};
+        };
+      },
+    ),
+});

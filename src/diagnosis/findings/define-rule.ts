@@ -1,4 +1,4 @@
-import type { Match, Rule } from '../../core/model/rules/rule';
+import type { EvidenceLine, Match, Rule } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 
 /** A match as its rule writes it. Without `about`, it is told from others by its nodes. */
@@ -17,3 +17,9 @@ export const defineRule = ({ repairs = [], afterMs = 0, find, ...rule }: RuleDef
   afterMs,
   find: (snapshot) => [find(snapshot)].flat().map((found) => ({ about: found.nodes.join(' '), ...found })),
 });
+
+/** A few items are evidence enough, however many nodes have the problem. */
+export const quoteSome = <T>(
+  items: readonly T[],
+  linesOf: (item: T) => EvidenceLine | readonly EvidenceLine[],
+): EvidenceLine[] => items.slice(0, 6).flatMap((item) => linesOf(item));

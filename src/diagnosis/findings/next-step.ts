@@ -1,13 +1,14 @@
 import { shellLine } from '../../core/model/quoting';
+import { networksOf } from '../../core/model/rules/networks';
 import { advise, type Remedy } from '../../core/model/rules/remedy';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { isListed } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { logLine, podClientLine } from '../kubernetes/kubectl-lines';
-import { setting, usesTls } from '../links/ends';
+import { isOwnHost, type Listener, listenersOf, setting, usesTls } from '../links/ends';
+import { isLoginAccepted } from '../links/handshake';
 import type { Link } from '../links/link';
-import { ruledOutFor } from '../links/ruled-out';
 import { clientProgram } from '../repair/plans/by-hand';
 
 // For problems whose cause no rule knows: what was ruled out, and a command that shows more.
@@ -93,4 +94,42 @@ export function unexplainedLink(link: Link): Remedy {
       ? text('Whether the nodes accept each other’s certificates was not checked. {0}', next)
       : next,
   );
+}
+
+/** The files that a configuration includes are not read. */
+const hasAllSettings = (node: NodeSnapshot): boolean =>
+  node.evidence?.settings !== undefined && (node.evidence.config !== undefined || !setting(node, 'include'));
+
+/** What listens where `from` has tried. Any other host may map its ports, or be another server. */
+function dialedListener(link: Link): Listener | undefined {
+  const { to, dialed } = link;
+  return dialed && isOwnHost(to, dialed.host) && hasAllSettings(to)
+    ? listenersOf(link).find(({ port }) => port === dialed.port)
+    : undefined;
+}
+
+/** Only a replica's log is searched for errors of its link. Lines without a time are not the server's. */
+const hasCleanLog = ({ kind, from: { evidence } }: Link): boolean =>
+  kind === 'replication' &&
+  evidence?.log?.some(({ at }) => at !== undefined) === true &&
+  evidence.linkError === undefined;
+
+/** The settings may be right, while a connection from before their change is still not logged in. */
+const refusesLogins = ({ evidence }: NodeSnapshot): boolean =>
+  Object.keys(evidence?.newErrors ?? {}).some((name) => /NOAUTH|WRONGPASS/.test(name));
+
+/** What cannot be why a link is down. That `checkLink` finds no mismatch is not enough: it finds none in what it cannot see. */
+function ruledOutFor(link: Link): Text[] {
+  const { from, to } = link;
+  const listener = dialedListener(link);
+  return [
+    networksOf(from)?.some((name) => networksOf(to)?.includes(name)) && text('separate networks'),
+    listener && text('a wrong port'),
+    listener &&
+      hasAllSettings(from) &&
+      listener.isTls === usesTls(from, link) &&
+      text('TLS on only one side'),
+    hasAllSettings(from) && isLoginAccepted(link) && !refusesLogins(to) && text('the login'),
+    hasCleanLog(link) && text('known errors in the log'),
+  ].flatMap((one) => one || []);
 }

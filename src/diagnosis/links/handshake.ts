@@ -208,6 +208,10 @@ function credentialsOf({ kind, from }: Link): Credentials | undefined {
   };
 }
 
+export const USE_ONE_PASSWORD = text(
+  'Set the same requirepass and masterauth on every node, or remove both settings from every node.',
+);
+
 /** Needs no attempt, so it also judges the links that a failover would create. */
 export function loginMismatch(link: Link): Mismatch | undefined {
   const { kind, from, to } = link;
@@ -246,9 +250,7 @@ export function loginMismatch(link: Link): Mismatch | undefined {
   const remedy =
     kind === 'voting'
       ? text('Use the same requirepass on all sentinels, or set sentinel-user and sentinel-pass on each.')
-      : text(
-          'Set the same requirepass and masterauth on every node, or remove both settings from every node.',
-        );
+      : USE_ONE_PASSWORD;
   return { aspect, cause, evidence, remedy: advise(remedy) };
 }
 

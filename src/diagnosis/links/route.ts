@@ -3,10 +3,10 @@
 import { isAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import { placeOf } from '../../core/model/rules/address-place';
 import { areApart, commonNetwork, HOST, networksOf, networkWords } from '../../core/model/rules/networks';
-import { advise, repairWith } from '../../core/model/rules/remedy';
+import { advise, type Remedy, repairWith } from '../../core/model/rules/remedy';
 import { adviseRestart, withRecreation } from '../../core/model/rules/restart-advice';
 import { idsOf, observation } from '../../core/model/rules/rule';
-import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, observedRole } from '../../core/model/topology';
 import {
@@ -24,6 +24,16 @@ import type { Link, Mismatch } from './link';
 const goesThroughHost = ({ dialed }: Link, snapshot: TopologySnapshot): boolean =>
   dialed !== undefined && placeOf(dialed.host, snapshot) === 'host';
 
+export const CONNECT_NETWORKS = text(
+  'Connect the containers to a common network, or fix the connection between their networks.',
+);
+
+/** @param network undefined if none is known that would do */
+export const joinRemedy = (nodes: readonly NodeSnapshot[], network: string | undefined): Remedy =>
+  network === undefined
+    ? advise(CONNECT_NETWORKS)
+    : repairWith({ kind: 'joinNetwork', nodes: idsOf(nodes), network });
+
 export function networkMismatch(link: Link, snapshot: TopologySnapshot): Mismatch | undefined {
   const { from, to } = link;
   const { nodes } = snapshot;
@@ -37,12 +47,7 @@ export function networkMismatch(link: Link, snapshot: TopologySnapshot): Mismatc
     aspect: 'network',
     cause: text('they share no network'),
     evidence: [from, to].map((node) => observation(node, networkWords(node))),
-    remedy:
-      network === undefined
-        ? advise(
-            text('Connect the containers to a common network, or fix the connection between their networks.'),
-          )
-        : repairWith({ kind: 'joinNetwork', nodes: idsOf(outside), network }),
+    remedy: joinRemedy(outside, network),
   };
 }
 

@@ -21,7 +21,7 @@ import { announcesPublishedPort } from '../../repair/plans/announcements';
 import { clusteredIn, wrongAnnouncement } from '../../repair/plans/cluster';
 import { staleLinks } from '../../repair/plans/meet';
 import { defineRule, type Found } from '../define-rule';
-import { type ClusterMember, distinctEntries, lineOf, membersIn, parties, saidOf } from './cluster-views';
+import { type ClusterMember, distinctEntries, membersIn, parties, peerLine, saidOf } from './cluster-views';
 
 interface Drifted {
   readonly node: NodeSnapshot;
@@ -114,7 +114,7 @@ export const driftedAddress = defineRule({
       nodes: idsOf(nodes),
       evidence: drifted
         .flatMap(({ node, own, wrong: [w] }) => [
-          ...(w ? [evidenceLine(w.by.node, lineOf(w.peer))] : []),
+          ...(w ? [peerLine(w.by.node, w.peer)] : []),
           observation(node, `address ${own.join(', ')}`),
         ])
         .slice(0, 12),

@@ -1,12 +1,13 @@
 import { namesOf } from '../../../core/model/node-names';
 import { areApart, commonNetwork, networksOf } from '../../../core/model/rules/networks';
-import { advise, type Remedy, repairWith } from '../../../core/model/rules/remedy';
-import { evidenceLine, observation, oncePerSnapshot } from '../../../core/model/rules/rule';
+import { advise, type Remedy } from '../../../core/model/rules/remedy';
+import { observation, oncePerSnapshot } from '../../../core/model/rules/rule';
 import { DISCONNECTED, NOT_JOINED } from '../../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { isAt, isReached, peersById } from '../../../core/model/topology';
 import { LINK_INPUTS } from '../../links/link';
+import { joinRemedy } from '../../links/route';
 import {
   alsoUnreached,
   type DownLink,
@@ -15,14 +16,14 @@ import {
   sharedRemedy,
   unreachedNodes,
 } from '../../links/unreached';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 import { driftedIn } from './cluster-addresses';
 import {
   type ClusterMember,
   distinctEntries,
-  lineOf,
   membersIn,
   parties,
+  peerLine,
   saidOf,
   twins,
 } from './cluster-views';
@@ -79,30 +80,21 @@ export const cutPeers = defineRule({
       what: text('Some nodes cannot reach each other: {0}', namesOf(nodes)),
       why: text('Each side may elect its own master, and writes on the smaller side are lost.'),
       nodes: nodes.map((n) => n.id),
-      evidence: cut
-        .slice(0, 6)
-        .flatMap(({ from, to }) =>
-          from.view.peers.filter((p) => p.id === to.view.myId).map((p) => evidenceLine(from.node, lineOf(p))),
-        ),
-      remedy:
-        joined(cut) ??
-        advise(
-          text('Connect the containers to a common network, or fix the connection between their networks.'),
-        ),
+      evidence: quoteSome(cut, ({ from, to }) =>
+        from.view.peers.filter((p) => p.id === to.view.myId).map((p) => peerLine(from.node, p)),
+      ),
+      remedy: joined(cut),
     };
   },
 });
 
 /** If some nodes share no network, connects the minority to the network of the majority. */
-function joined(
-  cut: readonly { readonly from: ClusterMember; readonly to: ClusterMember }[],
-): Remedy | undefined {
+function joined(cut: readonly { readonly from: ClusterMember; readonly to: ClusterMember }[]): Remedy {
   const apart = cut.filter(({ from, to }) => areApart(from.node, to.node));
   const nodes = [...new Set(apart.flatMap(({ from, to }) => [from.node, to.node]))];
   const network = commonNetwork(nodes);
-  if (network === undefined) return undefined;
-  const outside = nodes.filter((n) => !networksOf(n)?.includes(network));
-  return repairWith({ kind: 'joinNetwork', nodes: outside.map((n) => n.id), network });
+  const outside = nodes.filter((n) => !networksOf(n)?.includes(network ?? ''));
+  return joinRemedy(outside, network);
 }
 
 /** The bus links that should exist, also between nodes that have not met. */
@@ -117,7 +109,7 @@ function downLinks(snapshot: TopologySnapshot): DownLink[] {
     return [...members, ...strangers].flatMap(({ node: from, view }): DownLink[] => {
       const peer = id ? peersById(view).get(id) : view.peers.find(({ ip, port }) => isAt(to, ip, port));
       if (from === to || (peer && isReached(peer))) return [];
-      const line = peer ? evidenceLine(from, lineOf(peer)) : observation(from, `does not list ${to.name}`);
+      const line = peer ? peerLine(from, peer) : observation(from, `does not list ${to.name}`);
       return [{ kind: 'bus', from, to, dialed: peer && { host: peer.ip, port: peer.busPort }, line }];
     });
   });

@@ -19,11 +19,11 @@ import { checkItsMachine, unlessOutOfSight } from '../out-of-sight';
 import {
   type ClusterMember,
   isMaster,
-  lineOf,
+  linesAbout,
   listedMasters,
   membersIn,
   parties,
-  saidOf,
+  peerLine,
   twins,
 } from './cluster-views';
 
@@ -38,9 +38,7 @@ export const sameNodeId = defineRule({
       const nodes = same.map((m) => m.node);
       const id = same[0]?.view.myId ?? '';
       const listed = membersIn(snapshot).flatMap((by) =>
-        by.view.myId === id
-          ? []
-          : by.view.peers.filter((p) => p.id === id).map((p) => evidenceLine(by.node, lineOf(p))),
+        by.view.myId === id ? [] : by.view.peers.filter((p) => p.id === id).map((p) => peerLine(by.node, p)),
       );
       return {
         about: id,
@@ -49,7 +47,7 @@ export const sameNodeId = defineRule({
           'The other nodes treat them as a single node whose address keeps changing. Clients may reach either of them, so each accepts writes that the other does not have.',
         ),
         nodes: idsOf(nodes),
-        evidence: [...same.map((m) => evidenceLine(m.node, lineOf(m.self))), ...listed.slice(0, 4)],
+        evidence: [...same.map((m) => peerLine(m.node, m.self)), ...listed.slice(0, 4)],
         explains: [...DISCONNECTED, { rules: ['drifted-address'], on: idsOf(nodes) }],
         remedy: repairWith({ kind: 'separateTwins', nodes: idsOf(nodes) }),
       };
@@ -77,7 +75,7 @@ export const equalEpochs = defineRule({
             'When nodes see two owners of a slot, they trust the one with the higher epoch. With equal epochs they may disagree permanently.',
           ),
           nodes: idsOf(nodes),
-          evidence: same.map(({ by, line }) => evidenceLine(by.node, lineOf(line))),
+          evidence: same.map(({ by, line }) => peerLine(by.node, line)),
           remedy: repairWith({ kind: 'separateEpochs', nodes: idsOf(nodes) }),
         };
       }),
@@ -106,9 +104,7 @@ export const leftovers = defineRule({
         about: peer.id,
         why: text('The other nodes keep trying to reach it, and clients may be redirected to it.'),
         nodes: [],
-        evidence: saidOf(peer.id, members)
-          .slice(0, 6)
-          .map(({ by, peer: line }) => evidenceLine(by.node, lineOf(line))),
+        evidence: linesAbout(peer.id, members).slice(0, 6),
       };
       if (!mayBeOutOfSight(peer.ip, snapshot))
         return {
@@ -148,24 +144,17 @@ interface Electorate {
   readonly away: readonly ClusterPeer[];
 }
 
-/** The masters that vote in elections, and those that are down. Undefined if no node answers. */
-function electorate(snapshot: TopologySnapshot): Electorate | undefined {
+/** The masters that vote in elections, if too many of them are down for any election to succeed. */
+export function lostElectorate(snapshot: TopologySnapshot): Electorate | undefined {
   const members = membersIn(snapshot);
-  const [witness] = members;
-  if (!witness) return undefined;
-  const voters = witness.view.peers.filter((p) => isMaster(p) && p.slots.length > 0);
+  const voters = members[0]?.view.peers.filter((p) => isMaster(p) && p.slots.length > 0) ?? [];
   const answering = new Set(members.map((m) => m.view.myId));
   const isAway = ({ id, ip, port }: ClusterPeer) =>
     !answering.has(id) &&
     !turnsUsAway(nodeAt(snapshot, ip, port)) &&
     !isMasterElsewhere(nodeAt(snapshot, ip, port), snapshot);
-  return { voters, away: voters.filter(isAway) };
-}
-
-/** Whether too many masters are down for any election to succeed. */
-export function majorityIsLost(snapshot: TopologySnapshot): boolean {
-  const found = electorate(snapshot);
-  return found !== undefined && found.away.length * 2 >= found.voters.length && found.away.length > 0;
+  const away = voters.filter(isAway);
+  return away.length > 0 && away.length * 2 >= voters.length ? { voters, away } : undefined;
 }
 
 export const lostMajority = defineRule({
@@ -178,28 +167,23 @@ export const lostMajority = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     const members = membersIn(snapshot);
-    const found = electorate(snapshot);
-    if (!found || !majorityIsLost(snapshot)) return [];
-    const lost = new Set(found.away.map((p) => p.id));
+    const electorate = lostElectorate(snapshot);
+    if (!electorate) return [];
+    const { voters, away } = electorate;
+    const lost = new Set(away.map((p) => p.id));
     const orphans = replicasIn(snapshot).filter(({ node }) => {
       const self = members.find((m) => m.node === node)?.self;
       return self?.masterId !== undefined && lost.has(self.masterId);
     });
-    const gone = found.away.flatMap((p) => nodeAt(snapshot, p.ip, p.port) ?? []);
+    const gone = away.flatMap((p) => nodeAt(snapshot, p.ip, p.port) ?? []);
     return {
       about: 'cluster',
-      what: text(
-        '{0} of {1} masters are not responding: there is no majority',
-        found.away.length,
-        found.voters.length,
-      ),
+      what: text('{0} of {1} masters are not responding: there is no majority', away.length, voters.length),
       why: text(
         'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
       ),
       nodes: idsOf(gone),
-      evidence: members
-        .slice(0, 1)
-        .flatMap(({ node }) => found.away.map((p) => evidenceLine(node, lineOf(p)))),
+      evidence: members.slice(0, 1).flatMap(({ node }) => away.map((p) => peerLine(node, p))),
       ...unlessOutOfSight(
         gone,
         orphans.length > 0
@@ -210,7 +194,7 @@ export const lostMajority = defineRule({
                   ? text(
                       'Start the masters that are not responding. If one is running, a restart loses what it has not saved.',
                     )
-                  : downOrMoved(found.away.map(({ ip, port }) => `${ip}:${port}`).join(', ')),
+                  : downOrMoved(away.map(({ ip, port }) => `${ip}:${port}`).join(', ')),
               )),
         snapshot,
       ),
@@ -255,7 +239,7 @@ export const strangers = defineRule({
           ...(alone && setting(node, 'cluster-config-file')
             ? [settingLine(node, 'cluster-config-file')]
             : []),
-          ...others.slice(0, 3).map((p) => evidenceLine(node, lineOf(p))),
+          ...others.slice(0, 3).map((p) => peerLine(node, p)),
         ],
         explains: self.slots.length > 0 && !elsewhere ? [{ rules: ['unassigned-slots', 'refuses-all'] }] : [],
         remedy:
@@ -298,12 +282,7 @@ const lostIdentity = (
     'That file holds a node’s id and slots. Without it, the node starts as a new node that belongs to no cluster.',
   ),
   nodes: [node.id],
-  evidence: [
-    evidenceLine(node, 'cluster_known_nodes:1'),
-    ...saidOf(former.id, members)
-      .slice(0, 3)
-      .map(({ by, peer }) => evidenceLine(by.node, lineOf(peer))),
-  ],
+  evidence: [evidenceLine(node, 'cluster_known_nodes:1'), ...linesAbout(former.id, members).slice(0, 3)],
   explains: [{ rules: ['owner-away', 'refuses-all', 'lost-majority'] }],
   remedy: advise(
     text(

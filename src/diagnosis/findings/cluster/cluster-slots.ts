@@ -7,18 +7,18 @@ import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '.
 import { text } from '../../../core/model/text';
 import { isAloneByChoice, isMasterElsewhere, nodeAt } from '../../../core/model/topology';
 import { distinctBy, groupBy } from '../../../core/model/util/group-by';
-import { defineRule } from '../define-rule';
+import { defineRule, quoteSome } from '../define-rule';
 import { unlessOutOfSight } from '../out-of-sight';
-import { isGone, majorityIsLost } from './cluster-membership';
+import { isGone, lostElectorate } from './cluster-membership';
 import {
   type ClusterMember,
   claimedAt,
   isMaster,
   type ListedMaster,
-  lineOf,
+  linesAbout,
   listedMasters,
   membersIn,
-  saidOf,
+  peerLine,
   signatureOf,
   slotClaims,
   slotsWhere,
@@ -36,7 +36,7 @@ export const ownerAway = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     const members = membersIn(snapshot);
-    if (majorityIsLost(snapshot)) return [];
+    if (lostElectorate(snapshot)) return [];
     const answering = new Set(members.map((m) => m.view.myId));
     const away = members.flatMap(({ view }) =>
       view.peers.filter((peer) => peer.slots.length > 0 && !answering.has(peer.id)),
@@ -51,22 +51,14 @@ export const ownerAway = defineRule({
 function awayOwner(snapshot: TopologySnapshot, members: readonly ClusterMember[], peer: ClusterPeer): Match {
   const node = nodeAt(snapshot, peer.ip, peer.port);
   const name = node?.name ?? `${peer.ip}:${peer.port}`;
+  const replicas = members.filter((m) => m.self.masterId === peer.id);
   return {
     about: peer.id,
     what: text('Slots {0} are not served: their master {1} is not responding', formatSlots(peer.slots), name),
     why: text('Keys in these slots cannot be read or written.'),
     nodes: node ? [node.id] : [],
-    evidence: saidOf(peer.id, members)
-      .slice(0, 6)
-      .map(({ by, peer: line }) => evidenceLine(by.node, lineOf(line))),
-    ...unlessOutOfSight(
-      [node],
-      remedyFor(
-        node,
-        members.filter((m) => m.self.masterId === peer.id),
-      ),
-      snapshot,
-    ),
+    evidence: linesAbout(peer.id, members).slice(0, 6),
+    ...unlessOutOfSight([node], remedyFor(node, replicas), snapshot),
     explains: [{ rules: ['refuses-all'] }],
   };
 }
@@ -98,7 +90,7 @@ export const refusesAll = defineRule({
     const claims = slotClaims(snapshot);
     const served = slotsWhere(claims, ({ claimants }) => claimants.length > 0);
     const holes = slotsWhere(claims, ({ claimants }) => claimants.length === 0);
-    if (down.length === 0 || served.length === 0 || holes.length === 0 || majorityIsLost(snapshot)) return [];
+    if (down.length === 0 || served.length === 0 || holes.length === 0 || lostElectorate(snapshot)) return [];
     const nodes = down.map((m) => m.node);
     return {
       about: 'cluster',
@@ -107,9 +99,9 @@ export const refusesAll = defineRule({
         'With cluster-require-full-coverage yes, a cluster with one missing slot rejects everything.',
       ),
       nodes: idsOf(nodes),
-      evidence: nodes
-        .slice(0, 6)
-        .map((n) => evidenceLine(n, 'cluster_state:fail, cluster-require-full-coverage yes')),
+      evidence: quoteSome(nodes, (n) =>
+        evidenceLine(n, 'cluster_state:fail, cluster-require-full-coverage yes'),
+      ),
       remedy: repairWith({ kind: 'allowPartialCoverage', nodes: idsOf(nodes) }),
     };
   },
@@ -132,7 +124,7 @@ export const twoOwners = defineRule({
       what: text('Slots {0} have two owners', formatSlots(slots)),
       why: text('Both owners accept writes for these slots, so the same key may have two different values.'),
       nodes: [...rivals].map((m) => m.node.id),
-      evidence: [...rivals].map((m) => evidenceLine(m.node, lineOf(m.self))),
+      evidence: [...rivals].map((m) => peerLine(m.node, m.self)),
       remedy: repairWith({ kind: 'agreeOnSlots', slots }),
     };
   },
@@ -165,9 +157,7 @@ export const unassignedSlots = defineRule({
       why: text('Keys in these slots cannot be read or written.'),
       nodes: [],
       evidence: [
-        ...members
-          .slice(0, 6)
-          .map((m) => evidenceLine(m.node, `cluster_slots_assigned:${m.view.slotsAssigned}`)),
+        ...quoteSome(members, (m) => evidenceLine(m.node, `cluster_slots_assigned:${m.view.slotsAssigned}`)),
         ...strays.slice(0, 6),
       ],
       remedy: repairWith({ kind: 'coverSlots', slots }),
@@ -210,9 +200,9 @@ export const viewsDiffer = defineRule({
       ),
       why: text('Clients are redirected back and forth, or to a node that does not own the slot.'),
       nodes: idsOf(differing),
-      evidence: [...most.slice(0, 1), ...rest.flat()]
-        .slice(0, 6)
-        .map((m) => observation(m.node, ownerLine(m, slots[0]?.[0]))),
+      evidence: quoteSome([...most.slice(0, 1), ...rest.flat()], (m) =>
+        observation(m.node, ownerLine(m, slots[0]?.[0])),
+      ),
       remedy: repairWith({ kind: 'agreeOnSlots', slots }),
     };
   },
@@ -355,9 +345,9 @@ export const unreachableRedirection = defineRule({
         'A cluster client connects to the address in MOVED replies, which here is inside a container network.',
       ),
       nodes: idsOf(nodes),
-      evidence: unreachable
-        .slice(0, 6)
-        .map((m) => observation(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`)),
+      evidence: quoteSome(unreachable, (m) =>
+        observation(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`),
+      ),
       remedy: canBePublished(snapshot)
         ? repairWith({ kind: 'publishPort', nodes: idsOf(nodes) })
         : advise(

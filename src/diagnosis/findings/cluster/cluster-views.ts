@@ -1,11 +1,11 @@
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
 import { configSignature } from '../../../core/model/parse/cluster-nodes';
-import { oncePerSnapshot } from '../../../core/model/rules/rule';
+import { type EvidenceLine, evidenceLine, oncePerSnapshot } from '../../../core/model/rules/rule';
 import { eachSlot, rangesOf, SLOT_COUNT, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { peersById } from '../../../core/model/topology';
 import { oncePer } from '../../../core/model/util/cache';
-import { groupBy } from '../../../core/model/util/group-by';
+import { distinctBy, groupBy } from '../../../core/model/util/group-by';
 
 /** A responding cluster node and its view. */
 export interface ClusterMember {
@@ -15,7 +15,7 @@ export interface ClusterMember {
   readonly self: ClusterPeer;
 }
 
-const clusterNodes = oncePerSnapshot(({ nodes }: TopologySnapshot): readonly ClusterMember[] =>
+export const clusterNodes = oncePerSnapshot(({ nodes }: TopologySnapshot): readonly ClusterMember[] =>
   nodes.flatMap((node) => {
     const view = node.answer.kind === 'data' ? node.answer.cluster : undefined;
     const self = view && peersById(view).get(view.myId);
@@ -104,8 +104,15 @@ export function distinctEntries(members: readonly ClusterMember[]): Entries {
 }
 
 /** The relevant parts of a line of CLUSTER NODES. */
-export const lineOf = ({ id, ip, port, busPort, flags, configEpoch, linkConnected }: ClusterPeer): string =>
+const lineOf = ({ id, ip, port, busPort, flags, configEpoch, linkConnected }: ClusterPeer): string =>
   `${id.slice(0, 8)}… ${ip}:${port}@${busPort}… ${flags.join(',')} … ${configEpoch} ${linkConnected ? 'connected' : 'disconnected'}`;
+
+/** How a node lists a peer, as evidence. */
+export const peerLine = (by: NodeSnapshot, peer: ClusterPeer): EvidenceLine => evidenceLine(by, lineOf(peer));
+
+/** How the other members list a node, as evidence. */
+export const linesAbout = (id: string, members: readonly ClusterMember[]): EvidenceLine[] =>
+  saidOf(id, members).map(({ by, peer }) => peerLine(by.node, peer));
 
 /** A master with slots, as `by` lists it: the master itself or, if that was not asked, a peer. */
 export interface ListedMaster {
@@ -143,49 +150,23 @@ export const signatureOf = oncePer(configSignature);
 export const slotClaims = oncePerSnapshot((snapshot: TopologySnapshot) => findClaims(membersIn(snapshot)));
 
 function findClaims(members: readonly ClusterMember[]): readonly Claimed[] {
-  const own = members.filter((m) => isMaster(m.self)).map((who) => ({ who, slots: who.self.slots }));
+  const masters = members.filter(({ self }) => isMaster(self));
   // Usually all members agree, so evaluate identical views only once.
-  const views = [...new Map(members.map((m) => [signatureOf(m.view), m.view])).values()];
-  const told = views.flatMap(({ peers }) => peers.map(({ id, slots }) => ({ who: id, slots })));
-  const claimants = sweep(own);
-  const listed = sweep(told);
-  const starts = [...new Set([0, ...claimants.starts, ...listed.starts])].sort((a, b) => a - b);
-  return starts.flatMap((first, i) => {
-    const last = (starts[i + 1] ?? SLOT_COUNT) - 1;
-    return first > last
-      ? []
-      : [{ first, last, claimants: [...claimants.from(first)], listed: listed.from(first) }];
+  const told = distinctBy(members, ({ view }) => signatureOf(view)).flatMap(({ view }) => view.peers);
+  const ranges = [...masters.map(({ self }) => self), ...told].flatMap(({ slots }) => slots);
+  const starts = [...new Set([0, ...ranges.flatMap(([first, last]) => [first, last + 1])])].sort(
+    (a, b) => a - b,
+  );
+  const claims = starts.map((first, i) => {
+    const claimants: ClusterMember[] = [];
+    return { first, last: (starts[i + 1] ?? SLOT_COUNT) - 1, claimants, listed: new Set<string>() };
   });
-}
-
-/**
- * Finds where ownership changes along the slots. `from` returns the owners from a slot on; it must be called with
- * ascending slots.
- */
-function sweep<T>(having: readonly { readonly who: T; readonly slots: readonly SlotRange[] }[]) {
-  const changes = new Map<number, { who: T; by: 1 | -1 }[]>();
-  const note = (at: number, who: T, by: 1 | -1) => changes.set(at, [...(changes.get(at) ?? []), { who, by }]);
-  for (const { who, slots } of having) {
-    for (const [first, last] of slots) {
-      note(first, who, 1);
-      note(last + 1, who, -1);
-    }
-  }
-  const starts = [...changes.keys()].sort((a, b) => a - b);
-  const order = [...new Set(having.map(({ who }) => who))];
-  // Several views can list the same owner, so count how many do.
-  const counts = new Map<T, number>();
-  let present: ReadonlySet<T> = new Set();
-  let next = 0;
-  const from = (slot: number): ReadonlySet<T> => {
-    const before = next;
-    for (let at = starts[next]; at !== undefined && at <= slot; at = starts[++next]) {
-      for (const { who, by } of changes.get(at) ?? []) counts.set(who, (counts.get(who) ?? 0) + by);
-    }
-    if (next > before) present = new Set(order.filter((who) => (counts.get(who) ?? 0) > 0));
-    return present;
-  };
-  return { starts, from };
+  const indexOf = new Map(starts.map((slot, i) => [slot, i]));
+  const claimsOf = ({ slots }: ClusterPeer) =>
+    new Set(slots.flatMap(([first, last]) => claims.slice(indexOf.get(first), indexOf.get(last + 1))));
+  for (const master of masters) for (const { claimants } of claimsOf(master.self)) claimants.push(master);
+  for (const peer of told) for (const { listed } of claimsOf(peer)) listed.add(peer.id);
+  return claims.filter(({ first, last }) => first <= last);
 }
 
 /** Binary search, because rules look up many slots in clusters with fragmented ranges. */

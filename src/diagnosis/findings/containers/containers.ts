@@ -11,7 +11,7 @@ import { processOf, runnerOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { containerOf, isPaused } from '../../../core/model/topology';
 import { SOON_MS } from '../../../topologies/create/tls';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 
 export const cutOff = defineRule({
   id: 'cut-off',
@@ -29,9 +29,7 @@ export const cutOff = defineRule({
             : text('{0} nodes are cut off from their network: {1}', lost.length, someNames(lost)),
         why: text('A node that is cut off keeps running, but neither clients nor other nodes can reach it.'),
         nodes: idsOf(lost),
-        evidence: lost
-          .slice(0, 6)
-          .map((node) => observation(node, `${containerOf(node).status}; networks: -`)),
+        evidence: quoteSome(lost, (node) => observation(node, `${containerOf(node).status}; networks: -`)),
         remedy: reconnect(lost, network),
         explains: symptomsOfAbsence(lost, snapshot),
       };
@@ -299,7 +297,7 @@ export const paused = defineRule({
               'Clients wait for a paused node instead of getting an error. When the node is unpaused, it is unaware that time has passed.',
             ),
       nodes: idsOf(found),
-      evidence: found.slice(0, 6).map((node) => evidenceLine(node, containerOf(node).status)),
+      evidence: quoteSome(found, (node) => evidenceLine(node, containerOf(node).status)),
       remedy: repairWith({ kind: 'unpauseNodes', nodes: idsOf(found) }),
       explains: symptomsOfAbsence(found, snapshot),
     };

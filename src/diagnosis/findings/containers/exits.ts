@@ -16,7 +16,7 @@ import { processOf, runnerOf } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
 import { boundAddresses, setting, settingLine } from '../../links/ends';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 import { logCommand, tryCommand } from '../next-step';
 import { mendInPod } from '../servers/damaged-aof';
 
@@ -91,10 +91,7 @@ function exitOf(nodes: readonly [NodeSnapshot, ...NodeSnapshot[]], snapshot: Top
   const start = repairWith({ kind: 'startNodes', nodes: idsOf(nodes) });
   const match = {
     nodes: idsOf(nodes),
-    evidence: [
-      ...nodes.slice(0, 6).flatMap(logEvidence),
-      evidenceLine(first, `ExitCode ${container?.exitCode}`),
-    ],
+    evidence: [...quoteSome(nodes, logEvidence), evidenceLine(first, `ExitCode ${container?.exitCode}`)],
   };
   if (cause === undefined)
     return {

@@ -6,7 +6,7 @@ import type { RuleId } from '../../../core/model/rules/rule-id';
 import { text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
 import { engineOf, ownCommand } from '../../repair/plans/by-hand';
-import { defineRule } from '../define-rule';
+import { defineRule, quoteSome } from '../define-rule';
 
 /** What follows when the other nodes look for one that is gone. Their own repairs would give it up, with its data. */
 const WITHOUT_A_NODE: readonly RuleId[] = [
@@ -53,9 +53,7 @@ const partsRemoved = defineRule({
         '“docker system prune” removes stopped containers and unused networks. The nodes’ saved data is still in their volumes, so the repair can recreate the nodes. If you no longer need a node or its data, remove its volume.',
       ),
       nodes: [],
-      evidence: missing.nodes
-        .slice(0, 6)
-        .map((node) => observation(node, `volume ${node.remains.volumeName}`)),
+      evidence: quoteSome(missing.nodes, (node) => observation(node, `volume ${node.remains.volumeName}`)),
       remedy: repairWith({ kind: 'rebuild' }),
       explains: [{ rules: [...WITHOUT_A_NODE, ...(isDown ? (['cut-off', 'exited'] as const) : [])] }],
     };

@@ -5,7 +5,7 @@ import { advise } from '../../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 
 /** A server's use of a file. Servers of other topologies have no id here. */
 interface Use extends DataFile {
@@ -67,10 +67,10 @@ export const sharedData = defineRule({
             ' ',
           ) ?? text(''),
         nodes: ids,
-        evidence: files
-          .flat()
-          .slice(0, 6)
-          .map(({ name, setting, place }) => ({ node: name, words: `(${setting} → ${place})` })),
+        evidence: quoteSome(files.flat(), ({ name, setting, place }) => ({
+          node: name,
+          words: `(${setting} → ${place})`,
+        })),
         remedy: advise(
           text(
             'Back up their data before you restart any of them. Then give each server its own volume or folder, or its own value for {0}.',

@@ -14,8 +14,9 @@ import {
   isHaltedAt,
   logins,
   MASTER_HALTED,
+  notChecked,
   unanswered,
-  unknownOn,
+  unavailableOn,
   violatedOn,
   writes,
 } from './common-conditions';
@@ -48,10 +49,7 @@ const majority: Definition = {
   isSurvivable: (against, snapshot) => against.length === 0 && isElectionDue(snapshot),
   doubt: (snapshot) => {
     if (membersIn(snapshot).length === 0)
-      return {
-        outcome: 'notChecked',
-        reason: text('{0} is not available on {1}', 'CLUSTER NODES', someNames(snapshot.nodes)),
-      };
+      return notChecked(text('{0} is not available on {1}', 'CLUSTER NODES', someNames(snapshot.nodes)));
     if (isElectionDue(snapshot)) return MASTER_HALTED;
     const { all, up, halted } = votersIn(snapshot);
     const left = halted.length > 0 ? up.length : Math.max(0, up.length - 1);
@@ -95,10 +93,7 @@ const ownNodes: Definition = {
 function withoutViews({ nodes }: TopologySnapshot): Doubt {
   return (
     unanswered(nodes) ??
-    unknownOn(
-      nodes.filter(({ answer }) => answer.kind === 'data' && !answer.cluster),
-      (names) => text('{0} is not available on {1}', 'CLUSTER NODES', names),
-    )
+    unavailableOn(nodes, 'CLUSTER NODES', ({ answer }) => answer.kind === 'data' && !answer.cluster)
   );
 }
 

@@ -33,6 +33,16 @@ export const violatedOn = doubtAbout('violated');
 
 export const unknownOn = doubtAbout('notChecked');
 
+export const notChecked = (reason: Text): NonNullable<Doubt> => ({ outcome: 'notChecked', reason });
+
+/** @param lacksReply whether we have no reply of a node to that command */
+export const unavailableOn = (
+  nodes: readonly NodeSnapshot[],
+  command: string,
+  lacksReply: (node: NodeSnapshot) => boolean,
+): Doubt =>
+  unknownOn(nodes.filter(lacksReply), (names) => text('{0} is not available on {1}', command, names));
+
 /** Whether a node is known to be stopped or paused, so that it takes no part in a failover. */
 export const isHalted = ({ container }: NodeSnapshot): boolean =>
   container !== undefined &&
@@ -82,10 +92,7 @@ export const inOneContainer = (snapshot: TopologySnapshot): Doubt =>
 
 const withoutConfig = (snapshot: TopologySnapshot): Doubt =>
   unanswered(dataNodes(snapshot)) ??
-  unknownOn(
-    withoutHalted(dataNodes(snapshot)).filter(({ evidence }) => !evidence?.config),
-    (names) => text('{0} is not available on {1}', 'CONFIG GET', names),
-  );
+  unavailableOn(withoutHalted(dataNodes(snapshot)), 'CONFIG GET', ({ evidence }) => !evidence?.config);
 
 export const logins: Definition = {
   id: 'logins',
@@ -93,11 +100,10 @@ export const logins: Definition = {
   rules: ['failover-login', 'link-without-password', 'link-wrong-password'],
   doubt: (snapshot) =>
     withoutConfig(snapshot) ??
-    unknownOn(
-      possibleLinks(snapshot)
-        .map(({ master }) => master)
-        .filter(({ evidence }) => !evidence?.deniedCommands),
-      (names) => text('{0} is not available on {1}', 'ACL', names),
+    unavailableOn(
+      possibleLinks(snapshot).map(({ master }) => master),
+      'ACL',
+      ({ evidence }) => !evidence?.deniedCommands,
     ),
 };
 

@@ -10,7 +10,7 @@ import { text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
 import { membersIn } from '../cluster/cluster-views';
 import { CLUSTER_CONDITIONS } from './cluster-conditions';
-import type { Definition, Doubt } from './common-conditions';
+import { type Definition, type Doubt, notChecked } from './common-conditions';
 import { SENTINEL_CONDITIONS } from './sentinel-conditions';
 
 const DEFINITIONS: Readonly<Record<TopologySnapshot['shape'], readonly Definition[]>> = {
@@ -51,25 +51,16 @@ function judge(
   pending: readonly string[],
 ): FailoverCondition {
   if (snapshot.nodes.some(changedSecretOf))
-    return {
-      id,
-      what,
-      outcome: 'notChecked',
-      reason: text('the pods have different passwords'),
-      findings: [],
-    };
+    return { id, what, ...notChecked(text('the pods have different passwords')), findings: [] };
   // Whether a failover would work then depends on which node fails, and most rules are not evaluated.
-  if (splitOf(snapshot))
-    return { id, what, outcome: 'notChecked', reason: text('the network is partitioned'), findings: [] };
+  if (splitOf(snapshot)) return { id, what, ...notChecked(text('the network is partitioned')), findings: [] };
   const against = findings.filter(
     (f) =>
       f.severity !== 'info' && rules.some((rule) => rule === f.rule) && (concerns?.(f, snapshot) ?? true),
   );
   const [first] = against;
   const isUnsettled = pending.some((problem) => rules.some((rule) => problem.startsWith(`${rule}/`)));
-  const unsettled: Doubt = isUnsettled
-    ? { outcome: 'notChecked', reason: text('not checked yet') }
-    : undefined;
+  const unsettled: Doubt = isUnsettled ? notChecked(text('not checked yet')) : undefined;
   const found: Doubt = first ? { outcome: 'violated', reason: first.what } : (doubt(snapshot) ?? unsettled);
   return {
     id,

@@ -7,10 +7,10 @@ import { sourceCan } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { dataNodes, hasChosenNodes, ownSlots, selfPeer } from '../../../core/model/topology';
 import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
-import { loginMismatch } from '../../links/handshake';
+import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
 import { LINK_INPUTS } from '../../links/link';
 import { membersIn } from '../cluster/cluster-views';
-import { defineRule } from '../define-rule';
+import { defineRule, quoteSome } from '../define-rule';
 import { brokenLinks } from '../replication/replication-links';
 import { opinionsIn } from '../sentinel/sentinel-views';
 
@@ -60,11 +60,7 @@ export const failoverLogin = defineRule({
       evidence: failing.slice(0, 3).flatMap(({ mismatch }) => mismatch.evidence),
       remedy: lacksPassword
         ? repairWith({ kind: 'setMasterPassword', nodes: idsOf(nodes) })
-        : advise(
-            text(
-              'Set the same requirepass and masterauth on every node, or remove both settings from every node.',
-            ),
-          ),
+        : advise(USE_ONE_PASSWORD),
     };
   },
 });
@@ -100,11 +96,9 @@ export const failoverWrites = defineRule({
       what: text('After a failover, {0} would reject writes for lack of replicas', someNames(nodes)),
       why: text('Until the old master is back, the new one has one replica fewer.'),
       nodes: idsOf(nodes),
-      evidence: nodes
-        .slice(0, 6)
-        .map((node) =>
-          evidenceLine(node, `min-replicas-to-write ${node.evidence?.config?.minReplicasToWrite}`),
-        ),
+      evidence: quoteSome(nodes, (node) =>
+        evidenceLine(node, `min-replicas-to-write ${node.evidence?.config?.minReplicasToWrite}`),
+      ),
       remedy: advise(text('Add a replica, or lower min-replicas-to-write.')),
     }));
   },
@@ -153,7 +147,7 @@ export const failoverDisabled = defineRule({
       what: text('Automatic failover is turned off on {0}', someNames(nodes)),
       why: text('If the master of such a replica fails, there is no other replica that can take over.'),
       nodes: idsOf(nodes),
-      evidence: nodes.slice(0, 6).map((node) => evidenceLine(node, 'cluster-replica-no-failover yes')),
+      evidence: quoteSome(nodes, (node) => evidenceLine(node, 'cluster-replica-no-failover yes')),
       remedy: repairWith({
         kind: 'setConfig',
         nodes: idsOf(nodes),
@@ -188,9 +182,7 @@ export const shortNodeTimeout = defineRule({
         'cluster-node-timeout is in milliseconds, not seconds. Even a very short delay can cause a failover, or make the cluster reject commands.',
       ),
       nodes: idsOf(nodes),
-      evidence: nodes
-        .slice(0, 6)
-        .map((node) => evidenceLine(node, `cluster-node-timeout ${timeoutOf(node)}`)),
+      evidence: quoteSome(nodes, (node) => evidenceLine(node, `cluster-node-timeout ${timeoutOf(node)}`)),
       remedy: repairWith({
         kind: 'setConfig',
         nodes: idsOf(nodes),

@@ -16,7 +16,9 @@ import {
   isHaltedAt,
   logins,
   MASTER_HALTED,
+  notChecked,
   unanswered,
+  unavailableOn,
   unknownOn,
   violatedOn,
   withoutHalted,
@@ -35,10 +37,7 @@ const sentinelsThat = (
 const withoutSentinels = (snapshot: TopologySnapshot): Doubt =>
   opinionsIn(snapshot).length > 0
     ? undefined
-    : (unanswered(sentinelNodes(snapshot)) ?? {
-        outcome: 'notChecked',
-        reason: text('no sentinel was queried'),
-      });
+    : (unanswered(sentinelNodes(snapshot)) ?? notChecked(text('no sentinel was queried')));
 
 const canLead = ({ answer, view }: MonitoringSentinel): boolean =>
   !answer.tilt && view.quorumVerdict.startsWith('OK');
@@ -103,10 +102,11 @@ const monitoring: Definition = {
       (names) => text('the master does not answer {0}', names),
     ) ??
     violatedOn(
-      sentinelsThat(snapshot, ({ view }) => {
-        const named = nodeAt(snapshot, view.masterIp, view.masterPort);
-        return named !== undefined && observedRole(named) === 'replica' && !view.failoverState;
-      }),
+      sentinelsThat(
+        snapshot,
+        ({ view, monitored }) =>
+          monitored !== undefined && observedRole(monitored) === 'replica' && !view.failoverState,
+      ),
       (names) => text('a replica is taken for the master by {0}', names),
     ) ??
     severalMasters(snapshot) ??
@@ -168,10 +168,7 @@ function unknownPermissions(nodes: readonly NodeSnapshot[], snapshot: TopologySn
   return (
     unanswered(targets) ??
     withoutSentinels(snapshot) ??
-    unknownOn(
-      targets.filter(({ evidence }) => !evidence?.deniedCommands),
-      (names) => text('{0} is not available on {1}', 'ACL', names),
-    ) ??
+    unavailableOn(targets, 'ACL', ({ evidence }) => !evidence?.deniedCommands) ??
     unknownOn(targets.filter(isUnclear), (names) =>
       text('it is not known which user the sentinels log in as on {0}', names),
     )
@@ -212,7 +209,7 @@ const ownSentinels: Definition = {
 /** Undefined if the replica itself was not asked. */
 function isPromotable(
   { ip, port, runId, flags }: SentinelReplica,
-  { view }: MonitoringSentinel,
+  { view, monitored }: MonitoringSentinel,
   snapshot: TopologySnapshot,
 ): boolean | undefined {
   if (isDown(flags)) return false;
@@ -223,8 +220,7 @@ function isPromotable(
   if (node.answer.kind === 'notAsked') return undefined;
   const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
   if (facts?.role !== 'replica') return false;
-  const master = nodeAt(snapshot, view.masterIp, view.masterPort);
-  const hasLostMaster = !master || isHalted(master) || isDown(view.flags);
+  const hasLostMaster = !monitored || isHalted(monitored) || isDown(view.flags);
   return facts.priority !== 0 && (facts.link === 'up' || (hasLostMaster && facts.linkDownSeconds !== -1));
 }
 
@@ -252,10 +248,8 @@ const sentinelCandidate: Definition = {
         data.filter(({ evidence }) => evidence?.settings?.['replica-announced'] === 'no'),
         (names) => text('“{0}” is set on {1}', 'replica-announced no', names),
       ) ??
-      violatedOn(hopeless, (names) => text('no replica that can be promoted is known to {0}', names)) ?? {
-        outcome: 'notChecked',
-        reason: text('no replica was queried'),
-      }
+      violatedOn(hopeless, (names) => text('no replica that can be promoted is known to {0}', names)) ??
+      notChecked(text('no replica was queried'))
     );
   },
 };
@@ -279,10 +273,7 @@ const sentinelCommands: Definition = {
         ),
       ) ??
       unknownPermissions(data, snapshot) ??
-      unknownOn(
-        data.filter(({ evidence }) => !evidence?.missingCommands),
-        (names) => text('{0} is not available on {1}', 'COMMAND INFO', names),
-      )
+      unavailableOn(data, 'COMMAND INFO', ({ evidence }) => !evidence?.missingCommands)
     );
   },
 };

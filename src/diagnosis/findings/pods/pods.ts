@@ -12,7 +12,7 @@ import { userAction } from '../../../core/model/user-actions';
 import { groupBy } from '../../../core/model/util/group-by';
 import { describeLine, logLine } from '../../kubernetes/kubectl-lines';
 import { isRestarting } from '../containers/exits';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 import { tryCommand } from '../next-step';
 import { type InPod, inPods, podNames, serviceMissesMaster } from './services';
 
@@ -43,7 +43,7 @@ const podNotRunning = defineRule({
         brief: text('{0}', shortStatus(pod)),
         why: text('It serves no clients, and takes no part in replication or a failover.'),
         nodes: idsOf(nodes),
-        evidence: nodes.slice(0, 6).map((node) => evidenceLine(node, node.pod.status)),
+        evidence: quoteSome(nodes, (node) => evidenceLine(node, node.pod.status)),
         remedy: advise(tryCommand(pod.waitsFor ? logLine(pod) : describeLine(pod))),
         explains: symptomsOfAbsence(nodes, snapshot),
       };
@@ -174,7 +174,7 @@ export const podsUnwell = defineRule({
         'No check has found the cause. If a pod has just been replaced, this may pass within a minute.',
       ),
       nodes: idsOf(unwell),
-      evidence: unwell.slice(0, 6).map((one) => observation(one, render(nodeHealth(one, snapshot).sentence))),
+      evidence: quoteSome(unwell, (one) => observation(one, render(nodeHealth(one, snapshot).sentence))),
       remedy: advise(tryCommand(logLine(node.pod))),
     }));
   },

@@ -4,7 +4,7 @@ import { evidenceLine, idsOf, observation, replicasIn, shardsIn } from '../../..
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { masterOf, nodeAt } from '../../../core/model/topology';
+import { masterOf } from '../../../core/model/topology';
 import { hasName } from '../../links/ends';
 import { defineRule } from '../define-rule';
 import { knownSentinels, opinionsIn } from '../sentinel/sentinel-views';
@@ -35,8 +35,7 @@ export const sentinelsWithMaster = defineRule({
   afterMs: 10_000,
   find: (snapshot) => {
     const opinions = opinionsIn(snapshot);
-    const view = opinions[0]?.view;
-    const master = view && nodeAt(snapshot, view.masterIp, view.masterPort);
+    const { view, monitored: master } = opinions[0] ?? {};
     if (!view || !master) return [];
     // With everything in one container, only the failure of a process is meant to be survived.
     const survives = replicasIn(snapshot).some(
@@ -74,10 +73,7 @@ export const slowLookups = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     const askers = [
-      ...opinionsIn(snapshot).map(({ node, view }) => ({
-        node,
-        master: nodeAt(snapshot, view.masterIp, view.masterPort),
-      })),
+      ...opinionsIn(snapshot).map(({ node, monitored }) => ({ node, master: monitored })),
       ...replicasIn(snapshot).map(({ node }) => ({ node, master: masterOf(node, snapshot) })),
     ];
     const blocked = askers.flatMap(({ node, master }) => {

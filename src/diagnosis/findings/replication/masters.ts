@@ -32,7 +32,7 @@ import { boundAddresses } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
 import { LINK_INPUTS } from '../../links/link';
 import { masterPlace } from '../../repair/plans/repair-plan';
-import { defineRule } from '../define-rule';
+import { defineRule, quoteSome } from '../define-rule';
 import { unlessOutOfSight } from '../out-of-sight';
 import { masterLine, opinionsIn } from '../sentinel/sentinel-views';
 import { failoverEvidence, stalledFailover } from '../sentinel/stalled-failover';
@@ -184,7 +184,7 @@ export const upstreamAway = defineRule({
         ),
         why: text('A replica that is cut off returns outdated data, and cannot take over.'),
         nodes: [upstream.id, ...idsOf(nodes)],
-        evidence: links.slice(0, 6).map(({ node, facts }) => evidenceLine(node, linkFields(facts))),
+        evidence: quoteSome(links, ({ node, facts }) => evidenceLine(node, linkFields(facts))),
         remedy: woken ?? repairWith({ kind: 'repoint', replicas: idsOf(nodes), master: master.id }),
         explains: [
           ...nodes.flatMap((node) => symptomsOfLostReplica(node, snapshot)),

@@ -19,13 +19,14 @@ import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core
 import { homeOf, isListed } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { addressOf, hostOf, isAt, keysOf, masterOf, nodeAt, onlyMaster } from '../../../core/model/topology';
+import { groupBy } from '../../../core/model/util/group-by';
 import { isOwnHost } from '../../links/ends';
 import type { Mismatch } from '../../links/link';
 import { LINK_INPUTS } from '../../links/link';
 import { bindMismatch, portMismatch } from '../../links/route';
 import { clusteredIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 import { commandOn } from '../next-step';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
 
@@ -57,14 +58,12 @@ const clusterNeverCreated = defineRule({
             '“cluster-enabled yes” only prepares a node. Until “redis-cli --cluster create” has succeeded, reads and writes fail with CLUSTERDOWN. A node that starts without its nodes.conf is alone again.',
           ),
       nodes: nodes.map(({ node }) => node.id),
-      evidence: nodes
-        .slice(0, 6)
-        .map(({ node, view }) =>
-          evidenceLine(
-            node,
-            `cluster_known_nodes:${view.peers.length}, cluster_slots_assigned:${view.slotsAssigned}`,
-          ),
+      evidence: quoteSome(nodes, ({ node, view }) =>
+        evidenceLine(
+          node,
+          `cluster_known_nodes:${view.peers.length}, cluster_slots_assigned:${view.slotsAssigned}`,
         ),
+      ),
       remedy: repairWith({ kind: 'createCluster' }),
       explains: [
         { rules: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'] },
@@ -144,12 +143,11 @@ const sentinelWrongAddress = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     const master = onlyMaster(snapshot);
-    const lost = unconnectedSentinels(snapshot).filter(({ node, view }) => {
-      const there = nodeAt(snapshot, view.masterIp, view.masterPort);
+    const lost = unconnectedSentinels(snapshot).filter(({ node, view, monitored }) => {
       if (view.failoverState && !hasLostEveryone(view)) return false;
-      if (there?.container) return hasMissedFailover(view, there, master);
+      if (monitored?.container) return hasMissedFailover(view, monitored, master);
       if (!node.container && !isOwnContainer(view.masterIp, node, master))
-        return master !== undefined && isAbandoned(there, view, master, snapshot);
+        return master !== undefined && isAbandoned(monitored, view, master, snapshot);
       return master !== undefined || (!view.masterRunId && isOwnContainer(view.masterIp, node, master));
     });
     const [first] = lost;
@@ -163,7 +161,7 @@ const sentinelWrongAddress = defineRule({
       ...first.view.replicas,
     ].flatMap(({ ip, port }) => nodeAt(snapshot, ip, port) ?? []);
     return {
-      what: wrongAddress(first, someNames(lost.map(({ node }) => node)), snapshot),
+      what: wrongAddress(first, someNames(lost.map(({ node }) => node)), master),
       why: text(
         'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
       ),
@@ -190,14 +188,13 @@ const sentinelWrongAddress = defineRule({
   },
 });
 
-function wrongAddress({ node, view }: MonitoringSentinel, names: string, snapshot: TopologySnapshot): Text {
-  const master = onlyMaster(snapshot);
-  const former = nodeAt(snapshot, view.masterIp, view.masterPort);
-  if (master && former?.container)
+function wrongAddress(sentinel: MonitoringSentinel, names: string, master: NodeSnapshot | undefined): Text {
+  const { node, view, monitored } = sentinel;
+  if (master && monitored?.container)
     return text(
       'On {0}, “sentinel monitor” still points to the stopped {1}, but {2} has taken over',
       names,
-      former.name,
+      monitored.name,
       master.name,
     );
   const address = `${view.masterIp}:${view.masterPort}`;
@@ -214,7 +211,7 @@ function wrongAddress({ node, view }: MonitoringSentinel, names: string, snapsho
       names,
       master.name,
     );
-  const mismatch = mismatchAtMaster({ node, view }, master);
+  const mismatch = mismatchAtMaster(sentinel, master);
   if (mismatch?.aspect === 'bind')
     return text('On {1}, “sentinel monitor” points to {0}, but {2}', address, names, mismatch.cause);
   return text(
@@ -228,7 +225,7 @@ function wrongAddress({ node, view }: MonitoringSentinel, names: string, snapsho
 
 /** Why nothing answers at an address that does lead to the master's container. */
 function mismatchAtMaster(
-  { node, view }: Pick<MonitoringSentinel, 'node' | 'view'>,
+  { node, view }: MonitoringSentinel,
   master: NodeSnapshot | undefined,
 ): Mismatch | undefined {
   if (!master || !isOwnHost(master, view.masterIp)) return undefined;
@@ -275,10 +272,10 @@ const sameSentinelId = defineRule({
   summary: 'Sentinels have the same id, because sentinel.conf was copied or is shared',
   severities: ['error'],
   repairs: ['renewSentinelIds'],
-  find: (snapshot) => {
-    const sentinels = sentinelsIn(snapshot);
-    return [...new Set(sentinels.map(({ answer }) => answer.myId))].flatMap((id): Found | [] => {
-      const nodes = sentinels.filter(({ answer }) => answer.myId === id).map(({ node }) => node);
+  find: (snapshot) =>
+    groupBy(sentinelsIn(snapshot), ({ answer }) => answer.myId).flatMap((same): Found | [] => {
+      const id = same[0].answer.myId;
+      const nodes = same.map(({ node }) => node);
       if (id === '' || nodes.length < 2) return [];
       return {
         about: id,
@@ -294,8 +291,7 @@ const sameSentinelId = defineRule({
         remedy: repairWith({ kind: 'renewSentinelIds', sentinels: idsOf(nodes) }),
         explains: [{ rules: NO_MAJORITY }],
       };
-    });
-  },
+    }),
 });
 
 const sentinelsApart = defineRule({

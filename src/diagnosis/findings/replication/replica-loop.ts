@@ -1,14 +1,15 @@
 import { hasAllKeysOf } from '../../../core/model/copies/compare-replies';
 import { formatCount } from '../../../core/model/format';
 import { advise } from '../../../core/model/rules/remedy';
-import { type Match, sentinelsIn } from '../../../core/model/rules/rule';
+import type { Match } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { dataNodes, keysOf, nodeAt, observedRole } from '../../../core/model/topology';
+import { dataNodes, keysOf, observedRole } from '../../../core/model/topology';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';
 import { adviceOf, commandsOf, send } from '../../repair/plans/by-hand';
 import { type ManualStep, masterPlace, noRepair } from '../../repair/plans/repair-plan';
+import { opinionsIn } from '../sentinel/sentinel-views';
 
 /**
  * The commands that give a master to nodes which are all replicas. After a restart, their offsets say nothing about each
@@ -18,9 +19,7 @@ export function breakLoop(snapshot: TopologySnapshot): Pick<Match, 'remedy' | 'c
   const data = dataNodes(snapshot);
   if (data.some((node) => observedRole(node) !== 'replica') || failingOver(snapshot) !== undefined)
     return undefined;
-  const monitored = sentinelsIn(snapshot).map(
-    ({ view }) => view && nodeAt(snapshot, view.masterIp, view.masterPort),
-  );
+  const monitored = opinionsIn(snapshot).map((sentinel) => sentinel.monitored);
   const hasAll = (node: NodeSnapshot): number =>
     Number(data.every((other) => other === node || hasAllKeysOf(node, other)));
   const isMonitored = (node: NodeSnapshot): number => Number(monitored.includes(node));

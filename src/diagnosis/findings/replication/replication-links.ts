@@ -36,8 +36,9 @@ import { only } from '../../../core/model/util/group-by';
 import { mayBeOver, missingName, whyUnresolved } from '../../kubernetes/pod-names';
 import { checkLink } from '../../links/check-link';
 import { boundAddresses, isOwnHost, isOwnLoopback } from '../../links/ends';
-import type { Mismatch } from '../../links/link';
+import type { Link, Mismatch } from '../../links/link';
 import { LINK_INPUTS } from '../../links/link';
+import { joinRemedy } from '../../links/route';
 import { isRunning } from '../../links/unreached';
 import { defineRule, type RuleDefinition } from '../define-rule';
 import { commandOn, unexplainedLink } from '../next-step';
@@ -59,6 +60,7 @@ type LinkCause =
 
 /** A replica without a link to its master, and the likely cause. */
 interface BrokenLink extends ReplicaNode {
+  readonly dialed: Link['dialed'];
   readonly address: string;
   /** The node at that address; undefined if it is none of this topology's nodes. */
   readonly master: NodeSnapshot | undefined;
@@ -83,7 +85,7 @@ export function brokenLinks(snapshot: TopologySnapshot): BrokenLink[] {
       to && to !== node && (isRunning(to) || areApart(node, to))
         ? checkLink({ kind: 'replication', from: node, to, dialed }, snapshot)
         : undefined;
-    const link = { node, facts, master, mismatch, address: `${dialed.host}:${dialed.port}` };
+    const link = { node, facts, master, mismatch, dialed, address: `${dialed.host}:${dialed.port}` };
     const cause = causeOf(link, snapshot);
     return sync === 'asked' && !mismatch && !node.evidence?.linkError ? [] : { ...link, cause };
   });
@@ -263,14 +265,7 @@ export const linkOtherNetwork = linkRule('otherNetwork', {
   why: text(
     'Containers can reach each other only on a shared network, so this replica is becoming outdated.',
   ),
-  remedy: ({ node, master }) => {
-    const network = master && commonNetwork([master]);
-    return network === undefined
-      ? advise(
-          text('Connect the containers to a common network, or fix the connection between their networks.'),
-        )
-      : repairWith({ kind: 'joinNetwork', nodes: [node.id], network });
-  },
+  remedy: ({ node, master }) => joinRemedy([node], master && commonNetwork([master])),
 });
 
 export const linkProtectedMode = linkRule('protectedMode', {
@@ -295,11 +290,8 @@ export const linkRefused = linkRule('refused', {
   summary: 'A replica replicates a server that is not one of these nodes',
   repairs: ['repoint'],
   what: (link, snapshot) => {
-    const {
-      node,
-      address,
-      facts: { masterHost },
-    } = link;
+    const { node, address } = link;
+    const { masterHost } = link.facts;
     if (cannotResolve(link) || unresolvedNames(node.evidence?.log ?? []).has(masterHost))
       return text('{0} cannot resolve the host name “{1}”', node.name, masterHost);
     if (farMasterOf(link, snapshot)) return text('{0} cannot connect to its master {1}', node.name, address);
@@ -373,13 +365,8 @@ export const linkUnexplained = linkRule('unexplained', {
         )
       : undefined;
   },
-  remedy: ({ node, master = node, facts }) =>
-    unexplainedLink({
-      kind: 'replication',
-      from: node,
-      to: master,
-      dialed: { host: facts.masterHost, port: facts.masterPort },
-    }),
+  remedy: ({ node, master = node, dialed }) =>
+    unexplainedLink({ kind: 'replication', from: node, to: master, dialed }),
 });
 
 export const syncFails = linkRule('syncFails', {

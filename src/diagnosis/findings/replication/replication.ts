@@ -19,7 +19,7 @@ import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
 import { offsetRate } from '../../../core/monitor/history/replication-history';
 import { LINK_INPUTS } from '../../links/link';
-import { defineRule } from '../define-rule';
+import { defineRule, quoteSome } from '../define-rule';
 import { brokenLinks, onlyMaster } from './replication-links';
 
 export const chainedReplica = defineRule({
@@ -355,7 +355,7 @@ export const writableReplica = defineRule({
             'Data written to a replica exists on no other node and is lost at the next full synchronization.',
           ),
           nodes: idsOf(nodes),
-          evidence: nodes.slice(0, 6).map((node) => evidenceLine(node, 'slave_read_only:0')),
+          evidence: quoteSome(nodes, (node) => evidenceLine(node, 'slave_read_only:0')),
           remedy: repairWith({ kind: 'makeReadOnly', nodes: idsOf(nodes) }),
         })),
     ),

@@ -44,7 +44,7 @@ import {
   type Unreached,
   unreachedNodes,
 } from '../../links/unreached';
-import { defineRule } from '../define-rule';
+import { defineRule, quoteSome } from '../define-rule';
 import { unexplainedLink } from '../next-step';
 import { onlyMaster } from '../replication/replication-links';
 import type { MonitoringSentinel } from './sentinel-views';
@@ -108,7 +108,7 @@ export const unresolvedName = defineRule({
               'When a container stops, Docker no longer resolves its host name. Each failed DNS lookup blocks the server, which can keep sentinels in TILT mode, where they never start a failover. Fixed IP addresses avoid this.',
             ),
         nodes: idsOf(nodes),
-        evidence: same.slice(0, 6).map(({ node, line }) => evidenceLine(node, line)),
+        evidence: quoteSome(same, ({ node, line }) => evidenceLine(node, line)),
         remedy:
           wakeNodes(named) ??
           advise(
@@ -150,17 +150,16 @@ function linkIfDown(link: Link, listed: readonly SentinelEntry[], snapshot: Topo
 }
 
 function downLinksOf(
-  { node: from, view, answer }: MonitoringSentinel,
+  { node: from, view, answer, monitored }: MonitoringSentinel,
   snapshot: TopologySnapshot,
 ): DownLink[] {
   const { masterIp: ip, masterPort: port, flags } = view;
-  const master = nodeAt(snapshot, ip, port);
   const links = snapshot.nodes.flatMap((to): DownLink[] => {
     if (to === from) return [];
     if (to.intended === 'sentinel')
       return linkIfDown({ kind: 'voting', from, to }, view.otherSentinels, snapshot);
     const link = { kind: 'monitoring', from, to } as const;
-    if (to !== master)
+    if (to !== monitored)
       return isCandidate(to, view, snapshot) ? linkIfDown(link, view.replicas, snapshot) : [];
     return observedRole(to) === 'replica'
       ? []
@@ -291,9 +290,7 @@ export const monitorsReplica = defineRule({
   settleMs: 3000,
   find: (snapshot) => {
     const opinions = opinionsIn(snapshot);
-    const [named, ...others] = new Set(
-      opinions.map(({ view }) => nodeAt(snapshot, view.masterIp, view.masterPort)),
-    );
+    const [named, ...others] = new Set(opinions.map(({ monitored }) => monitored));
     const master = onlyMaster(snapshot);
     if (!master || !named || others.length > 0 || observedRole(named) !== 'replica') return [];
     return {

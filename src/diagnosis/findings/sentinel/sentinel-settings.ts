@@ -11,7 +11,7 @@ import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core
 import type { SentinelSpec } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, sentinelNodes } from '../../../core/model/topology';
-import { loginMismatch } from '../../links/handshake';
+import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
 import type { Mismatch } from '../../links/link';
 import { defineRule, type Found } from '../define-rule';
 import { commandOn } from '../next-step';
@@ -46,12 +46,12 @@ export const noAuthPass = defineRule({
     const strange = refused.filter((r) => r.fault === 'noName' || r.fault === 'unknownName');
     const wrong = refused.filter((r) => r.fault === 'wrongPassword');
     return [
-      ...found(lacking, (names) => text('Sentinels do not know the master’s password: {0}', names)),
-      ...found(strange, (names) => text('The master rejects the user these sentinels log in as: {0}', names)),
-      ...found(wrong, (names) =>
+      found(lacking, (names) => text('Sentinels do not know the master’s password: {0}', names)),
+      found(strange, (names) => text('The master rejects the user these sentinels log in as: {0}', names)),
+      found(wrong, (names) =>
         text('{0} rejects the password of these sentinels: {1}', wrong[0]?.by.name ?? '', names),
       ),
-    ];
+    ].flat();
   },
 });
 
@@ -65,42 +65,36 @@ function refusal(sentinel: MonitoringSentinel, { nodes }: TopologySnapshot): Ref
   return undefined;
 }
 
-function found(refused: readonly Refused[], what: (names: string) => Text): Found[] {
+function found(refused: readonly Refused[], what: (names: string) => Text): Found | [] {
   const [first] = refused;
   if (!first) return [];
   const sentinels = refused.map((r) => r.sentinel.node);
-  return [
-    {
-      what:
-        observedRole(first.by) === 'master' || first.fault === 'wrongPassword'
-          ? what(namesOf(sentinels))
-          : text('These sentinels cannot log in to {0}: {1}', first.by.name, namesOf(sentinels)),
-      why:
-        observedRole(first.by) === 'master'
-          ? text(
-              'The master rejects their commands, so they consider it down and cannot promote a replica either.',
-            )
-          : text(
-              'Sentinels use one login for the master and all its replicas. They consider a replica with another password down, and cannot promote it.',
-            ),
-      nodes: idsOf(sentinels),
-      evidence: refused.flatMap(({ evidence }, i) => (i === 0 ? evidence : evidence.slice(0, 1))),
-      // Sentinels have one password for all nodes, so the master's does not help with a replica that has another.
-      remedy:
-        observedRole(first.by) !== 'master'
-          ? advise(
-              text(
-                'Set the same requirepass and masterauth on every node, or remove both settings from every node.',
-              ),
-            )
-          : repairWith({
-              kind: 'setSentinelPassword',
-              sentinels: idsOf(sentinels),
-              masterName: first.sentinel.view.masterName,
-            }),
-      explains: [SENTINELS_WITHOUT_MASTER],
-    },
-  ];
+  return {
+    what:
+      observedRole(first.by) === 'master' || first.fault === 'wrongPassword'
+        ? what(namesOf(sentinels))
+        : text('These sentinels cannot log in to {0}: {1}', first.by.name, namesOf(sentinels)),
+    why:
+      observedRole(first.by) === 'master'
+        ? text(
+            'The master rejects their commands, so they consider it down and cannot promote a replica either.',
+          )
+        : text(
+            'Sentinels use one login for the master and all its replicas. They consider a replica with another password down, and cannot promote it.',
+          ),
+    nodes: idsOf(sentinels),
+    evidence: refused.flatMap(({ evidence }, i) => (i === 0 ? evidence : evidence.slice(0, 1))),
+    // Sentinels have one password for all nodes, so the master's does not help with a replica that has another.
+    remedy:
+      observedRole(first.by) !== 'master'
+        ? advise(USE_ONE_PASSWORD)
+        : repairWith({
+            kind: 'setSentinelPassword',
+            sentinels: idsOf(sentinels),
+            masterName: first.sentinel.view.masterName,
+          }),
+    explains: [SENTINELS_WITHOUT_MASTER],
+  };
 }
 
 /** The sentinels may not promote any replica: all have priority 0 or were disconnected for too long. */

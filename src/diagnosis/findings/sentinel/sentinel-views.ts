@@ -26,10 +26,16 @@ import { defineRule } from '../define-rule';
 import { unexplainedLink } from '../next-step';
 
 /** A responding sentinel that monitors a master. */
-export type MonitoringSentinel = SentinelNode & { readonly view: SentinelView };
+export interface MonitoringSentinel extends SentinelNode {
+  readonly view: SentinelView;
+  /** The node at the address that it has for the master. */
+  readonly monitored: NodeSnapshot | undefined;
+}
 
 export const opinionsIn = (snapshot: TopologySnapshot): MonitoringSentinel[] =>
-  sentinelsIn(snapshot).filter((s): s is MonitoringSentinel => s.view !== undefined);
+  sentinelsIn(snapshot).flatMap(({ node, answer, view }) =>
+    view ? { node, answer, view, monitored: nodeAt(snapshot, view.masterIp, view.masterPort) } : [],
+  );
 
 const addressIn = ({ masterIp, masterPort }: SentinelView): string => `${masterIp}:${masterPort}`;
 
@@ -68,17 +74,16 @@ export const ghostFailover = defineRule({
   severities: ['error'],
   afterMs: 20_000,
   find: (snapshot) => {
-    const failing = opinionsIn(snapshot).filter(({ view }) => {
-      const master = nodeAt(snapshot, view.masterIp, view.masterPort);
+    const failing = opinionsIn(snapshot).filter(({ view, monitored }) => {
       const wants = view.flags.includes('failover_in_progress') || view.flags.includes('o_down');
       // By then, a replica has been promoted, and the failover ends by itself.
       const isPromoted = view.failoverState === 'reconf_slaves';
-      return wants && !isPromoted && master !== undefined && observedRole(master) === 'master';
+      return wants && !isPromoted && monitored !== undefined && observedRole(monitored) === 'master';
     });
     const [first] = failing;
-    const dialed = first && { host: first.view.masterIp, port: first.view.masterPort };
-    const to = dialed && nodeAt(snapshot, dialed.host, dialed.port);
+    const to = first?.monitored;
     if (!first || !to) return [];
+    const dialed = { host: first.view.masterIp, port: first.view.masterPort };
     const link = { kind: 'monitoring', from: first.node, to, dialed } as const;
     const mismatch = checkLink(link, snapshot);
     const suspended = failing.find(
@@ -150,10 +155,7 @@ export const mastersDiffer = defineRule({
     // The leader of a failover lists the old master until all replicas follow, but gives clients the new one.
     const opinions = opinionsIn(snapshot).filter(({ view }) => view.failoverState !== 'reconf_slaves');
     // One sentinel may know a master by its name, and another by its address.
-    const alike = groupBy(
-      opinions,
-      ({ view }) => nodeAt(snapshot, view.masterIp, view.masterPort) ?? addressIn(view),
-    );
+    const alike = groupBy(opinions, ({ view, monitored }) => monitored ?? addressIn(view));
     const groups = new Map<string, MonitoringSentinel[]>(
       alike.map((same) => [addressIn(same[0].view), same]),
     );
@@ -189,9 +191,7 @@ function astray(
   groups: ReadonlyMap<string, readonly MonitoringSentinel[]>,
 ): MonitoringSentinel[] {
   const master = onlyMaster(snapshot);
-  const namesMaster = ({ view }: MonitoringSentinel) =>
-    nodeAt(snapshot, view.masterIp, view.masterPort) === master;
-  if (master) return [...groups.values()].flat().filter((o) => !namesMaster(o));
+  if (master) return [...groups.values()].flat().filter(({ monitored }) => monitored !== master);
   const [, ...rest] = [...groups.values()].sort((a, b) => b.length - a.length);
   return rest.flat();
 }

@@ -1,13 +1,13 @@
 import { someNames } from '../../../core/model/node-names';
 import { PEER_COMMANDS, REPLICA_COMMANDS, SENTINEL_COMMANDS } from '../../../core/model/observed/evidence';
 import { advise } from '../../../core/model/rules/remedy';
-import { idsOf, type Match, observation, wakeNodes } from '../../../core/model/rules/rule';
+import { idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
 import { recentRefusals, refusalLine } from '../../../core/model/rules/server-records';
 import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes } from '../../../core/model/topology';
-import { defineRule } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 import { possibleLinks } from '../outlook/failover-readiness';
 import { type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
 
@@ -100,15 +100,15 @@ export const blockedCommands = defineRule({
     // If the master can be started, the repair of `no-master` is the fastest way out.
     const keepsMasterDown = wakeNodes(dataNodes(snapshot)) === undefined;
     return [
-      ...needlesslyRenamed(snapshot),
-      ...blockedMatch('renamed', blocked, keepsMasterDown),
-      ...blockedMatch('denied', blocked, keepsMasterDown),
-    ];
+      needlesslyRenamed(snapshot),
+      blockedMatch('renamed', blocked, keepsMasterDown),
+      blockedMatch('denied', blocked, keepsMasterDown),
+    ].flat();
   },
 });
 
 /** A server that knows a command by its own name knows it by no other. */
-function needlesslyRenamed(snapshot: TopologySnapshot): Match[] {
+function needlesslyRenamed(snapshot: TopologySnapshot): Found | [] {
   const wrong = opinionsIn(snapshot).flatMap(({ node }) =>
     SENTINEL_COMMANDS.flatMap((command) => {
       const [name = ''] = command.split('|');
@@ -124,32 +124,30 @@ function needlesslyRenamed(snapshot: TopologySnapshot): Match[] {
   const [first] = wrong;
   if (!first) return [];
   const nodes = [...new Set(wrong.map(({ node }) => node))];
-  return [
-    {
-      about: 'sentinels',
-      what: text(
-        'The command {0} is renamed in the configuration of {1}, but not on {2}',
-        first.name,
-        someNames(nodes),
-        first.server.name,
-      ),
-      why: text(
-        'Sentinels and replicas send these commands to monitor, promote or follow a node. One rejected command makes the whole step fail.',
-      ),
-      nodes: idsOf(nodes),
-      evidence: wrong
-        .slice(0, 6)
-        .map(({ node, name }) => observation(node, `has sentinel rename-command for ${name}`)),
-      remedy: advise(text('Rename the same commands on all servers and sentinels, or on none.')),
-    },
-  ];
+  return {
+    about: 'sentinels',
+    what: text(
+      'The command {0} is renamed in the configuration of {1}, but not on {2}',
+      first.name,
+      someNames(nodes),
+      first.server.name,
+    ),
+    why: text(
+      'Sentinels and replicas send these commands to monitor, promote or follow a node. One rejected command makes the whole step fail.',
+    ),
+    nodes: idsOf(nodes),
+    evidence: quoteSome(wrong, ({ node, name }) =>
+      observation(node, `has sentinel rename-command for ${name}`),
+    ),
+    remedy: advise(text('Rename the same commands on all servers and sentinels, or on none.')),
+  };
 }
 
 function blockedMatch(
   about: 'renamed' | 'denied',
   all: readonly Blocked[],
   keepsMasterDown: boolean,
-): Match[] {
+): Found | [] {
   const blocked = all.filter(({ user }) => (user === undefined ? 'renamed' : 'denied') === about);
   if (blocked.length === 0) return [];
   const nodes = [...new Set(blocked.map(({ node }) => node))];
@@ -162,60 +160,53 @@ function blockedMatch(
     ...commands.map((command) => `+${command}`),
     ...(usesChannel ? ['&__sentinel__:hello'] : []),
   ];
-  return [
-    {
-      about,
-      what:
-        about === 'renamed'
-          ? text(
-              'A failover needs commands that are renamed or disabled on {0}: {1}',
-              someNames(nodes),
-              listed(commands),
-            )
-          : text(
-              'A failover needs commands that the ACL of {0} does not permit: {1}',
-              someNames(nodes),
-              listed(commands),
-            ),
-      why: text(
-        'Sentinels and replicas send these commands to monitor, promote or follow a node. One rejected command makes the whole step fail.',
-      ),
-      nodes: idsOf(nodes),
-      evidence: nodes.slice(0, 6).flatMap((node) => {
-        const own = listed(blocked.filter((b) => b.node === node).map(({ command }) => command));
-        const recorded = recentRefusals(node).find(({ user, object }) =>
-          blocked.some(
-            (one) => one.user === user && [one.command, one.command.split('|')[0]].includes(object),
+  return {
+    about,
+    what:
+      about === 'renamed'
+        ? text(
+            'A failover needs commands that are renamed or disabled on {0}: {1}',
+            someNames(nodes),
+            listed(commands),
+          )
+        : text(
+            'A failover needs commands that the ACL of {0} does not permit: {1}',
+            someNames(nodes),
+            listed(commands),
           ),
-        );
-        return [
-          observation(
-            node,
-            about === 'renamed' ? `does not know ${own}` : `user ${users} may not run ${own}`,
-          ),
-          ...(recorded ? [refusalLine(node, recorded)] : []),
-        ];
-      }),
-      remedy: advise(
-        about === 'renamed'
-          ? text(
-              'Remove the rename-command lines for these commands (REDIS_DISABLE_COMMANDS in Bitnami’s images), or tell the sentinels the new names.',
-            )
-          : nodes.every(({ intended }) => intended === 'sentinel')
-            ? text('Give {0} these permissions on every sentinel: {1}', users, rules.join(' '))
-            : text('Give {0} these permissions on every node: {1}', users, rules.join(' ')),
-      ),
-      explains: [
-        ...(keepsMasterDown && commands.some((command) => isVote(command) || command === 'slaveof')
-          ? [{ rules: ['no-master'] as const }]
-          : []),
-        ...(usesChannel || commands.includes('ping') || commands.includes('info')
-          ? [SENTINELS_WITHOUT_MASTER]
-          : []),
-        ...(REPLICA_COMMANDS.some((command) => commands.includes(command))
-          ? [{ rules: ['link-unexplained', 'unreachable-replica', 'replica-behind'] as const }]
-          : []),
-      ],
-    },
-  ];
+    why: text(
+      'Sentinels and replicas send these commands to monitor, promote or follow a node. One rejected command makes the whole step fail.',
+    ),
+    nodes: idsOf(nodes),
+    evidence: quoteSome(nodes, (node) => {
+      const own = listed(blocked.filter((b) => b.node === node).map(({ command }) => command));
+      const recorded = recentRefusals(node).find(({ user, object }) =>
+        blocked.some((one) => one.user === user && [one.command, one.command.split('|')[0]].includes(object)),
+      );
+      return [
+        observation(node, about === 'renamed' ? `does not know ${own}` : `user ${users} may not run ${own}`),
+        ...(recorded ? [refusalLine(node, recorded)] : []),
+      ];
+    }),
+    remedy: advise(
+      about === 'renamed'
+        ? text(
+            'Remove the rename-command lines for these commands (REDIS_DISABLE_COMMANDS in Bitnami’s images), or tell the sentinels the new names.',
+          )
+        : nodes.every(({ intended }) => intended === 'sentinel')
+          ? text('Give {0} these permissions on every sentinel: {1}', users, rules.join(' '))
+          : text('Give {0} these permissions on every node: {1}', users, rules.join(' ')),
+    ),
+    explains: [
+      ...(keepsMasterDown && commands.some((command) => isVote(command) || command === 'slaveof')
+        ? [{ rules: ['no-master'] as const }]
+        : []),
+      ...(usesChannel || commands.includes('ping') || commands.includes('info')
+        ? [SENTINELS_WITHOUT_MASTER]
+        : []),
+      ...(REPLICA_COMMANDS.some((command) => commands.includes(command))
+        ? [{ rules: ['link-unexplained', 'unreachable-replica', 'replica-behind'] as const }]
+        : []),
+    ],
+  };
 }

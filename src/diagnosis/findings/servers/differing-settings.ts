@@ -6,7 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { type Text, text } from '../../../core/model/text';
 import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
-import { defineRule } from '../define-rule';
+import { defineRule, quoteSome } from '../define-rule';
 import { monitoredIn } from '../sentinel/sentinel-views';
 
 /** A setting that should be the same on several nodes. */
@@ -109,10 +109,9 @@ function difference(
     what: text('{0} has a different value on {1} than on other nodes', name, someNames(outliers)),
     why,
     nodes: idsOf(outliers),
-    evidence: differing
-      .flat()
-      .slice(0, 6)
-      .map(([node]) => evidenceLine(node, `${name} ${String(read(node)) || '""'}`)),
+    evidence: quoteSome(differing.flat(), ([node]) =>
+      evidenceLine(node, `${name} ${String(read(node)) || '""'}`),
+    ),
     remedy: advise(text('Use the same value on these nodes, and save it in their configuration.')),
   };
 }

@@ -117,17 +117,11 @@ const ifReplaced = (name: string): Text =>
   text('If a replica was promoted manually to replace it, start {0} as a replica of the new master.', name);
 
 /** Sentinels and cluster nodes give a returning master its new role themselves. */
-const bringBack = (name: string, { shape }: TopologySnapshot): Text =>
-  shape === 'replication'
-    ? text('{0} {1}', downOrMoved(name), ifReplaced(name))
-    : text(
-        '{0} {1}',
-        downOrMoved(name),
-        text(
-          'If it is gone for good, make the other nodes forget it with {0}.',
-          shape === 'sentinel' ? 'SENTINEL RESET' : 'CLUSTER FORGET',
-        ),
-      );
+function bringBack(name: string, { shape }: TopologySnapshot): Text {
+  const forget = shape === 'sentinel' ? 'SENTINEL RESET' : 'CLUSTER FORGET';
+  const ifGone = text('If it is gone for good, make the other nodes forget it with {0}.', forget);
+  return text('{0} {1}', downOrMoved(name), shape === 'replication' ? ifReplaced(name) : ifGone);
+}
 
 function describeSilence(node: NodeSnapshot, snapshot: TopologySnapshot): Pick<Match, 'what' | 'remedy'> {
   const { name, pod } = node;

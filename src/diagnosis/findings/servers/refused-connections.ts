@@ -17,7 +17,7 @@ import { text } from '../../../core/model/text';
 import { isLocked } from '../../../core/model/topology';
 import { setting, settingLine } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
-import { defineRule } from '../define-rule';
+import { defineRule, quoteSome } from '../define-rule';
 
 // Why a server turns clients away, whatever their commands: acceptCommonHandler and clientAcceptHandler in
 // networking.c, and processCommand in server.c.
@@ -146,7 +146,7 @@ export const loopbackOnly = defineRule({
       what: text('The bind setting of {0} allows only loopback connections', someNames(nodes)),
       why: text('Nothing outside the container can connect, not even through a published port.'),
       nodes: idsOf(nodes),
-      evidence: nodes.slice(0, 6).map((node) => evidenceLine(node, `bind ${node.evidence?.settings?.bind}`)),
+      evidence: quoteSome(nodes, (node) => evidenceLine(node, `bind ${node.evidence?.settings?.bind}`)),
       remedy: adviseRestart(text('Change the line to “bind 0.0.0.0”, and set a password.'), nodes),
       explains: [
         ...symptomsOfRefusal(nodes, snapshot),
@@ -172,12 +172,10 @@ export const protectedMode = defineRule({
       what: text('Protected mode rejects connections to {0}', someNames(nodes)),
       why: text('Without a password, protected mode accepts only clients from the same container.'),
       nodes: idsOf(nodes),
-      evidence: nodes
-        .slice(0, 6)
-        .flatMap((node) => [
-          evidenceLine(node, 'protected-mode yes'),
-          observation(node, 'requirepass is not set'),
-        ]),
+      evidence: quoteSome(nodes, (node) => [
+        evidenceLine(node, 'protected-mode yes'),
+        observation(node, 'requirepass is not set'),
+      ]),
       remedy: advise(text('Set a password on all nodes, or set “protected-mode no”.')),
       explains: symptomsOfRefusal(nodes, snapshot),
     };

@@ -6,7 +6,7 @@ import { advise } from '../../../core/model/rules/remedy';
 import { evidenceLine, mastersIn, observation } from '../../../core/model/rules/rule';
 import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
-import { defineRule } from '../define-rule';
+import { defineRule, quoteSome } from '../define-rule';
 
 // Why a server that responds does not accept writes (processCommand in server.c). NOREPLICAS and CLUSTERDOWN are with
 // the rules for replication and slots.
@@ -130,7 +130,7 @@ export const writesDenied = defineRule({
         what: text('No user is allowed to write to {0}', node.name),
         why: text('Its ACL makes writes fail with NOPERM.'),
         nodes: [node.id],
-        evidence: readers.slice(0, 6).map(({ user }) => observation(node, `${user} may not run SET`)),
+        evidence: quoteSome(readers, ({ user }) => observation(node, `${user} may not run SET`)),
         remedy: advise(text('Give your application’s user the ACL permission +@write.')),
       };
     }),

@@ -5,7 +5,7 @@ import { idsOf, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 
 interface Mistake {
   readonly kind: keyof WrongClients;
@@ -72,7 +72,7 @@ export const wrongClients = defineRule({
             'The servers have counted these errors since their start, so the client may have been corrected since.',
           ),
           nodes: idsOf(refusing),
-          evidence: refusing.slice(0, 6).map((node) => observation(node, `${error}: ${countOn(node)} times`)),
+          evidence: quoteSome(refusing, (node) => observation(node, `${error}: ${countOn(node)} times`)),
           remedy: advise(advice),
         };
       },

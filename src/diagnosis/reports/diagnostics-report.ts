@@ -5,7 +5,6 @@ import { describeNode, describeShape } from '../../core/model/health/describe';
 import { diagnosedHealth } from '../../core/model/health/topology-health';
 import { CLIENT_PLACES, type ClientAccess, type ClientPlace } from '../../core/model/observed/client-access';
 import { groupWithSymptoms, sayOnce } from '../../core/model/rules/alike';
-import type { FailoverCondition, Gap } from '../../core/model/rules/examination';
 import { repairText } from '../../core/model/rules/repair-text';
 import type { Finding, FindingSeverity } from '../../core/model/rules/rule';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -16,18 +15,15 @@ import { groupBy } from '../../core/model/util/group-by';
 import { accessStatement, CURE_FOR, cureParts, failingPlace, SHUT_OUT } from '../client-access/client-access';
 import type { Diagnosis } from '../findings/diagnose';
 import { describeGaps } from '../findings/inputs';
-import { conditionSections } from './failover-conditions';
+import { conditionSections } from './verify-report';
 
 /** When and with what a diagnosis was made. */
-interface DiagnosedAt {
+interface DiagnosedAt extends Partial<Pick<Diagnosis, 'gaps' | 'conditions' | 'access'>> {
   /** ms since 1970. */
   readonly now: number;
   readonly engine: string;
   /** The extension's version. */
   readonly extension: string;
-  readonly gaps?: readonly Gap[] | undefined;
-  readonly conditions?: readonly FailoverCondition[] | undefined;
-  readonly access?: ClientAccess | undefined;
   /** Where the user's client is, if they have said so. */
   readonly client?: ClientPlace | undefined;
 }

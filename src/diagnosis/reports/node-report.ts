@@ -1,7 +1,7 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { readFile } from '../../core/docker/files/files';
-import { type Document, note, rows, type Section, stamp, type TableRow, when } from '../../core/document';
+import { type Document, note, type Section, stamp, when } from '../../core/document';
 import { withoutRelay } from '../../core/model/config/loopback-relay';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { errorMessage, Failure, withCause } from '../../core/model/failure';
@@ -16,14 +16,17 @@ import { containerOf, nodeAt } from '../../core/model/topology';
 import type { TopologySource } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
+import type { Inspected } from '../evidence/mount-evidence';
 import { type ConfigFile, configSection } from './config-section';
 import {
   clusterSection,
+  type Given,
   keyspaceSection,
   memorySection,
   type NameOf,
   persistenceSection,
   replicationSection,
+  rowSection,
   sentinelSections,
   serverSection,
 } from './server-sections';
@@ -103,7 +106,7 @@ export type ServerFound =
 export interface NodeFindings {
   /** ms since 1970. */
   readonly at: number;
-  readonly container: ReadResult<ContainerDetails>;
+  readonly container: ReadResult<Inspected>;
   readonly server: ReadResult<ServerFound>;
   /** Undefined if the node has none. */
   readonly file: ConfigFile | undefined;
@@ -221,71 +224,32 @@ async function askAbout(
   return sentinelView(master, replicas, sentinels, words);
 }
 
-/** The fields that the report uses from the engine's description of a container. */
-export interface ContainerDetails {
-  readonly Id: string;
-  readonly Name: string;
-  readonly Image: string;
-  readonly Created: string;
-  readonly Path?: string;
-  readonly Args?: readonly string[];
-  readonly Config: { readonly Image: string };
-  readonly State: {
-    readonly Status: string;
-    readonly StartedAt: string;
-    readonly FinishedAt: string;
-    readonly ExitCode: number;
-    readonly OOMKilled: boolean;
-    readonly Error?: string;
-  };
-  readonly NetworkSettings: {
-    readonly Networks: Readonly<Record<string, { readonly IPAddress?: string; readonly Gateway?: string }>>;
-    readonly Ports: Readonly<
-      Record<string, readonly { HostIp: string; HostPort: string }[] | null | undefined>
-    >;
-  };
-  readonly Mounts: readonly {
-    readonly Name?: string;
-    readonly Source?: string;
-    readonly Destination: string;
-  }[];
-}
-
 /** The container of a node, and how it can be reached. */
-function containerSections(container: ContainerDetails, serverPort: number): Section[] {
+function containerSections(container: Inspected, serverPort: number): Section[] {
   const { State: state, Config: config } = container;
   const ended = state.Status !== 'running' && state.Status !== 'paused' && state.Status !== 'created';
   return [
-    {
-      title: text('Container'),
-      parts: [
-        rows(
-          [text('Name'), container.Name.replace(/^\//, '')],
-          [text('Id'), shortId(container.Id)],
-          [text('Image'), config.Image],
-          [text('Image id'), shortId(container.Image.replace(/^sha256:/, ''))],
-          [
-            text('Command'),
-            maskCommand(withoutRelay([container.Path ?? '', ...(container.Args ?? [])])).trim(),
-          ],
-          [text('State'), state.Status],
-          [text('Started'), when(state.StartedAt)],
-          [text('Exited'), ended ? when(state.FinishedAt) : undefined],
-          [text('Exit code'), ended ? String(state.ExitCode) : undefined],
-          [text('Killed: out of memory'), state.OOMKilled ? text('yes') : undefined],
-          [text('Error'), state.Error],
-          [text('Created'), when(container.Created)],
-        ),
-      ],
-    },
-    { title: text('Network'), parts: [rows(...networkRows(container), ...portRows(container, serverPort))] },
-    { title: text('Volumes'), parts: [rows(...volumeRows(container))] },
+    rowSection(
+      text('Container'),
+      [text('Name'), container.Name.replace(/^\//, '')],
+      [text('Id'), shortId(container.Id)],
+      [text('Image'), config.Image],
+      [text('Image id'), shortId(container.Image.replace(/^sha256:/, ''))],
+      [text('Command'), maskCommand(withoutRelay([container.Path ?? '', ...(container.Args ?? [])])).trim()],
+      [text('State'), state.Status],
+      [text('Started'), when(state.StartedAt)],
+      [text('Exited'), ended ? when(state.FinishedAt) : undefined],
+      [text('Exit code'), ended ? String(state.ExitCode) : undefined],
+      [text('Killed: out of memory'), state.OOMKilled ? text('yes') : undefined],
+      [text('Error'), state.Error],
+      [text('Created'), when(container.Created)],
+    ),
+    rowSection(text('Network'), ...networkRows(container), ...portRows(container, serverPort)),
+    rowSection(text('Volumes'), ...volumeRows(container)),
   ];
 }
 
-type Given = readonly [TableRow['name'], TableRow['value'] | undefined];
-
-function networkRows({ NetworkSettings }: ContainerDetails): Given[] {
+function networkRows({ NetworkSettings }: Inspected): Given[] {
   return Object.entries(NetworkSettings.Networks).flatMap(([name, network]): Given[] => [
     [text('Network'), name],
     [text('Address'), network.IPAddress],
@@ -294,7 +258,7 @@ function networkRows({ NetworkSettings }: ContainerDetails): Given[] {
 }
 
 /** Leaves out ports that only the image declares, such as 6379 if the server listens on another. */
-function portRows({ NetworkSettings }: ContainerDetails, serverPort: number): Given[] {
+function portRows({ NetworkSettings }: Inspected, serverPort: number): Given[] {
   return Object.entries(NetworkSettings.Ports).map(([port, bindings]): Given => {
     const published = (bindings ?? []).map((b) => `${b.HostIp}:${b.HostPort}`).join(', ');
     const unpublished = port === `${serverPort}/tcp` ? text('not published') : undefined;
@@ -302,6 +266,6 @@ function portRows({ NetworkSettings }: ContainerDetails, serverPort: number): Gi
   });
 }
 
-function volumeRows({ Mounts }: ContainerDetails): Given[] {
+function volumeRows({ Mounts }: Inspected): Given[] {
   return Mounts.map((mount): Given => [text('{0}', mount.Destination), mount.Name ?? mount.Source]);
 }

@@ -1,4 +1,4 @@
-import { note, rows, type Section, type SectionPart, unixTime } from '../../core/document';
+import { note, rows, type Section, type SectionPart, type TableRow, unixTime } from '../../core/document';
 import { formatBytes, formatDuration } from '../../core/model/format';
 import { type Info, replicationFacts, serverFacts } from '../../core/model/parse/info';
 import { formatSlots } from '../../core/model/slot-ranges';
@@ -9,27 +9,31 @@ import type {
   ReplicaFacts,
   SentinelView,
 } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
+
+export type Given = readonly [TableRow['name'], TableRow['value'] | undefined];
+
+/** A section that is only a list of names and values. */
+export const rowSection = (title: Text, ...given: readonly Given[]): Section => ({
+  title,
+  parts: [rows(...given)],
+});
 
 /** The server process according to INFO: version, age, clients. */
 export function serverSection(info: Info): Section {
   const server = serverFacts(info);
-  return {
-    title: text('Server'),
-    parts: [
-      rows(
-        [text('Version'), `${server.product} ${server.version}`],
-        [text('Mode'), info.get('redis_mode') ?? info.get('server_mode')],
-        [
-          text('Uptime'),
-          server.uptimeSeconds === undefined ? undefined : formatDuration(server.uptimeSeconds * 1000),
-        ],
-        [text('Run id'), server.runId],
-        [text('Connections, including internal ones'), String(server.connectedClients)],
-        [text('Commands per second, including internal ones'), String(server.opsPerSecond)],
-      ),
+  return rowSection(
+    text('Server'),
+    [text('Version'), `${server.product} ${server.version}`],
+    [text('Mode'), info.get('redis_mode') ?? info.get('server_mode')],
+    [
+      text('Uptime'),
+      server.uptimeSeconds === undefined ? undefined : formatDuration(server.uptimeSeconds * 1000),
     ],
-  };
+    [text('Run id'), server.runId],
+    [text('Connections, including internal ones'), String(server.connectedClients)],
+    [text('Commands per second, including internal ones'), String(server.opsPerSecond)],
+  );
 }
 
 export function memorySection(info: Info): Section {
@@ -38,39 +42,31 @@ export function memorySection(info: Info): Section {
     return value === undefined ? undefined : formatBytes(Number(value));
   };
   const limit = info.get('maxmemory');
-  return {
-    title: text('Memory'),
-    parts: [
-      rows(
-        [text('Used'), bytes('used_memory')],
-        [text('Peak'), bytes('used_memory_peak')],
-        [text('Resident'), bytes('used_memory_rss')],
-        [text('Limit'), limit === '0' ? text('no limit') : bytes('maxmemory')],
-        [text('Eviction policy'), info.get('maxmemory_policy')],
-        [text('Fragmentation'), info.get('mem_fragmentation_ratio')],
-      ),
-    ],
-  };
+  return rowSection(
+    text('Memory'),
+    [text('Used'), bytes('used_memory')],
+    [text('Peak'), bytes('used_memory_peak')],
+    [text('Resident'), bytes('used_memory_rss')],
+    [text('Limit'), limit === '0' ? text('no limit') : bytes('maxmemory')],
+    [text('Eviction policy'), info.get('maxmemory_policy')],
+    [text('Fragmentation'), info.get('mem_fragmentation_ratio')],
+  );
 }
 
 export function persistenceSection(info: Info): Section {
   const aof = info.get('aof_enabled') === '1';
   const aofSize = info.get('aof_current_size');
-  return {
-    title: text('Persistence'),
-    parts: [
-      rows(
-        [text('Append-only file'), aof ? text('on') : text('off')],
-        [text('AOF size'), aof && aofSize !== undefined ? formatBytes(Number(aofSize)) : undefined],
-        [text('Last AOF write'), aof ? info.get('aof_last_write_status') : undefined],
-        [text('Last AOF rewrite'), aof ? info.get('aof_last_bgrewrite_status') : undefined],
-        [text('Last snapshot'), unixTime(info.get('rdb_last_save_time'))],
-        [text('Last snapshot status'), info.get('rdb_last_bgsave_status')],
-        [text('Changes since last snapshot'), info.get('rdb_changes_since_last_save')],
-        [text('Snapshot in progress'), info.get('rdb_bgsave_in_progress') === '1' ? text('yes') : undefined],
-      ),
-    ],
-  };
+  return rowSection(
+    text('Persistence'),
+    [text('Append-only file'), aof ? text('on') : text('off')],
+    [text('AOF size'), aof && aofSize !== undefined ? formatBytes(Number(aofSize)) : undefined],
+    [text('Last AOF write'), aof ? info.get('aof_last_write_status') : undefined],
+    [text('Last AOF rewrite'), aof ? info.get('aof_last_bgrewrite_status') : undefined],
+    [text('Last snapshot'), unixTime(info.get('rdb_last_save_time'))],
+    [text('Last snapshot status'), info.get('rdb_last_bgsave_status')],
+    [text('Changes since last snapshot'), info.get('rdb_changes_since_last_save')],
+    [text('Snapshot in progress'), info.get('rdb_bgsave_in_progress') === '1' ? text('yes') : undefined],
+  );
 }
 
 export function keyspaceSection(info: Info): Section {

@@ -13,8 +13,7 @@ import { userAction } from '../../core/model/user-actions';
 import { withMissingNodes } from '../../topologies/export/current-spec';
 import type { Wiring } from '../../topologies/export/wiring';
 import { explainedConfig, type ReadNode } from './explained-config';
-import { conditionSections } from './failover-conditions';
-import { checksVerdict, checkTitle } from './verify-report';
+import { checksVerdict, checkTitle, conditionSections } from './verify-report';
 
 /** How a topology is set up at one time. */
 export interface Setup {

@@ -2,7 +2,7 @@ import { type Document, type Section, stamp } from '../../core/document';
 import type { Check } from '../../core/model/checks';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import { type Text, text } from '../../core/model/text';
-import { conditionSections } from './failover-conditions';
+import { failoverOutlook, outcomeWords } from '../findings/outlook/failover-outlook';
 
 /** Reports a topology's verification: every check with its evidence, as the servers worded it. */
 export function verifyDocument(
@@ -38,3 +38,18 @@ export function checksVerdict(checks: readonly Check[], writes: boolean): Text[]
 
 export const checkTitle = ({ what, outcome }: Check): Text =>
   text('{0} {1}', outcome === 'passed' ? '✔' : '✖', what);
+
+/** Whether a topology could fail over; no section if it is not meant to. */
+export function conditionSections(conditions: readonly FailoverCondition[] = []): Section[] {
+  if (conditions.length === 0) return [];
+  const rows = conditions.map((condition) => {
+    const outcome = outcomeWords(condition);
+    return [condition.what, condition.reason ? text('{0}: {1}', outcome, condition.reason) : outcome];
+  });
+  return [
+    {
+      title: failoverOutlook(conditions),
+      parts: [{ kind: 'grid', head: [text('Condition'), text('Result')], rows }],
+    },
+  ];
+}

@@ -14,10 +14,11 @@ import { render, text } from '../../../../src/core/model/text';
 import { containerOf } from '../../../../src/core/model/topology';
 import { specProblems } from '../../../../src/core/model/validate-spec';
 import { ServerError } from '../../../../src/core/redis/reply';
+import type { Inspected } from '../../../../src/diagnosis/evidence/mount-evidence';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { shownCommand } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import { diagnosticsReport } from '../../../../src/diagnosis/reports/diagnostics-report';
-import type { ContainerDetails, NodeFindings } from '../../../../src/diagnosis/reports/node-report';
+import type { NodeFindings } from '../../../../src/diagnosis/reports/node-report';
 import { nodeDocument } from '../../../../src/diagnosis/reports/node-report';
 import { verifyDocument } from '../../../../src/diagnosis/reports/verify-report';
 import { failureSentence } from '../../../../src/ui/core/localize';
@@ -103,7 +104,7 @@ const topology = replication();
 const [node] = topology.nodes;
 if (!node) throw new Error('no node');
 
-const container: ContainerDetails = {
+const container = {
   Id: '0123456789ab',
   Name: '/n0',
   Image: 'sha256:0123456789ab',
@@ -112,10 +113,10 @@ const container: ContainerDetails = {
   State: { Status: 'running', StartedAt: '', FinishedAt: '', ExitCode: 0, OOMKilled: false },
   NetworkSettings: { Networks: {}, Ports: {} },
   Mounts: [],
-};
+} as unknown as Inspected;
 
 /** The document that Inspect shows. */
-const inspected = (found: Partial<ContainerDetails>, more: Partial<NodeFindings> = {}) =>
+const inspected = (found: Partial<Inspected>, more: Partial<NodeFindings> = {}) =>
   markdownText(
     nodeDocument(node, topology, {
       at: 0,

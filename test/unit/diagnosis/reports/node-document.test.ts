@@ -5,11 +5,8 @@ import { parseInfo } from '../../../../src/core/model/parse/info';
 import { fieldsOf, sentinelView } from '../../../../src/core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import type {
-  ContainerDetails,
-  NodeFindings,
-  ServerFound,
-} from '../../../../src/diagnosis/reports/node-report';
+import type { Inspected } from '../../../../src/diagnosis/evidence/mount-evidence';
+import type { NodeFindings, ServerFound } from '../../../../src/diagnosis/reports/node-report';
 import { nodeDocument } from '../../../../src/diagnosis/reports/node-report';
 import { verifyDocument } from '../../../../src/diagnosis/reports/verify-report';
 
@@ -44,7 +41,7 @@ const topology: TopologySnapshot = {
   nodes: [node],
   revision: 1,
 };
-const container: ContainerDetails = {
+const container = {
   Id: '0123456789abcdef',
   Name: '/orders-7000',
   Image: 'sha256:fedcba9876543210',
@@ -65,7 +62,7 @@ const container: ContainerDetails = {
     Ports: { '7000/tcp': [{ HostIp: '127.0.0.1', HostPort: '7000' }], '6379/tcp': null },
   },
   Mounts: [{ Name: 'orders-7000', Destination: '/data' }],
-};
+} as unknown as Inspected;
 const data: ServerFound = {
   kind: 'data',
   info: parseInfo(

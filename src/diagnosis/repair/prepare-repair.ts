@@ -1,18 +1,20 @@
 import { allowsFixedAddress } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
-import { existing } from '../../core/model/failure';
-import type { Repair } from '../../core/model/rules/remedy';
-import type { TopologySnapshot } from '../../core/model/snapshot';
-import { mastersOf } from '../../core/model/topology';
+import { existing, Failure, withCause } from '../../core/model/failure';
+import type { Repair, RepairKind } from '../../core/model/rules/remedy';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { isAt, mastersOf } from '../../core/model/topology';
+import type { ServerAccess } from '../../core/monitor/roles';
+import { assertAllSentinels } from '../../topologies/failover/find-sentinels';
+import { assertUnlocked } from '../../topologies/failover/unaccounted';
 import { checkOnNodes, countKeys, type MigrationNodes } from '../../topologies/slots/migration-node';
 import { outdatedMasters } from '../../topologies/start-stop/newest-copy/prepare-starts';
 import { fitToSetup } from './fit-to-servers';
 import { commandsOf } from './plans/by-hand';
 import { planRepair } from './plans/plan-repair';
-import type { Planned } from './plans/repair-plan';
+import { type NoRepair, noRepair, type Planned } from './plans/repair-plan';
 import { type KeyCounts, slotsToCount } from './plans/settle-slots';
 import type { RepairContext } from './repair-context';
-import { refusalForUnasked } from './unasked-nodes';
 
 /** Slots counted per pipeline. A server answers this many within a few milliseconds. */
 const AT_ONCE = 2000;
@@ -78,4 +80,48 @@ async function keyCounts(
     return [id, held] as const;
   });
   return new Map(await Promise.all(counted));
+}
+
+/** Repairs that decide who is master. */
+const ROLES: readonly RepairKind[] = ['repoint', 'takeOver', 'monitorMaster'];
+
+/** Repairs that decide who belongs to a cluster, or owns a slot. */
+const MEMBERSHIP: readonly RepairKind[] = [
+  'createCluster',
+  'forgetNodes',
+  'separateTwins',
+  'coverSlots',
+  'closeSlots',
+  'agreeOnSlots',
+  'returnKeys',
+];
+
+const isListedAsReplica = (node: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
+  nodes.some(
+    ({ answer }) =>
+      answer.kind === 'data' &&
+      answer.replication.role === 'master' &&
+      answer.replication.replicas.some(({ ip, port }) => isAt(node, ip, port)),
+  );
+
+/** Refuses a repair if somebody who has a say in it cannot be asked. @throws NoRoute, NoReply */
+async function refusalForUnasked(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+  repair: Repair,
+): Promise<NoRepair | undefined> {
+  if (![...ROLES, ...MEMBERSHIP].includes(repair.kind)) return undefined;
+  const mayBeMaster = (node: NodeSnapshot): boolean =>
+    node.intended !== 'sentinel' && !isListedAsReplica(node, topology);
+  // Pointing a replica at the only master is nothing that a sentinel would undo, so not all sentinels have to answer.
+  const masters = mastersOf(topology);
+  const keepsMaster = repair.kind === 'repoint' && masters.length === 1;
+  try {
+    assertUnlocked(topology.nodes.filter(mayBeMaster));
+    if (ROLES.includes(repair.kind) && !keepsMaster) await assertAllSentinels(monitor, topology);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return noRepair(withCause(error), error.next);
+  }
 }

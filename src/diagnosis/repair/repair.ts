@@ -4,7 +4,6 @@ import { LossRefused } from '../../core/model/loss';
 import type { NextStart } from '../../core/model/observed/next-start';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import { withoutClaim } from '../../core/model/partly-done';
-import type { Repair } from '../../core/model/rules/remedy';
 import { repairedText } from '../../core/model/rules/repair-text';
 import { currentFinding, type Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -17,7 +16,7 @@ import { problemsIn, type Recheck, recheck } from '../findings/repairs/remaining
 import { checkRepair, type Sequel } from './check-repair';
 import { type ChangedFiles, changedSince, readMountedFiles } from './mounted-files';
 import { findingName } from './plans/finding-name';
-import type { RepairPlan, ResolveConflict } from './plans/repair-plan';
+import type { RepairOf, RepairPlan, ResolveConflict } from './plans/repair-plan';
 import { findingsToRepair, isCoveredBy, joinKey, joinRepairs, newRisk, stateOf } from './plans/rounds';
 import { type StrategyChoice, StrategyNeeded } from './plans/strategy';
 import { prepareRepair } from './prepare-repair';
@@ -390,7 +389,7 @@ const mayReplace = (
 /** Applies an interrupted change again, with all checks of `apply`. @returns remarks */
 async function finishChange(
   { app, before }: RepairRun,
-  repair: Extract<Repair, { kind: 'finishChange' }>,
+  repair: RepairOf<'finishChange'>,
   operation: OperationContext,
 ): Promise<readonly Text[]> {
   await app.monitor.relist();

@@ -1,3 +1,5 @@
+import { posix } from 'node:path';
+import { putFiles, readPlainFile } from '../../core/docker/files/files';
 import { connectNetwork } from '../../core/docker/networks/networks';
 import { startableNodes } from '../../core/model/capabilities';
 import { unsavedRemarks } from '../../core/model/config/saving';
@@ -5,12 +7,12 @@ import { Cancelled, existing, Failure, throwIfCancelled } from '../../core/model
 import { refuseLoss } from '../../core/model/loss';
 import type { OperationContext } from '../../core/model/operation-context';
 import { afterChanges, nothingChanged } from '../../core/model/partly-done';
-import type { TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, findNodeByName, isAbsent } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { NodeControl, Provisioner } from '../../core/monitor/roles';
 import { rest } from '../../core/wait';
 import { keepOverwritten } from '../../topologies/failover/keep-overwritten';
 import { promotions, shardFor } from '../../topologies/failover/plan-failover';
@@ -20,7 +22,7 @@ import { explained } from '../../topologies/nodes/node-handle';
 import { finishAddition, removeAddition } from '../../topologies/scaling/add-nodes';
 import { finishMigration, undoMigration } from '../../topologies/slots/close-migration';
 import { finishCreation } from '../../topologies/start-stop/bring-up';
-import { reconnectNode, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
+import { reconnectNode, restartNodes, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
 import { resumeSentinels } from '../../topologies/start-stop/misled-sentinels';
 import { releaseHolds } from '../../topologies/start-stop/release-holds';
 import { confirmStarted } from '../../topologies/verify/node-states';
@@ -38,7 +40,6 @@ import {
 import { prepareRepair } from './prepare-repair';
 import { recreateNode } from './recreate-node';
 import { renewCertificate } from './renew-certificate';
-import { renewSentinelId } from './renew-sentinel-id';
 import type { RepairContext } from './repair-context';
 import { returnKeys } from './return-keys';
 import { sendCommands } from './send-commands';
@@ -278,4 +279,23 @@ async function joinNetwork(
   const remarks = isAbsent(node) ? await reconnectNode(monitor, node, operation, connect) : await connect();
   await monitor.relist();
   return (remarks ?? []).map(({ what }) => what);
+}
+
+/** Restarts a sentinel without the id in its file, so that it picks a new one. @throws Failure, Cancelled */
+async function renewSentinelId(
+  monitor: Provisioner,
+  node: NodeSnapshot,
+  path: string,
+  operation: OperationContext,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const containerId = containerOf(node).id;
+  const file = await readPlainFile(engine, containerId, path, operation.signal);
+  if (!file)
+    throw new Failure(text('{0} no longer has a file {1}', node.name, path), { remedies: ['showLog'] });
+  // Latin-1 preserves every byte: a password may not be valid UTF-8.
+  const content = file.content.toString('latin1').replace(/^[ \t]*sentinel\s+myid\b.*$/gim, '');
+  const edited = { ...file, path: posix.basename(path), content: Buffer.from(content, 'latin1') };
+  await putFiles(engine, containerId, posix.dirname(path), [edited], { signal: operation.signal });
+  await restartNodes(monitor, [node.id], operation);
 }

@@ -131,13 +131,7 @@ export function withLogin(command: RedisCommand, logins: Logins): RedisCommand |
   const login = option && logins[option.as];
   if (!login) return undefined;
   const user = login.user === undefined ? [] : [option.userOption, login.user];
-  return [
-    ...command.slice(0, at - 1),
-    ...user,
-    command[at - 1] ?? '',
-    login.password,
-    ...command.slice(at + 1),
-  ];
+  return command.with(at, login.password).toSpliced(at - 1, 0, ...user);
 }
 
 /**

@@ -1,5 +1,4 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
-import type { Repair } from '../../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { peersById, usesTls } from '../../../core/model/topology';
@@ -14,6 +13,7 @@ import {
   noRepair,
   type Planned,
   plan,
+  type RepairOf,
   waitAtEnd,
 } from './repair-plan';
 
@@ -25,7 +25,7 @@ const ANNOUNCED_MS = 30_000;
  * settings is enough, because nodes then announce their own address. Otherwise they announce their published port.
  */
 export function planCorrectAnnouncement(
-  repair: Extract<Repair, { kind: 'correctAnnouncement' }>,
+  repair: RepairOf<'correctAnnouncement'>,
   snapshot: TopologySnapshot,
 ): Planned {
   const wrong = clusteredIn(snapshot).filter(

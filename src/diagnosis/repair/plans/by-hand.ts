@@ -22,6 +22,14 @@ export function wakeSteps(nodes: readonly NodeSnapshot[]): ManualStep[] {
 export const notResponding = (why: Text, ids: readonly string[], { nodes }: TopologySnapshot): NoRepair =>
   noRepair(why, undefined, wakeSteps(nodes.filter(({ id }) => ids.includes(id))));
 
+/** Refuses a repair that has to reconfigure every one of these nodes, unless all respond. */
+export function unlessAllRespond(nodes: readonly NodeSnapshot[]): NoRepair | undefined {
+  const silent = nodes.find(({ answer }) => answer.kind !== 'data');
+  if (!silent) return undefined;
+  const why = text('{0} is not responding, but this operation has to reconfigure every node', silent.name);
+  return noRepair(why, undefined, wakeSteps(nodes));
+}
+
 /**
  * The steps of a plan as the user would run them; undefined if one takes more than a command.
  * @param master the node to whose user a replica logs in, if it is given a password

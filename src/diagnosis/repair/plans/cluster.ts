@@ -4,7 +4,6 @@ import { hasAllKeysOf } from '../../../core/model/copies/compare-replies';
 import type { NodeRef } from '../../../core/model/node-ref';
 import { isBelow, type MisannouncedEvidence } from '../../../core/model/observed/evidence';
 import { placeOf } from '../../../core/model/rules/address-place';
-import type { Repair } from '../../../core/model/rules/remedy';
 import { formatSlots } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
@@ -19,7 +18,7 @@ import {
 import { userAction } from '../../../core/model/user-actions';
 import { nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver, promotions } from '../../../topologies/failover/plan-failover';
-import type { ClusterMember } from '../../findings/cluster/cluster-views';
+import { type ClusterMember, clusterNodes } from '../../findings/cluster/cluster-views';
 import { send, wakeSteps } from './by-hand';
 import {
   type Condition,
@@ -28,6 +27,7 @@ import {
   type Planned,
   plan,
   promoteStep,
+  type RepairOf,
   type RepairStep,
   SYNCED_MS,
   waitAtEnd,
@@ -43,12 +43,8 @@ export interface Clustered extends ClusterMember {
 /** The responding cluster nodes, sorted by name. */
 export function clusteredIn(snapshot: TopologySnapshot): Clustered[] {
   const isOnHost = (host: string): boolean => placeOf(host, snapshot) === 'host';
-  return snapshot.nodes
-    .flatMap((node) => {
-      const view = node.answer.kind === 'data' ? node.answer.cluster : undefined;
-      const self = view?.peers.find((p) => p.id === view.myId);
-      return view && self ? [{ node, place: clusterPlace(node, self), view, self, isOnHost }] : [];
-    })
+  return clusterNodes(snapshot)
+    .map((member) => ({ ...member, place: clusterPlace(member.node, member.self), isOnHost }))
     .sort((a, b) => a.node.name.localeCompare(b.node.name, 'en', { numeric: true }));
 }
 
@@ -66,15 +62,6 @@ function clusterPlace(node: NodeSnapshot, self: ClusterPeer): NodeRef {
   };
 }
 
-/** A master that does not know another one, together with that other; undefined if all know each other. */
-export function findUnconnectedPair(
-  masters: readonly Clustered[],
-): { who: Clustered; whom: Clustered } | undefined {
-  for (const who of masters)
-    for (const whom of masters) if (!who.view.peers.some((p) => p.id === whom.self.id)) return { who, whom };
-  return undefined;
-}
-
 /**
  * Time for all nodes to forget the missing ones. Gossip from a node that still knows them can bring them back, except
  * on nodes that forgot them less than 60 s ago. ms
@@ -82,10 +69,7 @@ export function findUnconnectedPair(
 const GONE_MS = 20_000;
 
 /** Makes every responding node forget those that are gone. */
-export function planForgetNodes(
-  repair: Extract<Repair, { kind: 'forgetNodes' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planForgetNodes(repair: RepairOf<'forgetNodes'>, snapshot: TopologySnapshot): Planned {
   const nodes = clusteredIn(snapshot);
   const gone = new Set(repair.clusterIds);
   const alive = nodes.find((n) => gone.has(n.self.id));
@@ -120,20 +104,15 @@ export function planForgetNodes(
       return still && `${still.node.name} still lists one`;
     },
   };
-  return plan(repair, waitAtEnd(steps, forgotten), lost(knowing));
-}
-
-/** Slots owned only by the missing nodes. They are unserved afterwards, as they were before. */
-function lost(knowing: readonly { known: readonly { slots: readonly (readonly [number, number])[] }[] }[]) {
+  // Slots that only the missing nodes owned are unserved afterwards, as they were before.
   const slots = knowing.map(({ known }) => known.flatMap((p) => p.slots)).find((s) => s.length > 0);
-  return slots
-    ? [
-        text(
-          'Slots {0} belonged to the missing nodes. The keys in these slots are lost, and the slots must be reassigned afterwards',
-          formatSlots(slots),
-        ),
-      ]
-    : [];
+  const loss =
+    slots &&
+    text(
+      'Slots {0} belonged to the missing nodes. The keys in these slots are lost, and the slots must be reassigned afterwards',
+      formatSlots(slots),
+    );
+  return plan(repair, waitAtEnd(steps, forgotten), loss ? [loss] : []);
 }
 
 /** Time for a handshake and a round of gossip, or for a node marked as failed to be accepted again after a ping. ms */
@@ -145,10 +124,7 @@ const SEEN_MS = 20_000;
  * Of several nodes with the same cluster id, one keeps it. Each of the others forgets the cluster along with its own
  * data and rejoins as a replica, so only replicas and nodes without keys may give up the id.
  */
-export function planSeparateTwins(
-  repair: Extract<Repair, { kind: 'separateTwins' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planSeparateTwins(repair: RepairOf<'separateTwins'>, snapshot: TopologySnapshot): Planned {
   const nodes = clusteredIn(snapshot);
   const same = nodes.filter((n) => repair.nodes.includes(n.node.id));
   const [first] = same;
@@ -264,10 +240,7 @@ export function wrongAnnouncement(
  * In each shard without a master, promotes the replica with the most data: by a vote if enough masters are left,
  * otherwise without one (see topologies/failover/plan-failover.ts, which also states what is given up).
  */
-export function planTakeOver(
-  repair: Extract<Repair, { kind: 'takeOver' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planTakeOver(repair: RepairOf<'takeOver'>, snapshot: TopologySnapshot): Planned {
   const busy = failingOver(snapshot);
   if (busy !== undefined) return noRepair(text('{0} is already failing over', busy));
   const chosen = topologyStructure(snapshot).shards.flatMap((shard) => {

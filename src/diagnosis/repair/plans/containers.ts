@@ -1,7 +1,6 @@
 import { HOST_NAME } from '../../../core/model/addresses/addresses';
 import { namesOf } from '../../../core/model/node-names';
 import { hasFixedAddress, networksOf } from '../../../core/model/rules/networks';
-import type { Repair } from '../../../core/model/rules/remedy';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -16,25 +15,21 @@ import {
 } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { SOON_MS } from '../../../topologies/create/tls';
-import {
-  nodeRef,
-  pauseCommands,
-  REWRITE,
-  type RedisCommand,
-} from '../../../topologies/failover/failover-plan';
+import { nodeRef, pauseCommands, type RedisCommand } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';
 import { pauseForStop, STOPPED_MS } from '../../../topologies/start-stop/master-data';
-import { wakeSteps } from './by-hand';
+import { unlessAllRespond, wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn } from './cluster';
 import { planMeetAgain } from './meet';
 import {
   type ContainerChange,
-  NO_FILE,
+  configStep,
   type NoRepair,
   noRepair,
   type Planned,
   plan,
   type RenewCertificatesStep,
+  type RepairOf,
   type RepairStep,
   responds,
   waitAtEnd,
@@ -54,7 +49,7 @@ function beforeStop(node: NodeSnapshot): RedisCommand[] {
  * @param unfixable the networks in which the engine allows no fixed addresses
  */
 export function planFixAddress(
-  repair: Extract<Repair, { kind: 'fixAddress' }>,
+  repair: RepairOf<'fixAddress'>,
   snapshot: TopologySnapshot,
   unfixable: readonly string[],
 ): Planned {
@@ -110,10 +105,7 @@ export function planFixAddress(
 const LINKED_MS = 75_000;
 
 /** Connects running containers to a network, if possible at the addresses where the other nodes look for them. */
-export function planJoinNetwork(
-  repair: Extract<Repair, { kind: 'joinNetwork' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planJoinNetwork(repair: RepairOf<'joinNetwork'>, snapshot: TopologySnapshot): Planned {
   const { nodes, network } = repair;
   const named = snapshot.nodes.filter((n) => nodes.includes(n.id));
   const gone = named.find((n) => !n.container);
@@ -181,10 +173,7 @@ const SPREAD_MS = 30_000;
  * Makes every node reachable for clients on the engine's machine under the port it announces. First, unpublished ports
  * are published under the same number; then all cluster nodes announce this machine's host name.
  */
-export function planPublishPort(
-  repair: Extract<Repair, { kind: 'publishPort' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planPublishPort(repair: RepairOf<'publishPort'>, snapshot: TopologySnapshot): Planned {
   const wanted = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
   const members = clusteredIn(snapshot);
   const data = snapshot.shape === 'cluster' ? snapshot.nodes : wanted;
@@ -205,13 +194,8 @@ export function planPublishPort(
   const twin = hidden.find((n) => data.some((o) => o.id !== n.id && o.port === n.port));
   if (twin)
     return noRepair(text('{0} listens on port {1}, which another node also uses', twin.name, twin.port));
-  const silent = snapshot.shape === 'cluster' ? data.find((n) => n.answer.kind !== 'data') : undefined;
-  if (silent)
-    return noRepair(
-      text('{0} is not responding, but this operation has to reconfigure every node', silent.name),
-      undefined,
-      wakeSteps(data),
-    );
+  const silence = snapshot.shape === 'cluster' && unlessAllRespond(data);
+  if (silence) return silence;
   const steps = [
     ...hidden.map((n) => recreation(n, { kind: 'publish' })),
     ...waitAtEnd(members.map(announcing), allAnnounce),
@@ -231,19 +215,11 @@ export function planPublishPort(
 }
 
 /** Only clients use the host name. The nodes themselves keep using addresses. */
-function announcing(m: Clustered): RepairStep {
-  return {
-    kind: 'command',
-    what: text('{0} announces itself as {1}', m.node.name, HOST_NAME),
-    node: m.place,
-    commands: [
-      ['CONFIG', 'SET', 'cluster-announce-hostname', HOST_NAME],
-      ['CONFIG', 'SET', 'cluster-preferred-endpoint-type', 'hostname'],
-      REWRITE,
-    ],
-    forgives: NO_FILE,
-  };
-}
+const announcing = ({ place }: Clustered): RepairStep =>
+  configStep(place, text('{0} announces itself as {1}', place.name, HOST_NAME), {
+    'cluster-announce-hostname': HOST_NAME,
+    'cluster-preferred-endpoint-type': 'hostname',
+  });
 
 const allAnnounce = {
   what: text('Every node announces the others correctly'),
@@ -257,7 +233,7 @@ const allAnnounce = {
   },
 };
 
-type Recreation = Extract<Repair, { kind: 'moveSentinelFile' | 'recreateWithVolume' }>;
+type Recreation = RepairOf<'moveSentinelFile' | 'recreateWithVolume'>;
 
 /** Time to load the data and find the peers. ms */
 const BACK_MS = 60_000;
@@ -373,7 +349,7 @@ function recreationCosts(nodes: readonly NodeSnapshot[]): Text[] {
 
 /** Renews certificates with the topology's own authority, one node after another. */
 export function planRenewCertificates(
-  repair: Extract<Repair, { kind: 'renewCertificates' }>,
+  repair: RepairOf<'renewCertificates'>,
   snapshot: TopologySnapshot,
 ): Planned {
   const nodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
@@ -431,7 +407,7 @@ function costsOf(nodes: readonly NodeSnapshot[]): Text[] {
 
 /** Gives containers an entry point that keeps bundled modules out of their configuration files. */
 export function planLoadModulesOnce(
-  repair: Extract<Repair, { kind: 'loadModulesOnce' }>,
+  repair: RepairOf<'loadModulesOnce'>,
   snapshot: TopologySnapshot,
 ): Planned {
   const named = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));

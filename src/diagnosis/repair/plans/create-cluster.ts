@@ -9,12 +9,13 @@ import {
   type SlotRange,
   uniteSlots,
 } from '../../../core/model/slot-ranges';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { keysOf } from '../../../core/model/topology';
+import { keysOf, runIdOf } from '../../../core/model/topology';
 import { allotSlots } from '../../../topologies/create/cluster-config';
 import { nodeByRef } from '../../../topologies/failover/failover-plan';
-import { wakeSteps } from './by-hand';
+import { CONNECT_NETWORKS } from '../../links/route';
+import { unlessAllRespond } from './by-hand';
 import { type Clustered, clusteredIn } from './cluster';
 import { claimSameSlot, meetSteps } from './meet';
 import {
@@ -25,6 +26,7 @@ import {
   type Planned,
   plan,
   type RepairStep,
+  unknownAddress,
 } from './repair-plan';
 import { masterPasswordSteps, replicate } from './replication';
 import { addSlots } from './settle-slots';
@@ -119,31 +121,24 @@ const emptying = ([copy, original]: readonly [Clustered, Clustered]): RepairStep
   node: copy.place,
   commands: [['FLUSHALL'], ['CLUSTER', 'FLUSHSLOTS']],
   unless: (now) => {
-    const runOf = (node: NodeSnapshot | undefined) =>
-      node?.answer.kind === 'data' && node.answer.server.runId;
-    return runOf(nodeByRef(now, original.place)) === runOf(original.node)
+    const present = nodeByRef(now, original.place);
+    return present && runIdOf(present) === runIdOf(original.node)
       ? undefined
       : text('{0} has stopped or restarted after its data was compared', original.node.name);
   },
 });
 
 function refusalOf(nodes: readonly Clustered[], snapshot: TopologySnapshot): NoRepair | undefined {
-  const silent = snapshot.nodes.find(({ answer }) => answer.kind !== 'data');
-  if (silent)
-    return noRepair(
-      text('{0} is not responding, but this operation has to reconfigure every node', silent.name),
-      undefined,
-      wakeSteps(snapshot.nodes),
-    );
+  const silence = unlessAllRespond(snapshot.nodes);
+  if (silence) return silence;
   if (!isNeverCreated(nodes)) return noRepair(text('Some of these nodes already have keys or slots.'));
   for (const { node, place } of nodes) {
-    if (place.ip === '')
-      return noRepair(text('The address at which the other nodes can reach {0} is not known', node.name));
+    if (place.ip === '') return unknownAddress(node.name);
     const apart = nodes.find((other) => areApart(node, other.node));
     if (apart)
       return noRepair(
         text('{0} shares no network with {1}', node.name, apart.node.name),
-        text('Connect the containers to a common network, or fix the connection between their networks.'),
+        CONNECT_NETWORKS,
         joinSteps(nodes),
       );
   }
@@ -202,18 +197,16 @@ function creationSteps(
   return [
     ...(replicas.length > 0 ? nodes.flatMap(({ node }) => masterPasswordSteps(node, node)) : []),
     ...meetSteps(nodes, []),
-    ...masters.flatMap((master, i): RepairStep[] => {
+    ...masters.flatMap((master, i): RepairStep | [] => {
       const slots = ranges[i] ?? [];
       if (slots.length === 0) return [];
-      return [
-        {
-          kind: 'command',
-          what: text('{0} gets slots {1}', master.node.name, formatSlots(slots)),
-          node: master.place,
-          commands: addSlots(master, slots),
-          ...(i === ranges.findLastIndex((some) => some.length > 0) && { until: CLUSTER_IS_UP }),
-        },
-      ];
+      return {
+        kind: 'command',
+        what: text('{0} gets slots {1}', master.node.name, formatSlots(slots)),
+        node: master.place,
+        commands: addSlots(master, slots),
+        ...(i === ranges.findLastIndex((some) => some.length > 0) && { until: CLUSTER_IS_UP }),
+      };
     }),
     ...masters.flatMap((master) =>
       replicas

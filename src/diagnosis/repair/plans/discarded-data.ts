@@ -189,18 +189,16 @@ function refusalOf(links: readonly Link[]): NoRepair | undefined {
 
 /** The replication links that these steps of a repair create or restore. */
 function linksMadeBy(repair: Repair, steps: readonly RepairStep[], snapshot: TopologySnapshot): Link[] {
+  const linksTo = (masterId: string, isLinked: (node: NodeSnapshot) => boolean): Link[] => {
+    const master = snapshot.nodes.find(({ id }) => id === masterId);
+    return master ? snapshot.nodes.filter(isLinked).map((node) => ({ node, master })) : [];
+  };
   switch (repair.kind) {
-    case 'repoint': {
-      const master = snapshot.nodes.find(({ id }) => id === repair.master);
-      const nodes = snapshot.nodes.filter(({ id }) => steps.some(({ node }) => node.id === id));
-      return master ? nodes.map((node) => ({ node, master })) : [];
-    }
+    case 'repoint':
+      return linksTo(repair.master, ({ id }) => steps.some(({ node }) => node.id === id));
     case 'announcePublishedPorts':
-    case 'stopAnnouncingMaster': {
-      const master = snapshot.nodes.find(({ id }) => id === repair.master);
-      const nodes = snapshot.nodes.filter((node) => node !== master && node.answer.kind === 'data');
-      return master ? nodes.map((node) => ({ node, master })) : [];
-    }
+    case 'stopAnnouncingMaster':
+      return linksTo(repair.master, ({ id, answer }) => id !== repair.master && answer.kind === 'data');
     case 'setMasterPassword':
     case 'setConfig':
     case 'fixAddress':

@@ -8,7 +8,15 @@ import { deepEqual } from '../../../core/model/util/deep-equal';
 import { nodeRef } from '../../../topologies/failover/failover-plan';
 import { mayBeAllThatIsLeft } from '../../../topologies/scaling/plan-removal';
 import { isInEffect } from '../../../topologies/start-stop/succession';
-import { noRepair, type Planned, plan, type RepairStep, responds, shownCommand } from './repair-plan';
+import {
+  noRepair,
+  type Planned,
+  plan,
+  type RepairOf,
+  type RepairStep,
+  responds,
+  shownCommand,
+} from './repair-plan';
 
 /** Whether a node's previous container can take the place of its new one without a loss. */
 export const canPutBack = (node: NodeSnapshot): boolean =>
@@ -16,7 +24,7 @@ export const canPutBack = (node: NodeSnapshot): boolean =>
 
 /** Leaves each node whose recreation was interrupted with one container: the one that has its data. */
 export function planSettleContainers(
-  repair: Extract<Repair, { kind: 'settleContainers' }>,
+  repair: RepairOf<'settleContainers'>,
   snapshot: TopologySnapshot,
 ): Planned {
   const steps: RepairStep[] = [];
@@ -45,10 +53,7 @@ export function planSettleContainers(
 }
 
 /** Sets back what was changed to hold off a failover. */
-export function planReleaseHolds(
-  repair: Extract<Repair, { kind: 'releaseHolds' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planReleaseHolds(repair: RepairOf<'releaseHolds'>, snapshot: TopologySnapshot): Planned {
   const held = snapshot.nodes.flatMap((node) => {
     const hold = node.evidence?.hold;
     return hold && isInEffect(hold, node) ? [{ node, hold }] : [];
@@ -71,7 +76,7 @@ export function planFinishCreation(repair: Repair, { name, state, nodes }: Topol
 }
 
 export function planFinishChange(
-  repair: Extract<Repair, { kind: 'finishChange' }>,
+  repair: RepairOf<'finishChange'>,
   { name, nodes: [first], unfinishedChange, isBeingChanged }: TopologySnapshot,
 ): Planned {
   if (!first || isBeingChanged || !deepEqual(unfinishedChange?.request, repair.request))
@@ -87,10 +92,7 @@ export function planFinishChange(
 }
 
 /** By default, an interrupted addition is undone, like one that fails, unless a new node may have the only copy of some data. */
-export function planSettleAddition(
-  repair: Extract<Repair, { kind: 'settleAddition' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planSettleAddition(repair: RepairOf<'settleAddition'>, snapshot: TopologySnapshot): Planned {
   const { addition } = repair;
   const nodes = (snapshot.joining ?? []).filter((n) => n.addition === addition && n.state === 'abandoned');
   const [first] = nodes;

@@ -1,6 +1,5 @@
 import { isAddress } from '../../../core/model/addresses/addresses';
 import type { Overwrite } from '../../../core/model/copies/compare-replies';
-import type { Repair } from '../../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
@@ -9,13 +8,19 @@ import type { RedisCommand } from '../../../topologies/failover/failover-plan';
 import { setting } from '../../links/ends';
 import { wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn } from './cluster';
-import { type CommandStep, type Condition, noRepair, type Planned, plan, waitAtEnd } from './repair-plan';
+import {
+  type CommandStep,
+  type Condition,
+  noRepair,
+  type Planned,
+  plan,
+  type RepairOf,
+  unknownAddress,
+  waitAtEnd,
+} from './repair-plan';
 
 /** Tells cluster nodes each other's current addresses. */
-export function planMeetAgain(
-  repair: Extract<Repair, { kind: 'reintroduceNodes' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planMeetAgain(repair: RepairOf<'reintroduceNodes'>, snapshot: TopologySnapshot): Planned {
   const nodes = clusteredIn(snapshot);
   const homeless = nodes.find((n) => n.place.ip === '');
   const [member] = nodes.filter(({ place, view }) => place.ip !== '' && view.peers.length > 1);
@@ -28,10 +33,7 @@ export function planMeetAgain(
     homeless.self.slots.length === 0
   )
     return plan(repair, waitAtEnd([meet(homeless, [member])], ALL_LINKED));
-  if (homeless)
-    return noRepair(
-      text('The address at which the other nodes can reach {0} is not known', homeless.node.name),
-    );
+  if (homeless) return unknownAddress(homeless.node.name);
   if (nodes.length === 0)
     return noRepair(text('No cluster node is responding'), undefined, wakeSteps(snapshot.nodes));
   const meetings = isReadOnly(snapshot) ? mastersFirst(nodes, repair.nodes) : meetSteps(nodes, repair.nodes);

@@ -1,4 +1,4 @@
-import type { Repair } from '../../../core/model/rules/remedy';
+import type { Repair, RepairKind } from '../../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { planCorrectAnnouncement } from './announcements';
 import { planForgetNodes, planSeparateTwins, planTakeOver } from './cluster';
@@ -22,7 +22,7 @@ import {
   planSettleContainers,
 } from './left-behind';
 import { planMeetAgain } from './meet';
-import { mapPlans, type NoRepair, type Planned } from './repair-plan';
+import { mapPlans, type NoRepair, type Planned, type RepairOf } from './repair-plan';
 import { planAnnouncePublishedPorts, planStopAnnouncingMaster } from './replica-announcements';
 import {
   planAttachReplica,
@@ -34,9 +34,8 @@ import {
 import { planRenewSentinelIds } from './sentinel-ids';
 import { planMonitorAnew, planResetSentinels, planSentinelSettings } from './sentinels';
 import type { KeyCounts } from './settle-slots';
-import { planCloseSlots, planSlotOwners, slotsRefusal } from './slots';
+import { planCloseSlots, planReturnKeys, planSlotOwners, slotsRefusal } from './slots';
 import { planRebuild, planWake } from './start-nodes';
-import { planReturnKeys } from './stranded-keys';
 
 /** Why a repair is not possible right now; undefined if it is. Called every second, so it does no work per slot. */
 export function repairRefusal(repair: Repair, snapshot: TopologySnapshot): NoRepair | undefined {
@@ -65,97 +64,71 @@ export function planRepair(
   outdated: readonly string[] = [],
 ): Planned {
   const planned =
-    fragmentRefusal(repair, snapshot) ?? planByKind(repair, snapshot, keys, unfixable, outdated);
+    fragmentRefusal(repair, snapshot) ??
+    plannerOf(repair.kind)(repair, snapshot, { keys, unfixable, outdated });
   return mapPlans(planned, (plan) => protectData(plan, snapshot));
 }
 
-function planByKind(
-  repair: Repair,
-  snapshot: TopologySnapshot,
-  keys: KeyCounts,
-  unfixable: readonly string[],
-  outdated: readonly string[],
-): Planned {
-  switch (repair.kind) {
-    case 'createCluster':
-      return planCreateCluster(repair, snapshot);
-    case 'renewSentinelIds':
-      return planRenewSentinelIds(repair, snapshot);
-    case 'coverSlots':
-    case 'agreeOnSlots':
-      return planSlotOwners(repair, snapshot, keys);
-    case 'closeSlots':
-      return planCloseSlots(repair, snapshot, keys);
-    case 'returnKeys':
-      return planReturnKeys(repair, snapshot);
-    case 'separateEpochs':
-      return planSeparateEpochs(repair, snapshot);
-    case 'forgetNodes':
-      return planForgetNodes(repair, snapshot);
-    case 'reintroduceNodes':
-      return planMeetAgain(repair, snapshot);
-    case 'separateTwins':
-      return planSeparateTwins(repair, snapshot);
-    case 'correctAnnouncement':
-      return planCorrectAnnouncement(repair, snapshot);
-    case 'announcePublishedPorts':
-      return planAnnouncePublishedPorts(repair, snapshot);
-    case 'stopAnnouncingMaster':
-      return planStopAnnouncingMaster(repair, snapshot);
-    case 'takeOver':
-      return planTakeOver(repair, snapshot);
-    case 'attachReplica':
-      return planAttachReplica(repair, snapshot);
-    case 'spreadReplicas':
-      return planSpreadReplicas(repair, snapshot);
-    case 'spreadMasters':
-      return planSpreadMasters(repair, snapshot);
-    case 'monitorMaster':
-      return planMonitorAnew(repair, snapshot);
-    case 'resetSentinels':
-      return planResetSentinels(repair, snapshot);
-    case 'setQuorum':
-    case 'setSentinelTimes':
-    case 'setSentinelPassword':
-      return planSentinelSettings(repair, snapshot);
-    case 'repoint':
-      return planRepoint(repair, snapshot);
-    case 'settleContainers':
-      return planSettleContainers(repair, snapshot);
-    case 'releaseHolds':
-      return planReleaseHolds(repair, snapshot);
-    case 'finishCreation':
-      return planFinishCreation(repair, snapshot);
-    case 'finishChange':
-      return planFinishChange(repair, snapshot);
-    case 'settleAddition':
-      return planSettleAddition(repair, snapshot);
-    case 'rebuild':
-      return planRebuild(repair, snapshot);
-    case 'startNodes':
-    case 'unpauseNodes':
-      return planWake(repair, snapshot, outdated);
-    case 'moveSentinelFile':
-    case 'recreateWithVolume':
-      return planRecreate(repair, snapshot);
-    case 'loadModulesOnce':
-      return planLoadModulesOnce(repair, snapshot);
-    case 'fixAddress':
-      return planFixAddress(repair, snapshot, unfixable);
-    case 'publishPort':
-      return planPublishPort(repair, snapshot);
-    case 'joinNetwork':
-      return planJoinNetwork(repair, snapshot);
-    case 'renewCertificates':
-      return planRenewCertificates(repair, snapshot);
-    case 'setConfig':
-    case 'allowPartialCoverage':
-    case 'setMasterPassword':
-    case 'allowPromotion':
-    case 'makeReadOnly':
-    case 'enlargeBacklog':
-    case 'enlargeReplicaBuffer':
-    case 'enablePersistence':
-      return planServerSettings(repair, snapshot);
-  }
+/** What some plans need to know beyond the snapshot. */
+interface Gathered {
+  readonly keys: KeyCounts;
+  readonly unfixable: readonly string[];
+  readonly outdated: readonly string[];
 }
+
+type Planner<Kind extends RepairKind> = (
+  repair: RepairOf<Kind>,
+  snapshot: TopologySnapshot,
+  gathered: Gathered,
+) => Planned;
+
+const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
+  createCluster: planCreateCluster,
+  renewSentinelIds: planRenewSentinelIds,
+  coverSlots: (repair, snapshot, { keys }) => planSlotOwners(repair, snapshot, keys),
+  agreeOnSlots: (repair, snapshot, { keys }) => planSlotOwners(repair, snapshot, keys),
+  closeSlots: (repair, snapshot, { keys }) => planCloseSlots(repair, snapshot, keys),
+  returnKeys: planReturnKeys,
+  separateEpochs: planSeparateEpochs,
+  forgetNodes: planForgetNodes,
+  reintroduceNodes: planMeetAgain,
+  separateTwins: planSeparateTwins,
+  correctAnnouncement: planCorrectAnnouncement,
+  announcePublishedPorts: planAnnouncePublishedPorts,
+  stopAnnouncingMaster: planStopAnnouncingMaster,
+  takeOver: planTakeOver,
+  attachReplica: planAttachReplica,
+  spreadReplicas: planSpreadReplicas,
+  spreadMasters: planSpreadMasters,
+  monitorMaster: planMonitorAnew,
+  resetSentinels: planResetSentinels,
+  setQuorum: planSentinelSettings,
+  setSentinelTimes: planSentinelSettings,
+  setSentinelPassword: planSentinelSettings,
+  repoint: planRepoint,
+  settleContainers: planSettleContainers,
+  releaseHolds: planReleaseHolds,
+  finishCreation: planFinishCreation,
+  finishChange: planFinishChange,
+  settleAddition: planSettleAddition,
+  rebuild: planRebuild,
+  startNodes: (repair, snapshot, { outdated }) => planWake(repair, snapshot, outdated),
+  unpauseNodes: (repair, snapshot, { outdated }) => planWake(repair, snapshot, outdated),
+  moveSentinelFile: planRecreate,
+  recreateWithVolume: planRecreate,
+  loadModulesOnce: planLoadModulesOnce,
+  fixAddress: (repair, snapshot, { unfixable }) => planFixAddress(repair, snapshot, unfixable),
+  publishPort: planPublishPort,
+  joinNetwork: planJoinNetwork,
+  renewCertificates: planRenewCertificates,
+  setConfig: planServerSettings,
+  allowPartialCoverage: planServerSettings,
+  setMasterPassword: planServerSettings,
+  allowPromotion: planServerSettings,
+  makeReadOnly: planServerSettings,
+  enlargeBacklog: planServerSettings,
+  enlargeReplicaBuffer: planServerSettings,
+  enablePersistence: planServerSettings,
+};
+
+const plannerOf = <Kind extends RepairKind>(kind: Kind): Planner<Kind> => PLANNERS[kind];

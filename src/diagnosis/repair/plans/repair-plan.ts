@@ -8,14 +8,22 @@ import { shortContainerId } from '../../../core/model/format';
 import { MASK, maskCommand } from '../../../core/model/mask';
 import type { NodeRef } from '../../../core/model/node-ref';
 import type { BundledModules } from '../../../core/model/observed/evidence';
-import type { Repair } from '../../../core/model/rules/remedy';
+import type { Repair, RepairKind } from '../../../core/model/rules/remedy';
+import { replicasIn } from '../../../core/model/rules/rule';
 import { formatSlots, type SlotRange } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf, masterOf, observedRole } from '../../../core/model/topology';
-import { distinctBy } from '../../../core/model/util/group-by';
+import { distinctBy, groupBy } from '../../../core/model/util/group-by';
 import { READ_CERTIFICATES } from '../../../topologies/create/tls';
-import { nodeRef, type RedisCommand, type SwitchPlan } from '../../../topologies/failover/failover-plan';
+import {
+  nodeRef,
+  REWRITE,
+  type RedisCommand,
+  type SwitchPlan,
+} from '../../../topologies/failover/failover-plan';
+
+export type RepairOf<Kind extends RepairKind> = Extract<Repair, { kind: Kind }>;
 
 /** The steps of a repair, in order. After every step, the repair can be interrupted and planned again. */
 export interface RepairPlan {
@@ -117,6 +125,9 @@ export const noRepair = (why: Text, next?: Text, byHand?: readonly ManualStep[])
   ...(byHand?.length ? { byHand } : {}),
 });
 
+export const unknownAddress = (name: string): NoRepair =>
+  noRepair(text('The address at which the other nodes can reach {0} is not known', name));
+
 export const plan = (
   repair: Repair,
   steps: readonly RepairStep[],
@@ -203,6 +214,17 @@ export interface CommandStep extends OnNode {
   /** Why a restart may undo the step, if the plan says so. */
   readonly obstacle?: SaveObstacle | undefined;
 }
+
+export type Settings = Readonly<Record<string, string>>;
+
+/** Changes settings at run time, and saves them to the configuration file if there is one. */
+export const configStep = (node: NodeRef, what: Text, settings: Settings): CommandStep => ({
+  kind: 'command',
+  what,
+  node,
+  commands: [...Object.entries(settings).map(([name, value]) => ['CONFIG', 'SET', name, value]), REWRITE],
+  forgives: NO_FILE,
+});
 
 /** Whether a step is meant to change the user's configuration file. Sentinels save their own. */
 export const writesFile = ({ savesTo, commands }: CommandStep): boolean =>
@@ -416,16 +438,11 @@ function recreated(change: ContainerChange): string {
  * each other by name, or else the container's address.
  */
 export function masterPlace(snapshot: TopologySnapshot, master: NodeSnapshot): NodeRef {
-  const used = new Map<string, { count: number; ip: string; port: number }>();
-  for (const n of snapshot.nodes) {
-    if (n.answer.kind !== 'data' || n.answer.replication.role !== 'replica') continue;
-    const { masterHost: ip, masterPort: port, link } = n.answer.replication;
-    if (link !== 'up' || masterOf(n, snapshot)?.id !== master.id) continue;
-    const key = `${ip} ${port}`;
-    used.set(key, { count: (used.get(key)?.count ?? 0) + 1, ip, port });
-  }
-  const [most] = [...used.values()].sort((a, b) => b.count - a.count);
-  if (most) return { ...nodeRef(master), ip: most.ip, port: most.port };
+  const links = replicasIn(snapshot)
+    .filter(({ node, facts }) => facts.link === 'up' && masterOf(node, snapshot)?.id === master.id)
+    .map(({ facts }) => ({ ip: facts.masterHost, port: facts.masterPort }));
+  const [most] = groupBy(links, ({ ip, port }) => `${ip} ${port}`).sort((a, b) => b.length - a.length);
+  if (most) return { ...nodeRef(master), ...most[0] };
   // An IP address would be outdated as soon as the pod is replaced. Sentinels manage the addresses themselves.
   const name = snapshot.shape === 'replication' && master.pod?.stableName;
   if (name) return { ...nodeRef(master), ip: name };

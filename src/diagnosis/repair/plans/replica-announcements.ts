@@ -1,21 +1,23 @@
 import { namesOf } from '../../../core/model/node-names';
-import type { Repair } from '../../../core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, viewsOf } from '../../../core/model/topology';
-import { nodeRef, REWRITE, type RedisCommand } from '../../../topologies/failover/failover-plan';
+import { nodeRef, REWRITE } from '../../../topologies/failover/failover-plan';
 import { setting } from '../../links/ends';
 import {
   type CommandStep,
   type Condition,
+  configStep,
   NO_FILE,
   noRepair,
   type Planned,
   plan,
+  type RepairOf,
   type RepairStep,
+  type Settings,
   waitAtEnd,
 } from './repair-plan';
-import { monitoring, removal, settingsAreReset } from './sentinels';
+import { monitoring, removal, resetStep, settingsAreReset } from './sentinels';
 
 /** Sentinels ask the master for its replicas every ten seconds, and the replica may need a full sync. ms */
 const FOUND_MS = 60_000;
@@ -40,6 +42,12 @@ const leadAgain = (master: NodeSnapshot): CommandStep => ({
   unless: (now) => whyNotHead(master, now),
 });
 
+/** A replica tells its address only when it connects. */
+function announcing(node: NodeSnapshot, what: Text, settings: Settings): CommandStep {
+  const step = configStep(nodeRef(node), what, settings);
+  return { ...step, commands: [...step.commands, ['CLIENT', 'KILL', 'TYPE', 'master']] };
+}
+
 const knownToSentinels = (replicas: readonly NodeSnapshot[]): Condition => ({
   what: text('The sentinels know {0} and each other', namesOf(replicas)),
   withinMs: FOUND_MS,
@@ -61,7 +69,7 @@ const knownToSentinels = (replicas: readonly NodeSnapshot[]): Condition => ({
 
 /** Corrects what a replica announces, and undoes what the sentinels did because they took its master for a replica. */
 export function planStopAnnouncingMaster(
-  repair: Extract<Repair, { kind: 'stopAnnouncingMaster' }>,
+  repair: RepairOf<'stopAnnouncingMaster'>,
   snapshot: TopologySnapshot,
 ): Planned {
   const replica = snapshot.nodes.find(({ id }) => id === repair.replica);
@@ -69,27 +77,10 @@ export function planStopAnnouncingMaster(
   if (!replica || master?.answer.kind !== 'data') return noRepair(text('The master is not responding.'));
   const refusal = whyNotHead(master, snapshot);
   if (refusal) return noRepair(refusal);
-  const unset = repair.directives.map(
-    (name): RedisCommand => ['CONFIG', 'SET', name, name.endsWith('port') ? '0' : ''],
-  );
-  const resets = snapshot.nodes.flatMap((node): RepairStep[] =>
-    viewsOf(node).map(({ masterName }) => ({
-      kind: 'command',
-      what: text('{0} forgets the replicas and the other sentinels, and discovers them again', node.name),
-      node: nodeRef(node),
-      commands: [['SENTINEL', 'RESET', masterName]],
-    })),
-  );
+  const unset = Object.fromEntries(repair.directives.map((name) => [name, name.endsWith('port') ? '0' : '']));
   return plan(repair, [
-    {
-      kind: 'command',
-      what: text('{0} announces its own address', replica.name),
-      node: nodeRef(replica),
-      // A replica tells its address only when it connects.
-      commands: [...unset, REWRITE, ['CLIENT', 'KILL', 'TYPE', 'master']],
-      forgives: NO_FILE,
-    },
-    ...resets,
+    announcing(replica, text('{0} announces its own address', replica.name), unset),
+    ...snapshot.nodes.flatMap((node) => viewsOf(node).map(({ masterName }) => resetStep(node, masterName))),
     { ...leadAgain(master), until: knownToSentinels([replica]) },
   ]);
 }
@@ -99,7 +90,7 @@ export function planStopAnnouncingMaster(
  * may have moved the master to the gateway's address by now, so they start again from nothing.
  */
 export function planAnnouncePublishedPorts(
-  repair: Extract<Repair, { kind: 'announcePublishedPorts' }>,
+  repair: RepairOf<'announcePublishedPorts'>,
   snapshot: TopologySnapshot,
 ): Planned {
   const { host } = repair;
@@ -111,19 +102,15 @@ export function planAnnouncePublishedPorts(
   if (refusal) return noRepair(refusal);
   const replicas = snapshot.nodes.filter(({ id }) => repair.replicas.includes(id));
   const views = snapshot.nodes.flatMap((node) => viewsOf(node).map((view) => ({ node, view })));
-  const announce = (node: NodeSnapshot): RepairStep => ({
-    kind: 'command',
-    what: text('{0} announces itself as {1}', node.name, `${host}:${node.container?.publishedPort}`),
-    node: nodeRef(node),
-    commands: [
-      ['CONFIG', 'SET', 'replica-announce-ip', host],
-      ['CONFIG', 'SET', 'replica-announce-port', String(node.container?.publishedPort)],
-      REWRITE,
-      // A replica tells its address only when it connects.
-      ['CLIENT', 'KILL', 'TYPE', 'master'],
-    ],
-    forgives: NO_FILE,
-  });
+  const announce = (node: NodeSnapshot): RepairStep =>
+    announcing(
+      node,
+      text('{0} announces itself as {1}', node.name, `${host}:${node.container?.publishedPort}`),
+      {
+        'replica-announce-ip': host,
+        'replica-announce-port': String(node.container?.publishedPort),
+      },
+    );
   const at = { ...nodeRef(master), ip: host, port };
   const learn = views.map(({ node, view }) => monitoring(node, view.masterName, at, view, snapshot));
   return plan(

@@ -14,7 +14,6 @@ import { vitalMachines } from '../../../topologies/create/placement';
 import {
   nodeRef,
   REWRITE,
-  type RedisCommand,
   replicaOfCommand,
   type SwitchPlan,
 } from '../../../topologies/failover/failover-plan';
@@ -26,6 +25,7 @@ import { planJoinNetwork } from './containers';
 import { nameInsteadOf } from './lasting-addresses';
 import {
   type CommandStep,
+  configStep,
   masterPlace,
   NO_FILE,
   noRepair,
@@ -34,15 +34,15 @@ import {
   type Planned,
   plan,
   promoteStep,
+  type RepairOf,
   type RepairStep,
+  type Settings,
   SYNCED_MS,
+  unknownAddress,
 } from './repair-plan';
 
 /** Gives a master without replicas an idle node, or a replica of a master that has at least two. */
-export function planAttachReplica(
-  repair: Extract<Repair, { kind: 'attachReplica' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planAttachReplica(repair: RepairOf<'attachReplica'>, snapshot: TopologySnapshot): Planned {
   const master = clusterMasters(snapshot).find((m) => m.node.id === repair.master);
   if (snapshot.nodes.some((node) => node.id === repair.master && isMerelyUnasked(node, snapshot)))
     return noRepair(
@@ -132,10 +132,7 @@ function relieve(
 }
 
 /** Fails over masters until a majority of them would survive the failure of any machine. */
-export function planSpreadMasters(
-  repair: Extract<Repair, { kind: 'spreadMasters' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planSpreadMasters(repair: RepairOf<'spreadMasters'>, snapshot: TopologySnapshot): Planned {
   let masters = votingMasters(snapshot);
   const needed = majorityOf(masters.length);
   const moves: SwitchPlan[] = [];
@@ -215,10 +212,7 @@ export function replicate(replica: Clustered, master: Clustered): RepairStep {
 }
 
 /** Points replicas to another master. */
-export function planRepoint(
-  repair: Extract<Repair, { kind: 'repoint' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planRepoint(repair: RepairOf<'repoint'>, snapshot: TopologySnapshot): Planned {
   if (snapshot.shape === 'cluster')
     return noRepair(
       text(
@@ -232,8 +226,7 @@ export function planRepoint(
   if (!master || observedRole(master) !== 'master')
     return notResponding(text('The master is not responding.'), [repair.master], snapshot);
   const at = masterPlace(snapshot, master);
-  if (at.ip === '')
-    return noRepair(text('The address at which the other nodes can reach {0} is not known', at.name));
+  if (at.ip === '') return unknownAddress(at.name);
   const replicas = snapshot.nodes.filter((n) => repair.replicas.includes(n.id) && n.answer.kind === 'data');
   if (replicas.length === 0)
     return notResponding(text('None of these nodes is responding'), repair.replicas, snapshot);
@@ -331,29 +324,19 @@ export function masterPasswordSteps(node: NodeSnapshot, master: NodeSnapshot): C
   const { unnamed = 'open' } = master.evidence?.config?.access ?? {};
   if (unnamed === 'open' || node.evidence?.config?.masterLogin) return [];
   return [
-    {
-      kind: 'command',
-      what: text('{0} gets the master’s password', node.name),
-      node: nodeRef(node),
-      commands: [['CONFIG', 'SET', 'masterauth', PASSWORD], REWRITE],
-      forgives: NO_FILE,
-    },
+    configStep(nodeRef(node), text('{0} gets the master’s password', node.name), { masterauth: PASSWORD }),
   ];
 }
 
-type Setting = Extract<
-  Repair,
-  {
-    kind:
-      | 'setConfig'
-      | 'allowPartialCoverage'
-      | 'setMasterPassword'
-      | 'allowPromotion'
-      | 'makeReadOnly'
-      | 'enlargeBacklog'
-      | 'enlargeReplicaBuffer'
-      | 'enablePersistence';
-  }
+type Setting = RepairOf<
+  | 'setConfig'
+  | 'allowPartialCoverage'
+  | 'setMasterPassword'
+  | 'allowPromotion'
+  | 'makeReadOnly'
+  | 'enlargeBacklog'
+  | 'enlargeReplicaBuffer'
+  | 'enablePersistence'
 >;
 
 /** Twice the default limits, which lets a full sync of a larger dataset succeed. */
@@ -364,49 +347,35 @@ export function planServerSettings(repair: Setting, snapshot: TopologySnapshot):
   const ids = 'nodes' in repair ? repair.nodes : [repair.node];
   const nodes = snapshot.nodes.filter((n) => ids.includes(n.id) && n.answer.kind === 'data');
   if (nodes.length === 0) return notResponding(text('None of these nodes is responding'), ids, snapshot);
-  return plan(
-    repair,
-    nodes.map(
-      (n): RepairStep => ({
-        kind: 'command',
-        what:
-          snapshot.origin === 'created'
-            ? text('The configuration of {0} is changed and saved', n.name)
-            : text('The configuration of {0} is changed', n.name),
-        node: nodeRef(n),
-        commands: [
-          ...settingOf(repair, n).map(([name, value]): RedisCommand => ['CONFIG', 'SET', name, value]),
-          REWRITE,
-        ],
-        forgives: NO_FILE,
-      }),
-    ),
-    costOf(repair),
-  );
+  const steps = nodes.map((n) => {
+    const what =
+      snapshot.origin === 'created'
+        ? text('The configuration of {0} is changed and saved', n.name)
+        : text('The configuration of {0} is changed', n.name);
+    return configStep(nodeRef(n), what, settingOf(repair, n));
+  });
+  return plan(repair, steps, costOf(repair));
 }
 
-function settingOf(repair: Setting, node: NodeSnapshot): [string, string][] {
+function settingOf(repair: Setting, node: NodeSnapshot): Settings {
   switch (repair.kind) {
     case 'setConfig':
-      return Object.entries(repair.settings);
+      return repair.settings;
     case 'allowPartialCoverage':
-      return [['cluster-require-full-coverage', 'no']];
+      return { 'cluster-require-full-coverage': 'no' };
     case 'setMasterPassword':
-      return [
-        // The password belongs to the default user, so a configured user name must be removed.
-        ...(node.evidence?.config?.masterLogin?.user ? ([['masteruser', '']] as [string, string][]) : []),
-        ['masterauth', PASSWORD],
-      ];
+      // The password belongs to the default user, so a configured user name must be removed.
+      return { ...(node.evidence?.config?.masterLogin?.user && { masteruser: '' }), masterauth: PASSWORD };
     case 'allowPromotion':
-      return [['replica-priority', '100']];
+      return { 'replica-priority': '100' };
     case 'makeReadOnly':
-      return [['replica-read-only', 'yes']];
+      return { 'replica-read-only': 'yes' };
     case 'enlargeBacklog':
-      return [['repl-backlog-size', String(repair.bytes)]];
+      return { 'repl-backlog-size': String(repair.bytes) };
     case 'enlargeReplicaBuffer':
-      return [['client-output-buffer-limit', REPLICA_BUFFER]];
+      return { 'client-output-buffer-limit': REPLICA_BUFFER };
     case 'enablePersistence':
-      return [['appendonly', 'yes']];
+      return { appendonly: 'yes' };
   }
 }
 

@@ -1,14 +1,13 @@
 import { isBelow } from '../../../core/model/observed/evidence';
-import type { Repair } from '../../../core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';
-import { noRepair, type Planned, plan, type RepairStep, responds } from './repair-plan';
+import { noRepair, type Planned, plan, type RepairOf, type RepairStep, responds } from './repair-plan';
 
 /** Restarts all but the first of these sentinels without the id in their files. No command changes a sentinel's id. */
 export function planRenewSentinelIds(
-  repair: Extract<Repair, { kind: 'renewSentinelIds' }>,
+  repair: RepairOf<'renewSentinelIds'>,
   snapshot: TopologySnapshot,
 ): Planned {
   const busy = failingOver(snapshot);

@@ -2,7 +2,6 @@ import { isAddress, isLocalhost } from '../../../core/model/addresses/addresses'
 import { namesOf } from '../../../core/model/node-names';
 import type { NodeRef } from '../../../core/model/node-ref';
 import { GLOBAL_SENTINEL_SETTINGS } from '../../../core/model/parse/sentinel';
-import type { Repair } from '../../../core/model/rules/remedy';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -28,8 +27,11 @@ import {
   PASSWORD,
   type Planned,
   plan,
+  type RepairOf,
   type RepairPlan,
   type RepairStep,
+  type Settings,
+  unknownAddress,
   waitAtEnd,
 } from './repair-plan';
 
@@ -37,10 +39,7 @@ import {
  * Makes these sentinels forget what they monitor and monitor the current master instead. All forget before the first is
  * told again, because one that still has the old view, with its higher epoch, would pass it on to the others.
  */
-export function planMonitorAnew(
-  repair: Extract<Repair, { kind: 'monitorMaster' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planMonitorAnew(repair: RepairOf<'monitorMaster'>, snapshot: TopologySnapshot): Planned {
   const { masterName } = repair;
   const sentinels = sentinelNodes(snapshot, repair.sentinels);
   if (sentinels.length === 0) return noSentinelResponds(snapshot, repair.sentinels);
@@ -49,8 +48,7 @@ export function planMonitorAnew(
   const master = onlyMaster(snapshot);
   if (!master) return noRepair(text('No master is responding'), undefined, wakeSteps(dataNodes(snapshot)));
   const at = placeToMonitor(snapshot, master);
-  if (at.ip === '')
-    return noRepair(text('The address at which the other nodes can reach {0} is not known', at.name));
+  if (at.ip === '') return unknownAddress(at.name);
   const model = settingsOf(snapshot, masterName, repair.sentinels);
   const forget = sentinels.flatMap((s) => removal(s, masterName));
   const learn = sentinels.map((s) =>
@@ -147,6 +145,9 @@ export function removal(sentinel: NodeSnapshot, masterName: string): CommandStep
   ];
 }
 
+const setCommands = (masterName: string, settings: Settings): RedisCommand[] =>
+  Object.entries(settings).map(([option, value]) => ['SENTINEL', 'SET', masterName, option, value]);
+
 export function monitoring(
   sentinel: NodeSnapshot,
   masterName: string,
@@ -160,7 +161,6 @@ export function monitoring(
     .find(({ name }) => name === masterName)?.failoverTimeoutMs;
   const isOpen = onlyMaster(snapshot)?.evidence?.config?.access.unnamed === 'open';
   const quorum = settings?.quorum ?? majorityOf(count);
-  const set = (option: string, value: string): RedisCommand => ['SENTINEL', 'SET', masterName, option, value];
   return {
     kind: 'command',
     what: text('{0} monitors {1}', sentinel.name, at.name),
@@ -168,21 +168,27 @@ export function monitoring(
     commands: [
       ...(isAddress(at.ip) || viewsByHostname(sentinel).length > 0 ? [] : USE_HOSTNAMES),
       ['SENTINEL', 'MONITOR', masterName, at.ip, String(at.port), String(quorum)],
-      ...(settings ? [set('down-after-milliseconds', String(settings.downAfterMs))] : []),
-      ...(timeout ? [set('failover-timeout', String(timeout))] : []),
+      ...setCommands(masterName, {
+        ...(settings && { 'down-after-milliseconds': String(settings.downAfterMs) }),
+        ...(timeout && { 'failover-timeout': String(timeout) }),
+      }),
     ],
-    withPassword: isOpen ? [] : [set('auth-pass', PASSWORD)],
+    withPassword: isOpen ? [] : setCommands(masterName, { 'auth-pass': PASSWORD }),
   };
 }
+
+export const resetStep = (sentinel: NodeSnapshot, masterName: string): CommandStep => ({
+  kind: 'command',
+  what: text('{0} forgets the replicas and the other sentinels, and discovers them again', sentinel.name),
+  node: nodeRef(sentinel),
+  commands: [['SENTINEL', 'RESET', masterName]],
+});
 
 /** Recommended pause between two sentinels (Redis documentation, "Adding or removing Sentinels"). ms */
 const BETWEEN_MS = 30_000;
 
 /** Resets one sentinel after another, waiting each time until it has rediscovered all live replicas and sentinels. */
-export function planResetSentinels(
-  repair: Extract<Repair, { kind: 'resetSentinels' }>,
-  snapshot: TopologySnapshot,
-): Planned {
+export function planResetSentinels(repair: RepairOf<'resetSentinels'>, snapshot: TopologySnapshot): Planned {
   const { masterName } = repair;
   const sentinels = sentinelNodes(snapshot, repair.sentinels).filter((s) => sentinelViewOf(s, masterName));
   if (sentinels.length === 0) return noSentinelResponds(snapshot, repair.sentinels);
@@ -192,10 +198,7 @@ export function planResetSentinels(
     const view = sentinelViewOf(s, masterName);
     const master = { ...nodeRef(s), ip: view?.masterIp ?? '', port: view?.masterPort ?? 0 };
     return {
-      kind: 'command',
-      what: text('{0} forgets the replicas and the other sentinels, and discovers them again', s.name),
-      node: nodeRef(s),
-      commands: [['SENTINEL', 'RESET', masterName]],
+      ...resetStep(s, masterName),
       unless: (now) => resetObstacle(now, masterName),
       until: knowsAll(s, masterName, master, snapshot),
       ...(i < sentinels.length - 1 ? { restMs: BETWEEN_MS } : {}),
@@ -372,7 +375,7 @@ function wouldPromoteAnother(
   return undefined;
 }
 
-type Setting = Extract<Repair, { kind: 'setQuorum' | 'setSentinelTimes' | 'setSentinelPassword' }>;
+type Setting = RepairOf<'setQuorum' | 'setSentinelTimes' | 'setSentinelPassword'>;
 
 /** A sentinel reports a changed setting immediately, and we ask every second. ms */
 const SET_MS = 10_000;
@@ -393,9 +396,7 @@ export function planSentinelSettings(repair: Setting, snapshot: TopologySnapshot
       what: text('{0} is set', s.name),
       node: nodeRef(s),
       commands: [
-        ...optionsOf(repair, s).map(
-          ([option, value]): RedisCommand => ['SENTINEL', 'SET', repair.masterName, option, value],
-        ),
+        ...setCommands(repair.masterName, optionsOf(repair, s)),
         ...(repair.kind === 'setSentinelPassword' && keepsConnections(s)
           ? [resetCommand(repair.masterName)]
           : []),
@@ -426,7 +427,7 @@ export function planSentinelSettings(repair: Setting, snapshot: TopologySnapshot
  * topology that was created here we know them all, and the quorum that the user wanted.
  */
 function guardQuorum(
-  { quorum, masterName, sentinels }: Extract<Repair, { kind: 'setQuorum' }>,
+  { quorum, masterName, sentinels }: RepairOf<'setQuorum'>,
   planned: RepairPlan,
   snapshot: TopologySnapshot,
 ): Planned {
@@ -452,21 +453,18 @@ function guardQuorum(
   };
 }
 
-function optionsOf(repair: Setting, sentinel: NodeSnapshot): [string, string][] {
+function optionsOf(repair: Setting, sentinel: NodeSnapshot): Settings {
   switch (repair.kind) {
     case 'setQuorum':
-      return [['quorum', String(repair.quorum)]];
+      return { quorum: String(repair.quorum) };
     case 'setSentinelTimes':
-      return [
-        ['down-after-milliseconds', String(repair.downAfterMs)],
-        ['failover-timeout', String(repair.failoverTimeoutMs)],
-      ];
+      return {
+        'down-after-milliseconds': String(repair.downAfterMs),
+        'failover-timeout': String(repair.failoverTimeoutMs),
+      };
     case 'setSentinelPassword':
-      return [
-        // The password belongs to the default user, so a configured user name must be removed.
-        ...(logsInByName(sentinel, repair.masterName) ? ([['auth-user', '']] as [string, string][]) : []),
-        ['auth-pass', PASSWORD],
-      ];
+      // The password belongs to the default user, so a configured user name must be removed.
+      return { ...(logsInByName(sentinel, repair.masterName) && { 'auth-user': '' }), 'auth-pass': PASSWORD };
   }
 }
 

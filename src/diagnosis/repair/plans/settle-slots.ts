@@ -70,17 +70,15 @@ const within = (slots: ReadonlySet<number>, ranges: readonly SlotRange[]): SlotR
   rangesOf([...slots].filter((s) => includesSlot(ranges, s)));
 
 function giveUps(masters: readonly Clustered[], owner: Clustered, slots: ReadonlySet<number>): RepairStep[] {
-  return masters.flatMap((m): RepairStep[] => {
+  return masters.flatMap((m): RepairStep | [] => {
     const given = m.self.id === owner.self.id ? [] : within(slots, m.self.slots);
     if (given.length === 0) return [];
-    return [
-      {
-        kind: 'command',
-        what: text('{0} gives up slots {1}', m.node.name, formatSlots(given)),
-        node: m.place,
-        commands: dropSlots(m, given),
-      },
-    ];
+    return {
+      kind: 'command',
+      what: text('{0} gives up slots {1}', m.node.name, formatSlots(given)),
+      node: m.place,
+      commands: dropSlots(m, given),
+    };
   });
 }
 
@@ -142,7 +140,7 @@ function bringHome(
   slots: ReadonlySet<number>,
   keys: KeyCounts,
 ): RepairStep[] {
-  return masters.flatMap((m): RepairStep[] => {
+  return masters.flatMap((m): RepairStep | [] => {
     const held = keys.get(m.node.id);
     // Until the owner has closed a slot, it sends clients that create keys to the importing node, whatever was counted.
     const importing = new Set(m.view.open.flatMap(({ slot, kind }) => (kind === 'importing' ? slot : [])));
@@ -150,18 +148,16 @@ function bringHome(
     const strays = m.self.id === owner.self.id ? [] : [...slots].filter(mayHaveKeys);
     if (strays.length === 0) return [];
     const count = strays.reduce((sum, s) => sum + (held?.get(s) ?? 0), 0);
-    return [
-      {
-        kind: 'returnKeys',
-        what:
-          count > 0
-            ? text('{0} transfers {1} keys to {2}', m.node.name, count, owner.node.name)
-            : text('{0} transfers any new keys to {1}', m.node.name, owner.node.name),
-        node: m.place,
-        owner: owner.place,
-        slots: rangesOf(strays),
-      },
-    ];
+    return {
+      kind: 'returnKeys',
+      what:
+        count > 0
+          ? text('{0} transfers {1} keys to {2}', m.node.name, count, owner.node.name)
+          : text('{0} transfers any new keys to {1}', m.node.name, owner.node.name),
+      node: m.place,
+      owner: owner.place,
+      slots: rangesOf(strays),
+    };
   });
 }
 
@@ -170,25 +166,23 @@ function close(
   owners: ReadonlyMap<number, string>,
   which: (n: Clustered, slot: number) => boolean,
 ): RepairStep[] {
-  return clusterMasters(snapshot).flatMap((n): RepairStep[] => {
+  return clusterMasters(snapshot).flatMap((n): RepairStep | [] => {
     const open = n.view.open.map((o) => o.slot).filter((s) => owners.has(s) && which(n, s));
     if (open.length === 0) return [];
-    return [
-      {
-        kind: 'command',
-        what: text('{0} clears the migration state of slots {1}', n.node.name, formatSlots(rangesOf(open))),
-        node: n.place,
-        commands: stable(new Set(open)),
-        until: {
-          what: text('Slots {0} are closed on {1}', formatSlots(rangesOf(open)), n.node.name),
-          withinMs: AGREE_MS,
-          lacks: (now) => {
-            const still = clusteredIn(now).find((c) => c.node.id === n.node.id)?.view.open;
-            return still?.some((o) => open.includes(o.slot)) ? `${n.node.name}: still open` : undefined;
-          },
+    return {
+      kind: 'command',
+      what: text('{0} clears the migration state of slots {1}', n.node.name, formatSlots(rangesOf(open))),
+      node: n.place,
+      commands: stable(new Set(open)),
+      until: {
+        what: text('Slots {0} are closed on {1}', formatSlots(rangesOf(open)), n.node.name),
+        withinMs: AGREE_MS,
+        lacks: (now) => {
+          const still = clusteredIn(now).find((c) => c.node.id === n.node.id)?.view.open;
+          return still?.some((o) => open.includes(o.slot)) ? `${n.node.name}: still open` : undefined;
         },
       },
-    ];
+    };
   });
 }
 

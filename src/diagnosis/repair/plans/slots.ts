@@ -1,13 +1,31 @@
-import type { Repair } from '../../../core/model/rules/remedy';
-import { countSlots, formatSlots, includesSlot, rangesOf, SLOT_COUNT } from '../../../core/model/slot-ranges';
+import {
+  countSlots,
+  formatSlots,
+  includesSlot,
+  rangesOf,
+  SLOT_COUNT,
+  slotsInBoth,
+  slotsWithout,
+} from '../../../core/model/slot-ranges';
+import { openSlots } from '../../../core/model/slots/slot-owners';
+import { strandedOn } from '../../../core/model/slots/stranded-keys';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
+import { peersById } from '../../../core/model/topology';
 import { wakeSteps } from './by-hand';
-import { type Clustered, clusteredIn, clusterMasters, findUnconnectedPair } from './cluster';
-import { type EndMovesStep, type NoRepair, noRepair, type Planned, plan } from './repair-plan';
+import { type Clustered, clusteredIn, clusterMasters } from './cluster';
+import {
+  type EndMovesStep,
+  type NoRepair,
+  noRepair,
+  type Planned,
+  plan,
+  type RepairOf,
+  type RepairStep,
+} from './repair-plan';
 import { type KeyCounts, returnKeysSteps, settleSlots, slotsToCount } from './settle-slots';
 
-type SlotRepair = Extract<Repair, { kind: 'coverSlots' | 'closeSlots' | 'agreeOnSlots' }>;
+type SlotRepair = RepairOf<'coverSlots' | 'closeSlots' | 'agreeOnSlots'>;
 
 /** Why slots cannot be assigned right now, regardless of their keys; undefined if they can. */
 export function slotsRefusal(repair: SlotRepair, snapshot: TopologySnapshot): NoRepair | undefined {
@@ -45,7 +63,7 @@ export function planSlotOwners(repair: SlotRepair, snapshot: TopologySnapshot, k
  * right, and the user chooses. In all other cases the slots are closed and get their owners as in {@link planSlotOwners}.
  */
 export function planCloseSlots(
-  repair: Extract<Repair, { kind: 'closeSlots' }>,
+  repair: RepairOf<'closeSlots'>,
   snapshot: TopologySnapshot,
   keys: KeyCounts,
 ): Planned {
@@ -100,12 +118,8 @@ function plainSource(slot: number, masters: readonly Clustered[], keys: KeyCount
 
 /** The master with most keys of a slot, the first one on a tie; undefined if none has any. */
 function keyHolder(slot: number, among: readonly Clustered[], keys: KeyCounts): Clustered | undefined {
-  let best: { at: Clustered; count: number } | undefined;
-  for (const at of among) {
-    const count = keys.get(at.node.id)?.get(slot) ?? 0;
-    if (count > 0 && count > (best?.count ?? 0)) best = { at, count };
-  }
-  return best?.at;
+  const countOn = ({ node }: Clustered): number => keys.get(node.id)?.get(slot) ?? 0;
+  return among.filter((one) => countOn(one) > 0).sort((a, b) => countOn(b) - countOn(a))[0];
 }
 
 /** The masters that claim to own a slot. */
@@ -147,13 +161,15 @@ function ownersFor(
 function ownershipObstacle(snapshot: TopologySnapshot, slots: readonly number[]): Text | undefined {
   const masters = clusterMasters(snapshot);
   if (masters.length === 0) return text('No master is responding');
-  const pair = findUnconnectedPair(masters);
-  if (pair)
-    return text(
-      '{0} does not know node {1}: connect them with CLUSTER MEET first',
-      pair.who.node.name,
-      pair.whom.node.name,
-    );
+  for (const { node, view } of masters) {
+    const unknown = masters.find(({ self }) => !peersById(view).has(self.id));
+    if (unknown)
+      return text(
+        '{0} does not know node {1}: connect them with CLUSTER MEET first',
+        node.name,
+        unknown.node.name,
+      );
+  }
   const answering = new Set(clusteredIn(snapshot).map((c) => c.self.id));
   for (const { node, view } of clusteredIn(snapshot)) {
     for (const peer of view.peers) {
@@ -182,33 +198,24 @@ interface Share {
  * @returns the master's id for each slot
  */
 export function shareOut(slots: readonly number[], masters: readonly Share[]): Map<number, string> {
+  const level = waterLevel(slots.length, masters);
+  // The remainder that cannot be divided evenly goes to the last ones.
+  const remainder = slots.length - costOf(level, masters);
+  const favored = masters
+    .filter(({ has }) => has <= level)
+    .reverse()
+    .slice(0, remainder);
   const owners = new Map<number, string>();
-  const room = needs(slots.length, masters);
-  let at = 0;
-  for (const slot of slots) {
-    while (at < room.length - 1 && (room[at]?.need ?? 0) === 0) at++;
-    const taker = room[at];
-    if (!taker) break;
-    owners.set(slot, taker.id);
-    taker.need--;
+  for (const master of masters) {
+    const need = Math.max(0, level - master.has) + (favored.includes(master) ? 1 : 0);
+    for (const slot of slots.slice(owners.size, owners.size + need)) owners.set(slot, master.id);
   }
   return owners;
 }
 
-/** How many slots each master gets. The remainder that cannot be divided evenly goes to the last ones. */
-function needs(count: number, masters: readonly Share[]): { id: string; need: number }[] {
-  const level = waterLevel(count, masters);
-  const room = masters.map(({ id, has }) => ({ id, need: Math.max(0, level - has) }));
-  let left = count - room.reduce((sum, r) => sum + r.need, 0);
-  for (const r of [...room].reverse()) {
-    if (left <= 0) break;
-    const has = masters.find((m) => m.id === r.id)?.has ?? 0;
-    if (has > level) continue;
-    r.need++;
-    left--;
-  }
-  return room;
-}
+/** How many slots it takes to raise all masters that are below a share to it. */
+const costOf = (level: number, masters: readonly Share[]): number =>
+  masters.reduce((sum, { has }) => sum + Math.max(0, level - has), 0);
 
 /** The highest share to which `count` slots can raise all masters that are below it. */
 function waterLevel(count: number, masters: readonly Share[]): number {
@@ -216,9 +223,61 @@ function waterLevel(count: number, masters: readonly Share[]): number {
   let high = SLOT_COUNT;
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
-    const cost = masters.reduce((sum, m) => sum + Math.max(0, middle - m.has), 0);
-    if (cost <= count) low = middle;
+    if (costOf(middle, masters) <= count) low = middle;
     else high = middle - 1;
   }
   return low;
+}
+
+/** Sends the keys that a master has in slots of other masters to them. No slot changes its owner. */
+export function planReturnKeys(repair: RepairOf<'returnKeys'>, snapshot: TopologySnapshot): Planned {
+  const masters = clusterMasters(snapshot);
+  const holder = masters.find(({ node }) => node.id === repair.node);
+  const stranded = holder && strandedOn(holder.node);
+  if (!holder || !stranded) return noRepair(text('This problem no longer exists.'));
+  const counts = stranded.slots;
+  const slots = counts
+    ? rangesOf(counts.map(({ slot }) => slot))
+    : slotsWithout([[0, SLOT_COUNT - 1]], holder.self.slots);
+  // An owner that is migrating a slot accepts no keys for it.
+  const open = slotsInBoth(rangesOf(openSlots(snapshot)), slots);
+  if (open.length > 0) return noRepair(text('The open slots {0} must be closed first.', formatSlots(open)));
+  const shares = masters
+    .map((owner) => ({ owner, owned: slotsInBoth(slots, owner.self.slots) }))
+    .filter(({ owned }) => owned.length > 0);
+  const unserved = shares.reduce((left, { owned }) => slotsWithout(left, owned), slots);
+  if (unserved.length > 0)
+    return noRepair(
+      text('No responding master owns slots {0}.', formatSlots(unserved)),
+      undefined,
+      wakeSteps(snapshot.nodes),
+    );
+  // Keys that are sent to a master which is about to lose their slot would be deleted there.
+  const doubted = shares.flatMap(({ owner, owned }) =>
+    clusteredIn(snapshot).flatMap(({ view }) =>
+      slotsWithout(owned, view.peers.find(({ id }) => id === owner.self.id)?.slots ?? []),
+    ),
+  );
+  if (doubted.length > 0)
+    return noRepair(text('The nodes must first agree on the owner of slots {0}.', formatSlots(doubted, 1)));
+  const steps = shares.map(({ owner, owned }): RepairStep => {
+    const keys = counts?.reduce((sum, one) => sum + (includesSlot(owned, one.slot) ? one.keys : 0), 0);
+    return {
+      kind: 'returnKeys',
+      what:
+        keys === undefined
+          ? text(
+              '{0} looks for keys that belong to {1}, and transfers them',
+              holder.node.name,
+              owner.node.name,
+            )
+          : text('{0} transfers {1} keys to {2}', holder.node.name, keys, owner.node.name),
+      node: holder.place,
+      owner: owner.place,
+      slots: owned,
+      areHidden: keys === undefined,
+    };
+  });
+  const givesUp = [text('A key that a client has deleted in the meantime reappears.')];
+  return { ...plan(repair, steps, givesUp), routine: givesUp };
 }

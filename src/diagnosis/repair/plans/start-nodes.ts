@@ -8,7 +8,15 @@ import { userAction } from '../../../core/model/user-actions';
 import { nodeByRef, nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver, promotions, shardFor } from '../../../topologies/failover/plan-failover';
 import { lossByFollowing } from './discarded-data';
-import { noRepair, type Planned, plan, promoteStep, type RepairStep, responds } from './repair-plan';
+import {
+  noRepair,
+  type Planned,
+  plan,
+  promoteStep,
+  type RepairOf,
+  type RepairStep,
+  responds,
+} from './repair-plan';
 import { followStep, masterPasswordSteps } from './replication';
 
 /**
@@ -17,7 +25,7 @@ import { followStep, masterPasswordSteps } from './replication';
  * @param outdated ids of the stopped nodes whose files lack recent writes
  */
 export function planWake(
-  repair: Extract<Repair, { kind: 'startNodes' | 'unpauseNodes' }>,
+  repair: RepairOf<'startNodes' | 'unpauseNodes'>,
   snapshot: TopologySnapshot,
   outdated: readonly string[],
 ): Planned {

@@ -181,7 +181,7 @@ export const resetStep = (sentinel: NodeSnapshot, masterName: string): CommandSt
   kind: 'command',
   what: text('{0} forgets the replicas and the other sentinels, and discovers them again', sentinel.name),
   node: nodeRef(sentinel),
-  commands: [['SENTINEL', 'RESET', masterName]],
+  commands: [resetCommand(masterName)],
 });
 
 /** Recommended pause between two sentinels (Redis documentation, "Adding or removing Sentinels"). ms */

@@ -77,6 +77,17 @@ describe('resetting', () => {
     expect(hindrance && render(hindrance)).toMatch(/n3 is failing over/);
   });
 
+  it('escapes a master name that the command would take for a pattern', () => {
+    const masterName = 'main[1]';
+    const repair = { kind: 'resetSentinels', sentinels: ['t/n2'], masterName } as const;
+    const planned = planRepair(
+      repair,
+      topology('sentinel', [...data, watcher(2, { masterName })]),
+      new Map(),
+    );
+    expect(planned).toMatchObject({ steps: [{ commands: [['SENTINEL', 'RESET', 'main\\[1]']] }] });
+  });
+
   it('is refused for sentinels that watch something else than the master', () => {
     expect(lines(reset([...data, watcher(2), watcher(3, ELSEWHERE)]))).toEqual([
       'cannot: n3 does not monitor n0: resolve the disagreement between the sentinels first',

@@ -3,12 +3,7 @@
  * back writes from before their backup until they are replicas, or until nobody doubts them any more, however long that takes.
  */
 
-import {
-  presentRun,
-  readPauseRecords,
-  removePauseRecords,
-  writePauseRecord,
-} from '../../core/docker/records/partition-records';
+import { removePauseRecords } from '../../core/docker/records/partition-records';
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { Backup } from '../../core/model/backup';
 import { errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
@@ -25,13 +20,13 @@ import { hostOf, isAt, isUp, mastersOf, observedRole, selfPeer, viewsOf } from '
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { timeLimits } from '../../core/time-limits';
 import { poll } from '../../core/wait';
 import { backUpNode, discardBackup } from '../backup/create-backup';
-import { DROP_CLIENTS, pauseCommands, RELEASE, REWRITE } from '../failover/failover-plan';
-import { explained, failWith, isServerTrouble, ownConnection, warnOf } from '../nodes/node-handle';
+import { DROP_CLIENTS, REWRITE } from '../failover/failover-plan';
+import { explained, isServerTrouble, warnOf } from '../nodes/node-handle';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { reconnect } from './cut';
+import { PausedMasters } from './paused-masters';
 import { type HealPlan, planHeal, replacementOf, type Stake } from './plan-heal';
 
 export interface Healed {
@@ -309,72 +304,5 @@ class Healing {
     for (const client of parseClientList(String(await connection.run(['CLIENT', 'LIST']))))
       if (client.name.startsWith('sentinel-') && client.command === 'publish')
         await connection.batch([['CLIENT', 'KILL', 'ADDR', addressOf(client)]]);
-  }
-}
-
-/** A pause that lapsed while this process stands still, or is gone, would let a doomed master accept writes. In ms. */
-const UNTIL_RESUMED_MS = 365 * 24 * 3600 * 1000;
-
-/** The nodes whose writes a heal has paused. They are recorded first, so that a later heal takes them over. */
-class PausedMasters {
-  /** By node id. */
-  readonly #connections = new Map<string, NodeConnection>();
-
-  constructor(
-    private readonly monitor: NodeControl,
-    private readonly topology: TopologySnapshot,
-    private readonly operation: OperationContext,
-  ) {}
-
-  /** Also takes over those of an interrupted heal, which may be replicas by now. @throws Failure */
-  async pause(masters: readonly NodeSnapshot[]): Promise<void> {
-    const { monitor, topology } = this;
-    const engine = await monitor.connect();
-    const recorded = await readPauseRecords(engine, topology.id);
-    for (const node of topology.nodes.filter(({ id }) => recorded.includes(id)))
-      this.#connections.set(node.id, ownConnection(monitor, node));
-    for (const node of masters) {
-      if (!this.has(node)) {
-        await writePauseRecord(engine, topology, await presentRun(engine, node));
-        this.#connections.set(node.id, ownConnection(monitor, node));
-      }
-      await this.#order(node, existing(pauseCommands('pause', UNTIL_RESUMED_MS)[0])).catch(
-        failWith(text('Writes could not be paused on {0}', node.name)),
-      );
-    }
-  }
-
-  has({ id }: NodeSnapshot): boolean {
-    return this.#connections.has(id);
-  }
-
-  connectionTo({ id }: NodeSnapshot): NodeConnection {
-    return existing(this.#connections.get(id));
-  }
-
-  /** @param until by `performance.now()`: later than that, the node stays paused @throws Failure, or server trouble */
-  async resume(node: NodeSnapshot, until?: number): Promise<void> {
-    if (!(await this.#order(node, RELEASE, until))) return;
-    this.connectionTo(node).close();
-    this.#connections.delete(node.id);
-  }
-
-  /** Nothing that takes time comes between the last check and the command. @returns whether it was sent */
-  async #order(
-    node: NodeSnapshot,
-    command: readonly string[],
-    until = Number.POSITIVE_INFINITY,
-  ): Promise<boolean> {
-    const connection = this.connectionTo(node);
-    await connection.connect(timeLimits.slowReply);
-    await this.operation.proveLock?.();
-    if (performance.now() >= until) return false;
-    await connection.run(command, timeLimits.slowReply);
-    return true;
-  }
-
-  /** Resumes nothing. */
-  close(): void {
-    for (const connection of this.#connections.values()) connection.close();
   }
 }

@@ -7,6 +7,7 @@ import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core
 import { text } from '../../../core/model/text';
 import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
+import { resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { defineRule } from '../define-rule';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
@@ -88,7 +89,7 @@ export const mixedGroups = defineRule({
       remedy: advise(
         text(
           'Back up the master of each group. Move each master, with its replicas and sentinels, to a separate network. Make every replica replicate the master of its own group. Then send “{0}” to one sentinel at a time, waiting 30 s in between.',
-          `SENTINEL RESET ${view.masterName}`,
+          resetCommand(view.masterName).join(' '),
         ),
       ),
       // Their repairs would decide for one master, and overwrite the other's data.

@@ -440,3 +440,12 @@ test('nothing is confirmed for cluster nodes that have not met', () => {
       : node;
   expect(conditionsOf({ ...alone, nodes: alone.nodes.map(withoutSlots) })).toEqual([]);
 });
+
+test('the advice for mixed groups resets a master whose name would be taken for a pattern', () => {
+  const foreign = [{ name: 'other', master: '10.0.0.31:6379', sharedReplica: undefined }];
+  const named = changed(working(), on(SENTINELS, saying({ masterName: 'main[1]' })));
+  const found = findingsOf(changed(named, { n3: having({ foreignSentinels: foreign }) }));
+  expect(JSON.stringify(found.find(({ rule }) => rule === 'mixed-groups')?.remedy)).toContain(
+    JSON.stringify('SENTINEL RESET main\\[1]'),
+  );
+});

@@ -129,8 +129,9 @@ live(async (atEnd, ending) => {
   const isLong = jobs.some((job) => job.tier.name === 'engine' && job.set !== 'core');
   for (const stage of isLong ? LONG_STAGES : STAGES) {
     const lanes = stage.filter((lane) => jobs.some((job) => lane.includes(job.tier)));
+    const withWorkers = lanes.filter((lane) => lane.some(({ selects }) => selects !== 'nothing')).length || 1;
     // The first lane has the most work, and gets the worker that is left over.
-    const shareOf = (index: number): number => Math.max(1, Math.ceil((WORKERS - index) / lanes.length));
+    const shareOf = (index: number): number => Math.max(1, Math.ceil((WORKERS - index) / withWorkers));
     outcomes.push(...(await Promise.all(lanes.map((lane, i) => runInOrder(lane, shareOf(i))))).flat());
     ending.throwIfAborted();
   }

@@ -74,8 +74,6 @@ const windows = tests('windows', RELEASE, ['engine', 'images']);
 /** Stages run one after another. The lanes of a stage run side by side and share the workers; a lane's tiers run in order. */
 export type Stages = readonly (readonly (readonly Tier[])[])[];
 
-const QUICK_STAGES: Stages = [[[lint], [types]], [[unit, page]]];
-
 const LAST_STAGES: Stages = [
   // One lane, although the engines differ: journeys accept the ports that the editor proposes, and two that run at once
   // would both find 6379 free on this machine.
@@ -88,10 +86,19 @@ const LAST_STAGES: Stages = [
   [[kubernetes]],
 ];
 
-/** What fails soonest comes first. */
-export const STAGES: Stages = [...QUICK_STAGES, [[engineBuiltIn], [host, engine]], ...LAST_STAGES];
+/** The tests on servers mostly wait, which leaves time for the static checks. */
+export const STAGES: Stages = [
+  [[unit, page]],
+  [[engineBuiltIn], [host, engine], [lint, types]],
+  ...LAST_STAGES,
+];
 
-/** For a run with long tests on servers, which have enough files for all workers. */
-export const LONG_STAGES: Stages = [...QUICK_STAGES, [[engineBuiltIn, host, engine]], ...LAST_STAGES];
+/** For a run with long tests on servers, which have enough files for all workers. What fails soonest comes first. */
+export const LONG_STAGES: Stages = [
+  [[lint], [types]],
+  [[unit, page]],
+  [[engineBuiltIn, host, engine]],
+  ...LAST_STAGES,
+];
 
-export const TIERS: readonly Tier[] = STAGES.flat(2);
+export const TIERS: readonly Tier[] = LONG_STAGES.flat(2);

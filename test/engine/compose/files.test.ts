@@ -26,7 +26,7 @@ async function repaired(
   return project;
 }
 
-test('only --write changes the files, and then the next start works', { tags: ['core'] }, async () => {
+test('only --write changes the files, and then the next start works', async () => {
   const project = await repaired();
   const status = await project.lab('status', 'replica');
   expect([status.code, status.stdout]).toEqual([

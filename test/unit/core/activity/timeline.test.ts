@@ -63,7 +63,7 @@ describe('what is kept', () => {
     expect(timeline.latest(MAX_ENTRIES).filter((entry) => entry.drill)).toHaveLength(MAX_DRILLS);
   });
 
-  test('no more steps in one failover than any failover has', () => {
+  test('no more steps in one failover than any failover has', { tags: ['long'] }, () => {
     const timeline = new Timeline();
     const part = { role: 'begin', shard: 0, old: 't/n0' } as const;
     for (let n = 0; n < 5000; n++) timeline.add(note(n, { at: n, part }));

@@ -2,16 +2,20 @@ import { test } from 'vitest';
 import { describeSetup, SETUPS } from '../../../../fixtures/shard-model/explore';
 import { checkEveryState } from './every-state';
 
-test('within four steps on two nodes, no command loses a write, or is refused or holds back without cause', () =>
-  checkEveryState(
-    SETUPS.filter(
-      ({ origin, shape, persistence, isQuiet }) =>
-        persistence.length < 3 &&
-        (origin === 'ours' ? new Set(persistence).size === 1 : shape !== 'cluster') &&
-        (!isQuiet || persistence.every((one) => one === 'aof')),
+test(
+  'within four steps on two nodes, no command loses a write, or is refused or holds back without cause',
+  { tags: ['long'] },
+  () =>
+    checkEveryState(
+      SETUPS.filter(
+        ({ origin, shape, persistence, isQuiet }) =>
+          persistence.length < 3 &&
+          (origin === 'ours' ? new Set(persistence).size === 1 : shape !== 'cluster') &&
+          (!isQuiet || persistence.every((one) => one === 'aof')),
+      ),
+      4,
     ),
-    4,
-  ));
+);
 
 test('nor within three steps on three nodes, of which one or none saves', () =>
   checkEveryState(

@@ -336,8 +336,9 @@ test(
     await o.show({ ...sentinel(), exercise: { shape: 'sentinel', done: 2 } });
     await o.page.screenshot({ path: 'test-results/page/console-sentinel.png' });
     const bottoms = await o.page
-      .locator('.node, .exercise .strip')
+      .locator('.node, .exercise [aria-current] .strip')
       .evaluateAll((all) => all.map((one) => one.getBoundingClientRect().bottom));
+    expect(bottoms).toHaveLength(7);
     expect(Math.max(...bottoms)).toBeLessThan((await o.page.locator('.console').boundingBox())?.y ?? 0);
     await o.close();
   },

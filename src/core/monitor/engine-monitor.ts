@@ -98,6 +98,8 @@ export class EngineMonitor implements Provisioner {
       log: this.log,
       engine: () => (this.#viewers.areAny ? this.#link.engine : undefined),
       refresh: async (topologyId) => {
+        // What its nodes have discarded is judged next, so the backups that it has made must be known.
+        this.#listing.catchUp();
         await this.#listing.containers();
         await this.askAll(topologyId);
       },

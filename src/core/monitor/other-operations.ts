@@ -13,7 +13,7 @@ interface OtherOperationsOptions {
   readonly log: Log;
   /** The engine, while it is connected and anything is being viewed. */
   readonly engine: () => Engine | undefined;
-  /** Lists a topology's containers and queries its nodes. */
+  /** Lists the containers and volumes, and queries a topology's nodes. */
   readonly refresh: (topologyId: string) => Promise<unknown>;
 }
 
@@ -66,12 +66,11 @@ export class OtherOperations {
       const state = states.get(holder);
       if (state === 'alive' || state === 'unsure') continue;
       this.#running.delete(holder);
-      if (state === 'gone') end(false);
-      else void this.#settles(topology).then(end);
+      void this.#settles(topology).then((settles) => end(settles && state !== 'gone'));
     }
   }
 
-  /** A released lease does not say how its operation has ended. Until the store has caught up, it counts as running. */
+  /** A lease does not say what its operation has done. Until the store has caught up, it counts as running. */
   async #settles(topologyId: string): Promise<boolean> {
     const { store, log, refresh } = this.#options;
     await refresh(topologyId).catch((error: unknown) =>

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { TimelineEntry } from '../../../../src/core/activity/entry';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { render } from '../../../../src/core/model/text';
+import { render, text } from '../../../../src/core/model/text';
 import {
   containerOf,
   keysOf,
@@ -13,10 +13,13 @@ import {
   sentinelNodes,
   viewsOf,
 } from '../../../../src/core/model/topology';
+import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { reconnect } from '../../../../src/topologies/partition/cut';
 import { proposePartition } from '../../../../src/topologies/partition/partition';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
+import { runOperation } from '../../../../src/topologies/run-operation';
 import { AppFixture } from '../../../fixtures/app-fixture';
+import { deleteBackupsOf } from '../../../fixtures/backups';
 import { succeed } from '../../../fixtures/command-line';
 import { node, quickFailover, work } from '../../../fixtures/fixture';
 import { headOf, replicasOf } from '../../../fixtures/shards';
@@ -24,6 +27,7 @@ import { forRelease, onServers, testRows } from '../../../fixtures/variants';
 import { run } from '../../../lab/run';
 
 const lab = new AppFixture();
+const otherWindow = new AppFixture();
 
 /** In a cluster, its slot belongs to the first master. */
 const KEY = '{b}ledger';
@@ -240,4 +244,30 @@ test('a heal by another process is reported with its backup, in the header too',
   expect(render(entry.what)).toContain(`the backup "${backup?.name}" has its data`);
   expect(entry.loss).toBe('new');
   expectFigure(entry, await ledger.lostOn(heir));
+});
+
+test('a window knows the backups of another’s operation by the time that it sees it end', async () => {
+  const { id } = await watched('replication', 'redis:8.0');
+  await otherWindow.monitor.relist();
+  const topology = otherWindow.get(id);
+  onTestFinished(() => deleteBackupsOf(otherWindow.app, topology));
+  const isRunning = (): boolean =>
+    lab.get(id).activities?.some(({ doing, endedAt }) => doing.key === 'Saving' && !endedAt) === true;
+  const known = Promise.withResolvers<string[]>();
+  await runOperation(
+    otherWindow.app,
+    topology,
+    { doing: text('Saving'), effects: {} },
+    work(),
+    async (own) => {
+      await lab.see(id, 'the operation', 20_000, isRunning);
+      await createBackup(otherWindow.monitor, id, topology.name, own);
+      onTestFinished(
+        lab.monitor.store.subscribe(() => {
+          if (!isRunning()) known.resolve(lab.monitor.store.saved.map(({ name }) => name));
+        }),
+      );
+    },
+  );
+  expect(await known.promise).toContain(topology.name);
 });

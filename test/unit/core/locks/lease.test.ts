@@ -172,28 +172,26 @@ async function live(
   }
 }
 
-test(
-  'no two ever work at once, whoever stands still or dies, and however many come',
-  { tags: ['long'] },
-  async () => {
-    const outcome: Outcome = { held: 0, refused: 0, lost: 0 };
-    for (let seed = 1; seed <= 12; seed++) {
-      const volumes: Volumes = new Map();
-      const random = randomFrom(seed);
-      const isBusy = { by: undefined };
-      const until = Date.now() + 600_000;
-      const lives = ['a', 'b', 'c', 'd'].map((name) => live(volumes, random, isBusy, name, until, outcome));
-      const all = Promise.all(lives);
-      let isOver = false;
-      const over = all.finally(() => {
-        isOver = true;
-      });
-      over.catch(() => {});
-      while (!isOver) await vi.advanceTimersByTimeAsync(10_000);
-      await over;
-    }
-    // Each of these has happened, and often.
-    expect(Math.min(outcome.held, outcome.refused, outcome.lost)).toBeGreaterThan(20);
-  },
-  60_000,
-);
+test('no two ever work at once, whoever stands still or dies, and however many come', {
+  tags: ['long'],
+  timeout: 60_000,
+}, async () => {
+  const outcome: Outcome = { held: 0, refused: 0, lost: 0 };
+  for (let seed = 1; seed <= 12; seed++) {
+    const volumes: Volumes = new Map();
+    const random = randomFrom(seed);
+    const isBusy = { by: undefined };
+    const until = Date.now() + 600_000;
+    const lives = ['a', 'b', 'c', 'd'].map((name) => live(volumes, random, isBusy, name, until, outcome));
+    const all = Promise.all(lives);
+    let isOver = false;
+    const over = all.finally(() => {
+      isOver = true;
+    });
+    over.catch(() => {});
+    while (!isOver) await vi.advanceTimersByTimeAsync(10_000);
+    await over;
+  }
+  // Each of these has happened, and often.
+  expect(Math.min(outcome.held, outcome.refused, outcome.lost)).toBeGreaterThan(20);
+});

@@ -88,6 +88,14 @@ export function failureSentence(failure: Failure, translate?: Translate): string
 
 const withoutStop = (sentence: string): string => sentence.replace(/[\s.。:：]+$/u, '');
 
+/** The argument of `catch` that handles only a Failure. Bugs and cancellation are thrown on. */
+export const onFailure =
+  <T>(handle: (failure: Failure) => T) =>
+  (error: unknown): T => {
+    if (!(error instanceof Failure)) throw error;
+    return handle(error);
+  };
+
 /** Thrown when the user cancels: neither a failure nor a success. */
 export class Cancelled extends Error {
   override readonly name = 'Cancelled';

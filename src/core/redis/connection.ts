@@ -82,9 +82,16 @@ export class NodeConnection {
 
   /** Sends one command. @param timeoutMs how long to wait for the answer, ms @throws NoRoute, NoReply, ServerError */
   async run(args: readonly string[], timeoutMs = timeLimits.reply): Promise<Reply> {
-    const [reply] = await this.batch([args], timeoutMs);
-    if (reply instanceof ServerError) throw reply;
+    const [reply] = await this.runAll([args], timeoutMs);
     return reply ?? null;
+  }
+
+  /** Sends several commands in one pipeline. @throws NoRoute, NoReply, and the first ServerError */
+  async runAll(commands: readonly (readonly string[])[], timeoutMs = timeLimits.reply): Promise<Reply[]> {
+    return (await this.batch(commands, timeoutMs)).map((reply) => {
+      if (reply instanceof ServerError) throw reply;
+      return reply;
+    });
   }
 
   /**
@@ -205,6 +212,10 @@ export class NodeConnection {
         // It never opened, so there is nothing to close. Its users have been told why.
       },
     );
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   /** The current client, or a new one if there is none or its connection was closed. */

@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { Cancelled, Failure, onFailure } from '../../../../src/core/model/failure';
+import { text } from '../../../../src/core/model/text';
+
+const messageOf = (error: Error) => Promise.reject(error).catch(onFailure(({ message }) => message));
+
+test('onFailure handles a failure', async () => {
+  expect(await messageOf(new Failure(text('It broke')))).toBe('It broke');
+});
+
+test.each([new Cancelled(), new TypeError('a bug')])('onFailure lets %s pass', async (error) => {
+  await expect(messageOf(error)).rejects.toBe(error);
+});

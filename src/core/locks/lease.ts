@@ -136,10 +136,6 @@ const since = ({ steady, wall }: Moment): number => Math.max(performance.now() -
 
 /** A lease acquired with {@link takeLease}. */
 class Lease {
-  readonly #engine: Engine;
-  readonly #name: string;
-  readonly #holder: string;
-  readonly #renewMs: number;
   /** The volumes we requested and have not removed yet, oldest first. */
   readonly #made: string[] = [];
   /** The latest volume that was created while its predecessor still existed. */
@@ -149,18 +145,18 @@ class Lease {
   #timer: NodeJS.Timeout | undefined;
   #over = false;
 
-  constructor(engine: Engine, name: string, holder: string, renewMs: number) {
-    this.#renewMs = renewMs;
-    this.#engine = engine;
-    this.#name = name;
-    this.#holder = holder;
-  }
+  constructor(
+    private readonly engine: Engine,
+    private readonly name: string,
+    private readonly holder: string,
+    private readonly renewMs: number,
+  ) {}
 
   /** @param dead the volumes of a dead holder @throws LeaseTaken, Failure */
   async begin(dead: readonly string[]): Promise<void> {
     const began = now();
     const own = await this.#make();
-    await Promise.all(dead.map((volume) => removeVolume(this.#engine, volume)));
+    await Promise.all(dead.map((volume) => removeVolume(this.engine, volume)));
     for (let turn = 1; ; turn++) {
       // The engine may have finished a dead holder's last renewal only now.
       const others = (await this.#look()).filter((volume) => volume.name !== own && !hasMakerEnded(volume));
@@ -184,7 +180,7 @@ class Lease {
       if (this.#over) throw new LeaseLost();
       if (this.#renewed && since(this.#renewed) < SURE_MS) return;
       if (attempt > ATTEMPTS)
-        throw new Failure(text('The Docker engine {0} is responding too slowly', this.#engine.name), {
+        throw new Failure(text('The Docker engine {0} is responding too slowly', this.engine.name), {
           remedies: ['retry', 'showLog'],
         });
       await this.#renew();
@@ -217,7 +213,7 @@ class Lease {
       // Errors are reported by `prove`, which the holder calls when it relies on the lease.
       await this.#renew().catch(() => {});
       if (!this.#over) this.#renewLater();
-    }, this.#renewMs).unref();
+    }, this.renewMs).unref();
   }
 
   async #makeNext(): Promise<void> {
@@ -243,18 +239,18 @@ class Lease {
   async #make(): Promise<string> {
     const name = `${LEASE_VOLUME}${randomUUID()}`;
     this.#made.push(name);
-    const labels = { [LABEL.lease]: this.#name, [LABEL.leaseHolder]: this.#holder, ...processLabels() };
-    await createVolume(this.#engine, { name, labels });
+    const labels = { [LABEL.lease]: this.name, [LABEL.leaseHolder]: this.holder, ...processLabels() };
+    await createVolume(this.engine, { name, labels });
     return name;
   }
 
   #look(): Promise<VolumeRow[]> {
-    return listLeaseVolumes(this.#engine, this.#name);
+    return listLeaseVolumes(this.engine, this.name);
   }
 
   async #removeAllBut(newest: number): Promise<void> {
     while (this.#made.length > newest) {
-      await removeVolume(this.#engine, this.#made[0] ?? '');
+      await removeVolume(this.engine, this.#made[0] ?? '');
       this.#made.shift();
     }
   }

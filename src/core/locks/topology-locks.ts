@@ -28,7 +28,6 @@ const RELOCKING = { timeoutMs: 60_000, everyMs: 200 };
 
 /** Allows one operation at a time on a topology, across all windows and processes that use its engine. */
 export class TopologyLocks {
-  readonly #place: () => string;
   /** By topology id. */
   readonly #running = new Map<string, Running>();
   readonly #leases = new Set<Lease>();
@@ -37,9 +36,7 @@ export class TopologyLocks {
   readonly onChange = this.#changed.subscribe;
 
   /** @param place how other windows and processes refer to this one */
-  constructor(place: () => string) {
-    this.#place = place;
-  }
+  constructor(private readonly place: () => string) {}
 
   /** The operation in this window that holds the topology; undefined if none does. */
   doing(topology: TopologySnapshot): Text | undefined {
@@ -76,7 +73,7 @@ export class TopologyLocks {
       const engine = await monitor.connect();
       const holder = JSON.stringify({
         ...running,
-        place: this.#place(),
+        place: this.place(),
         containers: topology.origin === 'discovered' ? namesOf(topology.nodes) : undefined,
         announcement,
       });

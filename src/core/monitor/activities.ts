@@ -22,11 +22,8 @@ export class Activities {
   readonly origin: string = randomUUID();
   /** With the id of each one's topology. */
   readonly #all = new Map<Activity, string>();
-  readonly #onChange: (topologyId: string) => void;
 
-  constructor(onChange: (topologyId: string) => void) {
-    this.#onChange = onChange;
-  }
+  constructor(private readonly onChange: (topologyId: string) => void) {}
 
   /** Oldest first; undefined if there are none. */
   of(topology: TopologySnapshot): readonly Activity[] | undefined {
@@ -43,12 +40,12 @@ export class Activities {
   begin(topologyId: string, doing: Text, effects: Effects): (settles: boolean) => void {
     const activity = { doing, effects, since: Date.now() };
     this.#all.set(activity, topologyId);
-    this.#onChange(topologyId);
+    this.onChange(topologyId);
     return (settles) => {
       if (!this.#all.delete(activity)) return;
       if (settles) this.#settle(topologyId, activity);
       else for (const [one, id] of this.#all) if (id === topologyId && one.endedAt) this.#all.delete(one);
-      this.#onChange(topologyId);
+      this.onChange(topologyId);
     };
   }
 
@@ -67,7 +64,7 @@ export class Activities {
   forget(activity: Activity): void {
     const topologyId = this.#all.get(activity);
     this.#all.delete(activity);
-    if (topologyId !== undefined) this.#onChange(topologyId);
+    if (topologyId !== undefined) this.onChange(topologyId);
   }
 
   #settle(topologyId: string, activity: Activity): void {

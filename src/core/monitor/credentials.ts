@@ -25,14 +25,11 @@ interface CredentialsOptions {
 
 /** The logins of servers, and the certificates that identify them over TLS. Kept in memory only. */
 export class Credentials {
-  readonly #options: CredentialsOptions;
   readonly #passwords = new Map<string, Promise<Secrets>>();
   readonly #loaders = new Map<string, Login>();
   readonly #authorities = new Map<string, Promise<string | undefined>>();
 
-  constructor(options: CredentialsOptions) {
-    this.#options = options;
-  }
+  constructor(private readonly options: CredentialsOptions) {}
 
   /**
    * All secrets of a topology created here, from memory or read back from a container. For a discovered one, only the
@@ -40,8 +37,8 @@ export class Credentials {
    * @throws Failure if they cannot be read back
    */
   async secretsOf(topologyId: string): Promise<Secrets> {
-    const engine = await this.#options.connect();
-    const topology = this.#options.store.get(topologyId);
+    const engine = await this.options.connect();
+    const topology = this.options.store.get(topologyId);
     if (topology?.origin === 'created') return this.#ownSecrets(engine, topology);
     const login = await this.loginOf(topologyId, 'admin');
     return login && login.user === undefined ? { password: login.password } : {};
@@ -53,8 +50,8 @@ export class Credentials {
    * @throws Failure if it cannot be read back
    */
   async loginOf(topologyId: string, user: UserName): Promise<Login | undefined> {
-    const topology = this.#options.store.get(topologyId);
-    const engine = await this.#options.connect();
+    const topology = this.options.store.get(topologyId);
+    const engine = await this.options.connect();
     if (!topology) return undefined;
     if (topology.origin !== 'discovered') return loginAs(await this.secretsOf(topologyId), user);
     for (const node of dataNodes(topology)) {
@@ -70,8 +67,8 @@ export class Credentials {
    * @throws Failure if no node has it
    */
   async authorityOf(topologyId: string): Promise<string | undefined> {
-    const engine = await this.#options.connect();
-    const topology = this.#options.store.get(topologyId);
+    const engine = await this.options.connect();
+    const topology = this.options.store.get(topologyId);
     if (topology?.origin === 'created') return this.#ownAuthority(engine, topology);
     const node = topology?.nodes.find((n) => n.tls !== undefined && n.intended !== 'sentinel');
     return topology && node && (await this.identityOf(engine, node, topology))?.authority;
@@ -87,7 +84,7 @@ export class Credentials {
     const ours = this.#ownTopologyOf(node);
     const own = ours ?? (topology.origin === 'discovered' ? undefined : topology);
     if (!own) {
-      const login = await this.#options.discovery.loginOf(node);
+      const login = await this.options.discovery.loginOf(node);
       rememberPasswords([login?.password], namesIn(topology));
       return login;
     }
@@ -106,7 +103,7 @@ export class Credentials {
     topology: TopologySnapshot,
   ): Promise<TlsIdentity | undefined> {
     const ours = topology.origin === 'created' ? topology : this.#ownTopologyOf(node);
-    if (!ours) return this.#options.discovery.identityOf(node);
+    if (!ours) return this.options.discovery.identityOf(node);
     const authority = await this.#ownAuthority(engine, ours);
     return authority === undefined ? undefined : { authority, name: containerOf(node).name };
   }
@@ -150,7 +147,7 @@ export class Credentials {
   /** The topology created here that a container belongs to. */
   #ownTopologyOf({ container }: NodeSnapshot): TopologySnapshot | undefined {
     const isThis = (n: NodeSnapshot) => n.container?.id === container?.id;
-    return this.#options.store.topologies.find((t) => t.origin === 'created' && t.nodes.some(isThis));
+    return this.options.store.topologies.find((t) => t.origin === 'created' && t.nodes.some(isThis));
   }
 }
 

@@ -33,7 +33,6 @@ const RETRY_MS = 3000;
 
 /** The connection to one engine. It opens on first use and is restored when lost. Its state is kept in the store. */
 export class EngineConnection {
-  readonly #options: EngineLinkOptions;
   #connecting: Promise<Engine> | undefined;
   #engine: Engine | undefined;
   #events: { dispose(): void } | undefined;
@@ -44,9 +43,7 @@ export class EngineConnection {
   #closings = 0;
   #disposed = false;
 
-  constructor(options: EngineLinkOptions) {
-    this.#options = options;
-  }
+  constructor(private readonly options: EngineLinkOptions) {}
 
   get engine(): Engine | undefined {
     return this.#engine;
@@ -86,7 +83,7 @@ export class EngineConnection {
   watch(): void {
     const engine = this.#engine;
     if (!engine) return;
-    const { foreign, onEvent, onLease } = this.#options;
+    const { foreign, onEvent, onLease } = this.options;
     this.#events?.dispose();
     const handlers = {
       onEvent,
@@ -106,7 +103,7 @@ export class EngineConnection {
     this.#engine = undefined;
     this.#endpoint = undefined;
     this.#connecting = undefined;
-    this.#options.use(undefined);
+    this.options.use(undefined);
   }
 
   dispose(): void {
@@ -115,7 +112,7 @@ export class EngineConnection {
   }
 
   async #open(): Promise<Engine> {
-    const { store, use, list } = this.#options;
+    const { store, use, list } = this.options;
     const began = this.#closings;
     const endpoint = await this.#findEndpoint();
     if (began !== this.#closings) return this.#anew();
@@ -166,7 +163,7 @@ export class EngineConnection {
 
   async #findEndpoint(): Promise<Endpoint> {
     try {
-      return await this.#options.endpoint();
+      return await this.options.endpoint();
     } catch (error) {
       throw this.#unavailable('', error);
     }
@@ -174,12 +171,12 @@ export class EngineConnection {
 
   #unavailable(name: string, error: unknown): Failure {
     const failure = engineFailure({ name }, text('The Docker engine {0} cannot be used', name), error);
-    this.#options.store.setEngine({ kind: 'unavailable', name, failure });
+    this.options.store.setEngine({ kind: 'unavailable', name, failure });
     return failure;
   }
 
   #onBack(engine: Engine): void {
-    const { store, onEvents } = this.#options;
+    const { store, onEvents } = this.options;
     if (store.engine.kind !== 'ready')
       store.setEngine({ kind: 'ready', name: engine.name, version: this.#version });
     onEvents();
@@ -193,16 +190,16 @@ export class EngineConnection {
       text('The Docker engine {0} is not responding', engine.name),
       cause,
     );
-    this.#options.log.warn(failure.message);
-    this.#options.store.setEngine({ kind: 'unavailable', name: engine.name, failure });
+    this.options.log.warn(failure.message);
+    this.options.store.setEngine({ kind: 'unavailable', name: engine.name, failure });
   }
 
   #retryLater(): void {
     clearTimeout(this.#retry);
-    if (this.#disposed || !this.#options.isLookedAt()) return;
+    if (this.#disposed || !this.options.isLookedAt()) return;
     this.#retry = setTimeout(() => {
       if (!this.#connecting)
-        this.connect().catch((error: unknown) => this.#options.log.debug(`engine: ${errorMessage(error)}`));
+        this.connect().catch((error: unknown) => this.options.log.debug(`engine: ${errorMessage(error)}`));
     }, RETRY_MS);
   }
 }

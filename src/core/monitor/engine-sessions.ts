@@ -104,14 +104,12 @@ interface Attachment {
 
 /** The engines in this window: the current one first, followed by the additional ones from the settings. */
 export class EngineSessions {
-  readonly #make: (asked: string | undefined) => EngineSession;
   readonly #attached = new Set<Attachment>();
   #all: readonly EngineSession[];
   #addresses: Session | undefined;
 
   /** @param make creates a session for a context or address, or for the current engine if undefined */
-  constructor(make: (asked: string | undefined) => EngineSession) {
-    this.#make = make;
+  constructor(private readonly make: (asked: string | undefined) => EngineSession) {
     this.#all = [make(undefined)];
   }
 
@@ -150,7 +148,7 @@ export class EngineSessions {
     const present = new Map(this.#all.map((session) => [session.asked, session]));
     const wanted = [undefined, ...new Set(asked)];
     const gone = this.#all.filter((session) => !wanted.includes(session.asked));
-    this.#all = wanted.map((one) => present.get(one) ?? this.#make(one));
+    this.#all = wanted.map((one) => present.get(one) ?? this.make(one));
     for (const session of gone) {
       for (const { ends } of this.#attached) {
         ends.get(session)?.dispose();

@@ -22,7 +22,6 @@ const POLL_MS = 500;
 
 /** Keeps the operations that other windows and processes announce in their leases among the store's activities. */
 export class OtherOperations {
-  readonly #options: OtherOperationsOptions;
   readonly #leases = new LeaseWatch();
   /** By the description of the lease's holder, since successive operations take a lease of the same name. */
   readonly #running = new Map<
@@ -32,16 +31,14 @@ export class OtherOperations {
   readonly #readings = new Turns(async () => {
     clearTimeout(this.#timer);
     await this.#read().catch((error: unknown) => {
-      this.#options.log.debug(`the leases could not be read: ${errorMessage(error)}`);
+      this.options.log.debug(`the leases could not be read: ${errorMessage(error)}`);
       this.#giveUp();
     });
     if (this.#running.size > 0) this.#timer = setTimeout(() => this.look(), POLL_MS).unref();
   });
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(options: OtherOperationsOptions) {
-    this.#options = options;
-  }
+  constructor(private readonly options: OtherOperationsOptions) {}
 
   /** Reads the leases. Readings take turns, so that an older one never replaces a newer one. */
   look(): void {
@@ -49,8 +46,8 @@ export class OtherOperations {
   }
 
   async #read(): Promise<void> {
-    const { activities } = this.#options.store;
-    const engine = this.#options.engine();
+    const { activities } = this.options.store;
+    const engine = this.options.engine();
     if (!engine) return this.#giveUp();
     const now = Date.now();
     const leases = this.#leases;
@@ -72,7 +69,7 @@ export class OtherOperations {
 
   /** A lease does not say what its operation has done. Until the store has caught up, it counts as running. */
   async #settles(topologyId: string): Promise<boolean> {
-    const { store, log, refresh } = this.#options;
+    const { store, log, refresh } = this.options;
     await refresh(topologyId).catch((error: unknown) =>
       log.debug(`list after an operation: ${errorMessage(error)}`),
     );

@@ -28,21 +28,18 @@ interface PollingOptions {
  * one that hangs delays no other. If nothing is being viewed, no node is polled.
  */
 export class Polling {
-  readonly #options: PollingOptions;
   readonly #outstanding = new Map<string, Promise<void>>();
   readonly #appendOnly = new Map<string, boolean>();
   #timer: NodeJS.Timeout | undefined;
   #disposed = false;
 
-  constructor(options: PollingOptions) {
-    this.#options = options;
-  }
+  constructor(private readonly options: PollingOptions) {}
 
   /** Starts a round now if anything is being viewed. */
   kick(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    if (!this.#disposed && this.#options.viewers.areAny) this.#round();
+    if (!this.#disposed && this.options.viewers.areAny) this.#round();
   }
 
   /**
@@ -74,21 +71,21 @@ export class Polling {
 
   #round(): void {
     let nodes = 0;
-    for (const topology of this.#options.store.topologies) {
-      if (!this.#options.viewers.see(topology.id)) continue;
+    for (const topology of this.options.store.topologies) {
+      if (!this.options.viewers.see(topology.id)) continue;
       for (const node of topology.nodes) void this.#ask(topology, node);
       nodes += topology.nodes.length;
     }
-    this.#timer = setTimeout(() => this.kick(), roundMs(this.#options.intervalMs(), nodes));
+    this.#timer = setTimeout(() => this.kick(), roundMs(this.options.intervalMs(), nodes));
   }
 
   /** Queries a node unless a query is in progress. Resolves when it has answered. */
   #ask(topology: TopologySnapshot, node: NodeSnapshot): Promise<void> {
     const asking = this.#outstanding.get(node.id);
     if (asking) return asking;
-    const connection = isAsked(node.container) && this.#options.connectionTo(node.id);
+    const connection = isAsked(node.container) && this.options.connectionTo(node.id);
     if (!connection) return Promise.resolve();
-    const asked = queryNode(connection, kindOf(topology, node), this.#options.now, timeLimits.poll)
+    const asked = queryNode(connection, kindOf(topology, node), this.options.now, timeLimits.poll)
       .then((answer) => this.#take(topology, node, answer))
       .finally(() => this.#outstanding.delete(node.id));
     this.#outstanding.set(node.id, asked);
@@ -97,14 +94,14 @@ export class Polling {
 
   /** Stores an answer, provided that the queried container is still the node's and can still be reached. */
   #take({ id: topologyId, origin }: TopologySnapshot, asked: NodeSnapshot, answer: Answer): void {
-    const node = this.#options.store.get(topologyId)?.nodes.find((n) => n.id === asked.id);
+    const node = this.options.store.get(topologyId)?.nodes.find((n) => n.id === asked.id);
     if (this.#disposed || !node || node.container?.id !== containerOf(asked).id || !isAsked(node.container))
       return;
     if (answer.kind === 'data') this.#appendOnly.set(containerOf(node).id, answer.server.appendOnlyFile);
     const next = following(answer, node.answer);
-    this.#options.store.setNodes(topologyId, [{ ...node, answer: ownViews(next, node.monitors) }]);
-    if (origin === 'discovered') this.#options.onFoundAnswer?.(node, next);
-    if (next.kind === 'unreachable' && node.answer.kind !== 'unreachable') this.#options.onSilence?.(node);
+    this.options.store.setNodes(topologyId, [{ ...node, answer: ownViews(next, node.monitors) }]);
+    if (origin === 'discovered') this.options.onFoundAnswer?.(node, next);
+    if (next.kind === 'unreachable' && node.answer.kind !== 'unreachable') this.options.onSilence?.(node);
   }
 }
 

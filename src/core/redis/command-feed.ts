@@ -22,12 +22,9 @@ const MAX_COMMAND_BYTES = 512;
  * kept. It more than doubles the server's work for each command: keep it short, or use it on a server that nobody needs.
  */
 export class CommandFeed {
-  readonly #stream: Duplex;
   readonly #parser = new MonitorParser(MAX_COMMAND_BYTES);
 
-  private constructor(stream: Duplex) {
-    this.#stream = stream;
-  }
+  private constructor(private readonly stream: Duplex) {}
 
   /** @throws NoRoute, NoReply; ServerError if the user may not use MONITOR */
   static async open(target: Target, listener: FeedListener): Promise<CommandFeed> {
@@ -45,7 +42,7 @@ export class CommandFeed {
   }
 
   get isOpen(): boolean {
-    return !this.#stream.destroyed;
+    return !this.stream.destroyed;
   }
 
   /** How much the server has sent about commands. */
@@ -55,18 +52,18 @@ export class CommandFeed {
 
   /** The reply arrives in order with the commands, so it shows who was still connected after them. */
   listClients(): void {
-    if (this.#stream.writable) this.#stream.write('CLIENT LIST\r\n');
+    if (this.stream.writable) this.stream.write('CLIENT LIST\r\n');
   }
 
   close(): void {
-    this.#stream.destroy();
+    this.stream.destroy();
   }
 
   /** @param aheadMs how far the server's clock is ahead of ours */
   #start(listener: FeedListener, aheadMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      const clientListeners = this.#stream.listeners('data') as ((chunk: Buffer) => void)[];
-      this.#stream.on('data', (chunk: Buffer) => {
+      const clientListeners = this.stream.listeners('data') as ((chunk: Buffer) => void)[];
+      this.stream.on('data', (chunk: Buffer) => {
         for (const event of this.#parser.push(chunk)) {
           if (event.kind === 'command') {
             const sent = event.command;
@@ -76,9 +73,9 @@ export class CommandFeed {
           else if (event.kind === 'reply') resolve();
         }
       });
-      for (const ofClient of clientListeners) this.#stream.off('data', ofClient);
-      this.#stream.once('close', () => reject(new ConnectionLost('connection lost')));
-      this.#stream.write('CLIENT LIST\r\nMONITOR\r\n');
+      for (const ofClient of clientListeners) this.stream.off('data', ofClient);
+      this.stream.once('close', () => reject(new ConnectionLost('connection lost')));
+      this.stream.write('CLIENT LIST\r\nMONITOR\r\n');
     });
   }
 }

@@ -30,7 +30,6 @@ const DISMISS_GUESTS = ['CLIENT', 'KILL', 'TYPE', 'pubsub', 'USER', 'default'];
  * broke. Errors are reported with their cause.
  */
 export class NodeConnection {
-  readonly #target: Target;
   #opening: Promise<Client> | undefined;
   #route: RouteName | undefined;
   #remoteAddress: string | undefined;
@@ -45,14 +44,13 @@ export class NodeConnection {
   readonly stalls: LookupStalls;
   readonly sentinelStalls: SentinelStalls;
 
-  constructor(target: Target) {
-    this.#target = target;
+  constructor(private readonly target: Target) {
     this.stalls = new LookupStalls(target);
     this.sentinelStalls = new SentinelStalls(target);
   }
 
   get key(): string {
-    return this.#target.key;
+    return this.target.key;
   }
 
   /** The route of the current or most recent connection. */
@@ -114,7 +112,7 @@ export class NodeConnection {
    * Redis 7.0, its event `+set` has the value. No ACL can withhold that event, because Lettuce subscribes to `*`.
    */
   async #publishesPassword(): Promise<boolean> {
-    if (!(await this.#target.login?.())?.isOptional) return false;
+    if (!(await this.target.login?.())?.isOptional) return false;
     return /^redis_version:6\./m.test(String(await this.run(['INFO', 'server'])));
   }
 
@@ -160,7 +158,7 @@ export class NodeConnection {
       this.#retired.add(client);
       // A poll that gives up must not cut off an operation that shares its connection and has more patience.
       if (!mayBeLate()) client.redis.disconnect();
-      if (error instanceof NoReply) error.node ??= this.#target.name;
+      if (error instanceof NoReply) error.node ??= this.target.name;
       throw error;
     } finally {
       const others = (this.#waiting.get(client) ?? 1) - 1;
@@ -222,7 +220,7 @@ export class NodeConnection {
   async #open(timeoutMs: number): Promise<Client> {
     for (;;) {
       if (this.#closed) throw new NoReply('the connection was closed');
-      this.#opening ??= this.#patiently(timeoutMs, (limitMs) => openClient(this.#target, limitMs));
+      this.#opening ??= this.#patiently(timeoutMs, (limitMs) => openClient(this.target, limitMs));
       const opening = this.#opening;
       const client = await opening.catch((error: unknown) => {
         if (this.#opening === opening) this.#opening = undefined;

@@ -23,7 +23,6 @@ const unescaped = (_: string, hex: string | undefined, char = ''): string =>
 export class MonitorParser {
   /** How much the server has sent, without its lists of clients. */
   commandBytes = 0;
-  readonly #maxCommandBytes: number;
   /** The beginning of a line that continues in the next chunk. */
   #begun: Buffer[] = [];
   #lineBytes = 0;
@@ -31,16 +30,14 @@ export class MonitorParser {
   #listing: string[] | undefined;
 
   /** @param maxCommandBytes the rest of a command's line is skipped; it then has only the words that end before that */
-  constructor(maxCommandBytes = Number.POSITIVE_INFINITY) {
-    this.#maxCommandBytes = maxCommandBytes;
-  }
+  constructor(private readonly maxCommandBytes = Number.POSITIVE_INFINITY) {}
 
   push(chunk: Buffer): MonitorEvent[] {
     const events: MonitorEvent[] = [];
     for (let start = 0; start < chunk.length;) {
       const lineFeed = chunk.indexOf(LINE_FEED, start);
       const end = lineFeed < 0 ? chunk.length : lineFeed;
-      const limit = this.#listing ? Number.POSITIVE_INFINITY : this.#maxCommandBytes;
+      const limit = this.#listing ? Number.POSITIVE_INFINITY : this.maxCommandBytes;
       const room = limit - this.#lineBytes;
       if (room > 0) this.#begun.push(chunk.subarray(start, Math.min(end, start + room)));
       this.#lineBytes += end - start;

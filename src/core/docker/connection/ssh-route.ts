@@ -33,15 +33,12 @@ const SSH_FAILED = 255;
  * has its own.
  */
 export class SshRoute implements Route {
-  readonly #host: string;
   /** Resolves to undefined if a login cannot be shared. */
   #login: Promise<SharedLogin | undefined> | undefined;
   #last: SharedLogin | undefined;
   readonly #inTurn = pLimit(LOGINS_AT_ONCE);
 
-  constructor(host: string) {
-    this.#host = host;
-  }
+  constructor(private readonly host: string) {}
 
   async connect(): Promise<Duplex> {
     const beginning = this.#login ?? this.#begin();
@@ -84,8 +81,8 @@ export class SshRoute implements Route {
     if (process.platform === 'win32') return undefined;
     // If the user already shares a login (ControlMaster), it may be the only way in, for example with one-time
     // passwords. ssh uses it automatically.
-    if (await succeeds(sshArguments(this.#host, [], ['-O', 'check']))) return undefined;
-    const login = new SharedLogin(this.#host);
+    if (await succeeds(sshArguments(this.host, [], ['-O', 'check']))) return undefined;
+    const login = new SharedLogin(this.host);
     try {
       if (await login.forwards()) return login;
     } catch (error) {
@@ -98,9 +95,9 @@ export class SshRoute implements Route {
   }
 
   #connectAlone(): Promise<Duplex> {
-    const socket = socketIn(this.#host);
+    const socket = socketIn(this.host);
     const command = ['docker', ...(socket ? ['--host', `unix://${socket}`] : []), 'system', 'dial-stdio'];
-    return this.#inTurn(() => greeted(new SshStream(sshArguments(this.#host, command))));
+    return this.#inTurn(() => greeted(new SshStream(sshArguments(this.host, command))));
   }
 }
 
@@ -109,7 +106,6 @@ export class SshRoute implements Route {
  * run only ten programs at once (MaxSessions).
  */
 class SharedLogin {
-  readonly #host: string;
   /** Accessible only to the current user: anyone who can connect to an engine controls its machine. */
   readonly #folder = mkdtempSync(join(tmpdir().length < MAX_FOLDER_LENGTH ? tmpdir() : '/tmp', 'ssh-'));
   readonly #control = join(this.#folder, 'control');
@@ -120,8 +116,7 @@ class SharedLogin {
   /** Resolves with the reason when the login has ended. */
   readonly ended: Promise<Error>;
 
-  constructor(host: string) {
-    this.#host = host;
+  constructor(private readonly host: string) {
     const tell = socketIn(host) ? 'echo' : 'docker context inspect --format "{{.Endpoints.docker.Host}}"';
     const options = ['-M', '-S', this.#control, '-o', 'ControlPersist=no'];
     this.#ssh = new SshStream(sshArguments(host, [`sh -c '${tell} && exec cat'`], options));
@@ -144,9 +139,9 @@ class SharedLogin {
   async forwards(): Promise<boolean> {
     const [, told = ''] = await heard(this.#ssh, /^(.*)\n/);
     this.#ssh.resume();
-    const socket = socketIn(this.#host) ?? /^unix:\/\/(.+)/.exec(told)?.[1];
+    const socket = socketIn(this.host) ?? /^unix:\/\/(.+)/.exec(told)?.[1];
     const options = ['-S', this.#control, '-O', 'forward', '-L', `${this.#socket}:${socket}`];
-    if (!socket || !(await succeeds(sshArguments(this.#host, [], options)))) return false;
+    if (!socket || !(await succeeds(sshArguments(this.host, [], options)))) return false;
     try {
       (await greeted(connect(this.#socket))).destroy();
       return true;

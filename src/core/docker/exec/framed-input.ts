@@ -34,12 +34,9 @@ const FRAME_BYTES = 1 << 20;
  * Windows: Node closes a named pipe 50 ms after `end()`.
  */
 export class FramedInput extends Writable {
-  readonly #connection: Writable;
-
   /** @param connection whose owner reports its errors */
-  constructor(connection: Writable) {
+  constructor(private readonly connection: Writable) {
     super({ highWaterMark: FRAME_BYTES });
-    this.#connection = connection;
     connection.once('close', () => this.destroy());
   }
 
@@ -56,7 +53,7 @@ export class FramedInput extends Writable {
 
   #send(frame: Buffer, done: () => void): void {
     // The engine ends the connection when the program has exited.
-    if (this.#connection.writable) this.#connection.write(frame, () => setImmediate(done));
+    if (this.connection.writable) this.connection.write(frame, () => setImmediate(done));
     else this.destroy();
   }
 }

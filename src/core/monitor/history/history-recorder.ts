@@ -31,17 +31,15 @@ const OUTAGE_MS_PER_NODE = 5;
  * there is a gap for any time when no one was viewing the topology.
  */
 export class ReplicationHistory {
-  readonly #store: Store;
-  readonly #now: () => number;
-  readonly #intervalMs: () => number;
   readonly #topologies = new Map<string, Map<string, NodeHistory>>();
   readonly #outages = new Map<string, OutageLog>();
   readonly #unsubscribe: () => void;
 
-  constructor(store: Store, now: () => number = Date.now, intervalMs: () => number = () => 1000) {
-    this.#store = store;
-    this.#now = now;
-    this.#intervalMs = intervalMs;
+  constructor(
+    private readonly store: Store,
+    private readonly now: () => number = Date.now,
+    private readonly intervalMs: () => number = () => 1000,
+  ) {
     this.#unsubscribe = store.subscribe((change) => this.#take(change));
   }
 
@@ -72,15 +70,15 @@ export class ReplicationHistory {
   #take(change: StoreChange): void {
     if (change.kind === 'engine') return;
     if (change.kind === 'list') this.#forgetGone();
-    const topologies = change.kind === 'list' ? this.#store.topologies : [this.#store.get(change.id)];
+    const topologies = change.kind === 'list' ? this.store.topologies : [this.store.get(change.id)];
     for (const topology of topologies) {
       if (!topology) continue;
       const nodes = topology.nodes.filter((n) => change.kind === 'list' || change.nodes.includes(n.id));
       for (const node of nodes) this.#sample(node, topology);
       const log = this.#outages.get(topology.id) ?? new OutageLog();
       // This runs for every answer, and finding an outage takes all nodes into account.
-      if (this.#now() - log.seenAt < topology.nodes.length * OUTAGE_MS_PER_NODE) continue;
-      log.see(certainOutage(topology), this.#now(), MISSED * this.#intervalMs());
+      if (this.now() - log.seenAt < topology.nodes.length * OUTAGE_MS_PER_NODE) continue;
+      log.see(certainOutage(topology), this.now(), MISSED * this.intervalMs());
       this.#outages.set(topology.id, log);
     }
   }
@@ -90,9 +88,9 @@ export class ReplicationHistory {
     if (answer.kind === 'sentinel' || answer.kind === 'pending') return;
     const nodes = this.#topologies.get(topology.id) ?? new Map<string, NodeHistory>();
     const history = nodes.get(node.id) ?? unheard();
-    const at = answer.kind === 'data' ? answer.at : this.#now();
+    const at = answer.kind === 'data' ? answer.at : this.now();
     if (at <= history.last || (answer.kind !== 'data' && history.series.size === 0)) return;
-    const missed = at - history.last > MISSED * this.#intervalMs();
+    const missed = at - history.last > MISSED * this.intervalMs();
     const sample = {
       ...sampleOf(node, topology, missed ? undefined : history.mark),
       historyBegan: historyBegan(history, answer),
@@ -114,9 +112,9 @@ export class ReplicationHistory {
   }
 
   #forgetGone(): void {
-    for (const id of this.#outages.keys()) if (!this.#store.get(id)) this.#outages.delete(id);
+    for (const id of this.#outages.keys()) if (!this.store.get(id)) this.#outages.delete(id);
     for (const [id, nodes] of this.#topologies) {
-      const present = new Set(this.#store.get(id)?.nodes.map((n) => n.id));
+      const present = new Set(this.store.get(id)?.nodes.map((n) => n.id));
       for (const node of nodes.keys()) if (!present.has(node)) nodes.delete(node);
       if (nodes.size === 0) this.#topologies.delete(id);
     }

@@ -69,7 +69,6 @@ type Rows = readonly ContainerRow[];
 
 /** Lists the topologies on one engine and puts them into the store. Only one listing runs at a time. */
 export class Listing {
-  readonly #options: ListingOptions;
   readonly marks: CompletionMarks;
   readonly #work: WorkInProgress;
   readonly #remains: KnownRemains;
@@ -93,8 +92,7 @@ export class Listing {
   /** Whether the next listing may examine containers even if nothing is being viewed. */
   #curious = false;
 
-  constructor(options: ListingOptions) {
-    this.#options = options;
+  constructor(private readonly options: ListingOptions) {
     this.marks = new CompletionMarks(options.log);
     this.#work = new WorkInProgress(options.log);
     this.#remains = new KnownRemains(this.marks.making, options.now, (afterMs) => this.soon(afterMs));
@@ -110,21 +108,21 @@ export class Listing {
     this.#exits.clear();
     this.#remains.clear();
     this.#areVolumesDue = true;
-    this.#options.discovery.use(engine);
+    this.options.discovery.use(engine);
   }
 
   /** Handles an engine event: its effects are listed soon. */
   hear(event: EngineEvent): void {
     this.#exits.hear(event, Date.now());
     // A creation or removal causes dozens of events, and ends with a listing of its own.
-    if (this.#options.isLookedAt() || !this.#isOfOwnWork(event)) this.soon();
+    if (this.options.isLookedAt() || !this.#isOfOwnWork(event)) this.soon();
     else this.#unwatchedTimer ??= setTimeout(() => this.soon(0), UNWATCHED_MS);
   }
 
   #isOfOwnWork({ topology = '', containerId, action }: EngineEvent): boolean {
     // Network events name no topology, but follow an event of their container.
     if (action.startsWith('network')) return this.#ownContainers.has(containerId);
-    const isOwn = this.marks.making.has(topology) || this.#options.store.activities.isRemoving(topology);
+    const isOwn = this.marks.making.has(topology) || this.options.store.activities.isRemoving(topology);
     if (isOwn) this.#ownContainers.add(containerId);
     return isOwn;
   }
@@ -159,7 +157,7 @@ export class Listing {
     this.#due = due;
     this.#timer = setTimeout(() => {
       this.#due = Number.POSITIVE_INFINITY;
-      this.containers().catch((error: unknown) => this.#options.log.warn(`list: ${errorMessage(error)}`));
+      this.containers().catch((error: unknown) => this.options.log.warn(`list: ${errorMessage(error)}`));
     }, afterMs);
   }
 
@@ -178,7 +176,7 @@ export class Listing {
     this.#areVolumesDue = true;
     this.marks.retryMissing();
     await this.containers();
-    if (await this.#options.discovery.settle(EXAMINED_WITHIN_MS)) await this.containers();
+    if (await this.options.discovery.settle(EXAMINED_WITHIN_MS)) await this.containers();
   }
 
   /**
@@ -207,7 +205,7 @@ export class Listing {
   async #once(): Promise<void> {
     const engine = this.#engine;
     if (!engine) return;
-    const { store, now, onListed, discovery, isLookedAt } = this.#options;
+    const { store, now, onListed, discovery, isLookedAt } = this.options;
     const askedAt = Date.now();
     this.#clearPending();
     const list = discovery.enabled ? listAllContainers : listTopologyContainers;
@@ -289,7 +287,7 @@ export class Listing {
     const volumes = withLabel(all, LABEL.topology);
     if (this.#engine !== engine) return volumes;
     const { saved, unfinished } = backupsIn(all);
-    this.#options.store.setSaved(saved, unfinished.length > 0);
+    this.options.store.setSaved(saved, unfinished.length > 0);
     this.#remains.update({ volumes });
     this.#applied = appliedRecordsIn(all);
     this.#restores = restoreRecordsIn(all);

@@ -17,15 +17,12 @@ type Work = Pick<NodeLabels, 'topology' | 'creator'>;
 
 /** Knows by their leases whether unfinished creations, additions, changes and restores are still running. */
 export class WorkInProgress {
-  readonly #log: Log;
   readonly #leases = new LeaseWatch();
   readonly #inTurn = pLimit(1);
   #nodes: readonly Work[] = [];
   #restores: readonly RestoreRecord[] = [];
 
-  constructor(log: Log) {
-    this.#log = log;
-  }
+  constructor(private readonly log: Log) {}
 
   /**
    * Takes note of what is unfinished, and reads the leases if there is any.
@@ -37,7 +34,7 @@ export class WorkInProgress {
     if (restores.length > 0 || nodes.length > 0) {
       // A Swarm without managers has no leases, and its topologies must still be listed.
       await this.#read(engine).catch((error: unknown) => {
-        this.#log.debug(`the leases could not be read: ${errorMessage(error)}`);
+        this.log.debug(`the leases could not be read: ${errorMessage(error)}`);
         this.#leases.observe([], Date.now());
       });
     }

@@ -1,10 +1,11 @@
 /** Cures one problem after another in copies of the files, and checks them again after each. */
 import { render, type Text, text } from '../core/model/text';
 import type { Change } from './change';
-import { keyOf, nameOf, type Problem } from './checks/check-context';
+import { keyOf, type Problem } from './checks/check-context';
 import type { StartCheck } from './checks/check-start';
 import type { Draft, Editor } from './edit/apply-changes';
 import type { LintRule } from './rules';
+import { nameOf } from './setup';
 
 export interface Cured {
   readonly draft: Draft;

@@ -11,10 +11,10 @@ import { isAnonymous } from '../core/model/config/file-in-volume';
 import { isBelow } from '../core/model/observed/evidence';
 import type { DataKeeping, NextStep, Patch } from '../core/model/observed/next-start';
 import { slashed, volumeOfFile } from './built-files';
-import { dataFolder, keepsFile } from './checks/check-context';
 import { changedKeys, differingKeys } from './read/compare-readings';
 import type { Project, Service } from './read/model';
-import { isServer, type Member, type ProjectContainer, type Setup } from './setup';
+import { dataFolder, keepsFile } from './saved-data';
+import { isSentinel, isServer, type Member, type ProjectContainer, type Setup } from './setup';
 
 /** What is known about a project besides its files. */
 export interface ProjectState {
@@ -296,8 +296,9 @@ class StepPlanner {
     const members = this.#membersOf(this.after, name);
     const keepsIt = (member: Member): boolean => {
       const volume = volumeOfFile(member);
-      const isSentinel = isServer(member) && member.start.isSentinel;
-      return isSentinel && volume !== undefined && isAnonymous(volume) && this.#isStale(member.service);
+      return (
+        isSentinel(member) && volume !== undefined && isAnonymous(volume) && this.#isStale(member.service)
+      );
     };
     return members.length > 0 && members.every(keepsIt);
   }

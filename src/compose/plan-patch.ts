@@ -4,7 +4,7 @@ import { render, type Text, text } from '../core/model/text';
 import { groupBy } from '../core/model/util/group-by';
 import { placeOf } from '../core/startup/traced';
 import { type Difference, differenceIn } from './changed-since';
-import { isOneOf, keyOf, type LiveState, namesOf, type Problem } from './checks/check-context';
+import { isOneOf, keyOf, type LiveState, type Problem } from './checks/check-context';
 import { checkStart, type StartCheck } from './checks/check-start';
 import { findMisread } from './checks/misread';
 import { canBePatched, cure } from './cure';
@@ -12,7 +12,7 @@ import { byHand, describeAll, type FileFacts, patchOf, shownSpan } from './descr
 import { joinedByService } from './describe-start';
 import { type Draft, Editor } from './edit/apply-changes';
 import { maskedText, passwordMask } from './passwords';
-import { isServer, readSetup, type Setup, type SetupSources } from './setup';
+import { isServer, namesOf, readSetup, type Setup, type SetupSources } from './setup';
 
 /**
  * Works out the next start from a setup's files, and the smallest patch that cures its problems.

@@ -4,13 +4,13 @@ import type { DataFolder, ServerAtStake } from '../core/model/observed/next-star
 import { deepEqual } from '../core/model/util/deep-equal';
 import { groupBy } from '../core/model/util/group-by';
 import { containerPath } from '../core/startup/container';
-import { dataFolder, settingText } from './checks/check-context';
 import { isRedis } from './checks/groups';
 import { changedMembers } from './edit/edit-effects';
 import { mountAt } from './read/container-files';
 import type { Project } from './read/model';
 import { directivesNamed, settingOf } from './read/service-start';
-import { isSame, isServer, type Member, memberOf, projectOf, type Setup } from './setup';
+import { dataFolder } from './saved-data';
+import { isSame, isServer, type Member, memberOf, projectOf, type Setup, settingText } from './setup';
 
 /**
  * A server is at stake if it may get a new container, or may replicate afterwards: whatever lets a master start, or a

@@ -11,7 +11,13 @@ import { imageInFiles } from './read/dockerfile';
 import { hasGap } from './read/interpolate';
 import type { Machine, Network, Project, ProjectLabels, Service } from './read/model';
 import { readProject } from './read/project';
-import { readServiceStart, type ServerStart, type ServiceStart, settingName } from './read/service-start';
+import {
+  readServiceStart,
+  type ServerStart,
+  type ServiceStart,
+  settingName,
+  settingOf,
+} from './read/service-start';
 
 /** A container of one of the projects, as the engine describes it. */
 export interface ProjectContainer {
@@ -110,6 +116,21 @@ export const projectOf = ({ projects }: Setup, service: Service): Project | unde
   projects.find(({ name }) => name === service.project);
 
 export const isServer = (member: Member): member is ServerMember => member.start.kind === 'server';
+
+export const isSentinel = (member: Member): boolean => isServer(member) && member.start.isSentinel;
+
+/** Whether a service has several containers, to any of which its name may lead. */
+export const isScaled = ({ service, container }: Member, { members }: Setup): boolean =>
+  container
+    ? members.some((one) => one.service === service && one.container !== container)
+    : service.scale > 1;
+
+export const nameOf = ({ service }: Member): string => service.name;
+
+export const namesOf = (members: readonly Member[]): string => [...new Set(members.map(nameOf))].join(', ');
+
+export const settingText = ({ start }: ServerMember, name: string): string | undefined =>
+  settingOf(start, name)?.text;
 
 /** The names under which a sentinel monitors its topology's master. */
 export const masterNames = ({ monitors, answer }: NodeSnapshot): readonly string[] =>

@@ -6,8 +6,9 @@ import { selfPeer } from '../../core/model/topology';
 import type { Change } from '../change';
 import { settingOf } from '../read/service-start';
 import { plainOf, valueAt } from '../read/yaml-tree';
-import type { Addressing } from './addressing';
-import { type CheckContext, isScaled, nameOf, type Problem } from './check-context';
+import { isScaled, nameOf } from '../setup';
+import { addressingOf } from './addressing';
+import type { CheckContext, Problem } from './check-context';
 
 /** A shell command that succeeds if a node belongs to a cluster that serves all slots. */
 export const hasCluster = (client: string, options: string): string =>
@@ -18,7 +19,7 @@ export const RETRIES = 'on-failure:10';
 export const passwordOf = ({ data: [first] }: CheckContext) =>
   first && settingOf(first.start, 'requirepass')?.values[0];
 
-export function missingCreator(context: CheckContext, addressing: Addressing): Problem[] {
+export function missingCreator(context: CheckContext): Problem[] {
   const [member] = context.data;
   if (!member || (context.isLive && context.data.length < 3)) return [];
   const { service } = member;
@@ -27,7 +28,7 @@ export function missingCreator(context: CheckContext, addressing: Addressing): P
   const isAlone = context.data.length === 1;
   const needsIp = !isAlone && !context.isAtLeast(member, 7, 0);
   const addresses = context.data.map((one) =>
-    addressing.of({ ...member, service: { ...service } }, one, { needsIp }),
+    addressingOf(context).of({ ...member, service: { ...service } }, one, { needsIp }),
   );
   const password = passwordOf(context);
   const [secret] = password ? context.secretFor(password).forms.filter((form) => !form.startsWith('$$')) : [];

@@ -6,8 +6,8 @@ import type { Span } from '../../core/startup/traced';
 import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';
 import { valueAt } from '../read/yaml-tree';
-import { isServer, type Member, networksIn } from '../setup';
-import { type CheckContext, nameOf, type Problem } from './check-context';
+import { isServer, type Member, nameOf, networksIn } from '../setup';
+import type { CheckContext, Problem } from './check-context';
 import { isOnHost, networkOwner, portsOf } from './reach';
 
 interface Claim {

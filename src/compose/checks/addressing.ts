@@ -11,8 +11,9 @@ import { hasGap } from '../read/interpolate';
 import type { Machine, Network, Project, Service } from '../read/model';
 import { settingName, settingOf } from '../read/service-start';
 import { valueAt } from '../read/yaml-tree';
-import { type Member, networksIn, projectOf, type Setup } from '../setup';
-import { type CheckContext, isScaled } from './check-context';
+import { remembersCluster } from '../saved-data';
+import { isScaled, type Member, networksIn, projectOf, type Setup } from '../setup';
+import type { CheckContext } from './check-context';
 import { areApart, isOnHost, networkOwner, portOf, reach, sharedNetworks, workingAddresses } from './reach';
 
 export interface Address {
@@ -25,7 +26,12 @@ export interface Address {
 /** The topologies of one reading of the files must not choose the same address. */
 const chosenIn = oncePer((_: Machine) => new Map<Service, string | undefined>());
 
-export class Addressing {
+/** All checks of a topology choose from the same addresses. */
+export const addressingOf = oncePer((context: CheckContext) => new Addressing(context));
+
+class Addressing {
+  /** Whether servers have saved the present addresses, which must then stay. */
+  readonly keepsAddresses: boolean;
   /** Whether the lookup of a stopped container's name is known to block, which keeps sentinels from failing over. */
   readonly doNamesBlock: boolean;
   /** Whether such a lookup may block. In a running project, a link that has to change anyway then gets a fixed address. */
@@ -34,12 +40,11 @@ export class Addressing {
   readonly #written: readonly string[];
   readonly #chosen: Map<Service, string | undefined>;
 
-  /** @param keepsAddresses whether servers have saved the present addresses, which must then stay */
-  constructor(
-    readonly context: CheckContext,
-    readonly keepsAddresses: boolean,
-  ) {
-    const { shape, running, nodes } = context;
+  constructor(readonly context: CheckContext) {
+    const { shape, running, nodes, data } = context;
+    const savesAddresses =
+      shape === 'cluster' ? data.some(remembersCluster) : nodes.some(({ start }) => start.file?.isSaved);
+    this.keepsAddresses = context.isLive && savesAddresses;
     this.#chosen = context.isLive ? new Map() : chosenIn(context.setup.machine);
     this.#written = [
       ...new Set(nodes.flatMap(({ start }) => settingOf(start, 'replicaof')?.values[0]?.value ?? [])),

@@ -10,8 +10,8 @@ import { only } from '../../core/model/util/group-by';
 import { isKnown } from '../../core/startup/traced';
 import type { Change } from '../change';
 import { type Setting, settingOf } from '../read/service-start';
-import { type Member, networksIn, type ServerMember } from '../setup';
-import { type CheckContext, changeSetting, definitionOf, type Problem, settingText } from './check-context';
+import { type Member, networksIn, type ServerMember, settingText } from '../setup';
+import { type CheckContext, changeSetting, definitionOf, type Problem } from './check-context';
 import { linksIn } from './links';
 import { busPortOf, isDecidedByFiles, mappedPorts, networkOwner, portOf, portsOf, reach } from './reach';
 

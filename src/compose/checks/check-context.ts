@@ -1,6 +1,5 @@
 /** What the checks of the next start look at: the files, and the servers if there are any. */
 
-import { mountAt as presentMountAt } from '../../core/model/config/data-files';
 import { hasAllKeysOf, shareHistory } from '../../core/model/copies/compare-replies';
 import { atLeast, versionOf } from '../../core/model/images/server-version';
 import { versionInTag } from '../../core/model/images/version-in-tag';
@@ -10,12 +9,12 @@ import type { Finding } from '../../core/model/rules/rule';
 import type { RuleId } from '../../core/model/rules/rule-id';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
-import { keysOf, masterOf, observedRole, rightfulMaster } from '../../core/model/topology';
+import { keysOf, masterOf, rightfulMaster } from '../../core/model/topology';
 import { type Span, spansOf, type Word } from '../../core/startup/traced';
 import type { Change, Secret, Value } from '../change';
-import { containerPath, isKept, mountAt } from '../read/container-files';
-import { type Setting, settingOf } from '../read/service-start';
+import type { Setting } from '../read/service-start';
 import type { LintRule } from '../rules';
+import { keepsData } from '../saved-data';
 import { isServer, type Member, type ServerMember, type Setup } from '../setup';
 
 /** What is known besides the files: the running topology, its findings, and the engine's networks. */
@@ -250,24 +249,8 @@ export const isOneOf = ({ rule, remedy, withheld }: Finding, kinds: readonly str
     (kind) => kind && kinds.includes(kind),
   );
 
-/** Whether a service has several containers, to any of which its name may lead. */
-export const isScaled = ({ service, container }: Member, { members }: Setup): boolean =>
-  container
-    ? members.some((one) => one.service === service && one.container !== container)
-    : service.scale > 1;
-
 export const isAnswering = ({ node }: Member): boolean =>
   node?.answer.kind === 'data' || node?.answer.kind === 'sentinel';
-
-export const isMasterWithKeys = ({ node }: Member): boolean =>
-  node !== undefined && observedRole(node) === 'master' && keysOf(node) > 0;
-
-export const nameOf = ({ service }: Member): string => service.name;
-
-export const namesOf = (members: readonly Member[]): string => [...new Set(members.map(nameOf))].join(', ');
-
-export const settingText = ({ start }: ServerMember, name: string): string | undefined =>
-  settingOf(start, name)?.text;
 
 /** Whom the running server lets in; undefined if it does not say. */
 export const accessOf = ({ node }: Member): ServerAccess | undefined =>
@@ -297,36 +280,3 @@ export const rewrite = ({ service }: Member, span: Span, text: string, said: Tex
   said,
   replacesStart: true,
 });
-
-export const dataFolder = (member: ServerMember): string =>
-  containerPath(member.start.folder, settingText(member, 'dir') ?? '.');
-
-/** Whether what a server writes to a path now is what its next container finds there. */
-export function keepsFile({ service, node }: ServerMember, path: string): boolean {
-  const mount = mountAt(service, path);
-  const mounts = node?.evidence?.container?.mounts;
-  const present = mounts && presentMountAt(path, mounts);
-  const isSame = mount?.kind === 'bind' ? present?.type === 'bind' : present?.source === mount?.source;
-  return isKept(service, path) && (!mounts || isSame);
-}
-
-export const wantsAof = (member: ServerMember): boolean =>
-  settingText(member, 'appendonly')?.toLowerCase() === 'yes';
-
-/** With appendonly, a server loads nothing but its AOF, even if it has never written one. */
-export function lacksAof(member: ServerMember): boolean {
-  const { answer } = member.node ?? {};
-  const isOff = answer?.kind === 'data' && !answer.server.appendOnlyFile;
-  return wantsAof(member) && isOff && keepsFile(member, dataFolder(member));
-}
-
-/** Whether it writes its keys to the files that it would load at its next start. */
-export function savesAtStop(member: ServerMember): boolean {
-  const { answer, evidence } = member.node ?? {};
-  if (wantsAof(member)) return answer?.kind !== 'data' || answer.server.appendOnlyFile;
-  return settingText(member, 'save') !== '' && evidence?.config?.persistent !== false;
-}
-
-/** Whether it would start with the keys that it has when it is stopped. */
-export const keepsData = (member: ServerMember): boolean =>
-  keepsFile(member, dataFolder(member)) && savesAtStop(member);

@@ -9,25 +9,12 @@ import { isIgnored } from '../ignored';
 import { isKept, mountAt } from '../read/container-files';
 import { directivesNamed, settingOf } from '../read/service-start';
 import { RULES } from '../rules';
-import { isServer, type Member, type Setup } from '../setup';
+import { dataFolder, isMasterWithKeys, keepsData, lacksAof, savesAtStop } from '../saved-data';
+import { isServer, type Member, nameOf, namesOf, type Setup } from '../setup';
 import { addressConflicts } from './address-conflicts';
-import { Addressing } from './addressing';
 import { announcementProblems } from './announcements';
-import {
-  CheckContext,
-  dataFolder,
-  type Group,
-  isMasterWithKeys,
-  keepsData,
-  keyOf,
-  type LiveState,
-  lacksAof,
-  nameOf,
-  namesOf,
-  type Problem,
-  savesAtStop,
-} from './check-context';
-import { clusterOutlook, remembersCluster } from './cluster';
+import { CheckContext, type Group, keyOf, type LiveState, type Problem } from './check-context';
+import { clusterOutlook } from './cluster';
 import { definitionProblems } from './definitions';
 import { exposedServers, exposureProblems } from './exposure';
 import { groupsIn, isRedis } from './groups';
@@ -104,23 +91,18 @@ function unreadPlainServer(setup: Setup, live: LiveState): Text[] {
 
 function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, 'ignored' | 'groups'> {
   const { live } = context;
-  const isCluster = context.shape === 'cluster';
-  const savesAddresses = isCluster
-    ? context.data.some(remembersCluster)
-    : context.nodes.some(({ start }) => start.file?.isSaved);
-  const addressing = new Addressing(context, context.isLive && savesAddresses);
-  const roles = isCluster ? undefined : rolesIn(context);
+  const roles = context.shape === 'cluster' ? undefined : rolesIn(context);
   const shape = roles
     ? {
         outlook: roleOutlook(roles),
         problems: [
-          ...roleProblems(context, addressing, roles),
+          ...roleProblems(context, roles),
           ...nameProblems(context),
           ...announcementProblems(context),
           ...quorumProblems(context),
         ],
       }
-    : clusterOutlook(context, addressing);
+    : clusterOutlook(context);
   // Running servers have their ports, networks and permissions already, so some checks are for files alone.
   const ofFiles = (...checks: ((context: CheckContext) => Problem[])[]): Problem[] =>
     context.isLive ? [] : checks.flatMap((check) => check(context));
@@ -136,7 +118,7 @@ function checkGroup(context: CheckContext, misread: Misread): Omit<StartCheck, '
     ...loginProblems(context, roles),
     ...settingProblems(context),
     ...exposureProblems(context),
-    ...definitionProblems(context, addressing),
+    ...definitionProblems(context),
     ...ofFiles(hostAliasProblems, permissionProblems),
   ];
   const found = [...faults, ...(context.shape === 'none' ? [] : ofTopology())];

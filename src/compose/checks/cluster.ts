@@ -10,38 +10,22 @@ import { imageNamed } from '../../core/startup/images';
 import { ALLOW_PLAIN_BUS, BUS_PROTECTION, protectsBus } from '../../topologies/create/cluster-bus';
 import { mountAt, sourceOf } from '../read/container-files';
 import { settingOf } from '../read/service-start';
-import type { ServerMember } from '../setup';
-import type { Addressing } from './addressing';
+import { dataFolder, isMasterWithKeys, keepsData, remembersCluster, statePath } from '../saved-data';
+import { nameOf, namesOf, type ServerMember, settingText } from '../setup';
+import { addressingOf } from './addressing';
 import { announcementProblems, isFormed } from './announcements';
-import {
-  type CheckContext,
-  changeSetting,
-  dataFolder,
-  isMasterWithKeys,
-  keepsData,
-  keepsFile,
-  nameOf,
-  namesOf,
-  type Problem,
-  settingText,
-} from './check-context';
+import { type CheckContext, changeSetting, type Problem } from './check-context';
 import { clusterCreation } from './creators';
 import { areApart, busPortOf, isOnHost, networkOwner, reach, sharedNetworks } from './reach';
-import { sharedState, statePath } from './shared-files';
+import { sharedState } from './shared-files';
 
-/** Whether its nodes.conf outlasts its container. */
-export const remembersCluster = (member: ServerMember): boolean => keepsFile(member, statePath(member));
-
-export function clusterOutlook(
-  context: CheckContext,
-  addressing: Addressing,
-): { outlook: Text[]; problems: Problem[] } {
+export function clusterOutlook(context: CheckContext): { outlook: Text[]; problems: Problem[] } {
   const remembering = context.data.filter(remembersCluster);
   const forgetting = context.data.filter((one) => !remembersCluster(one));
   const isSaved = remembering.some(isFormed);
-  const creation = clusterCreation(context, addressing, isSaved);
+  const creation = clusterCreation(context, isSaved);
   const problems = [
-    ...networkProblems(context, addressing),
+    ...networkProblems(context),
     ...announcementProblems(context),
     ...context.data.flatMap((one) => busProblem(context, one) ?? sharedState(context, one) ?? []),
     ...creation.problems,
@@ -53,7 +37,7 @@ export function clusterOutlook(
     outlook: [text('{0} would rejoin the cluster that is saved in nodes.conf.', namesOf(remembering))],
     problems: [
       ...problems,
-      ...remembering.flatMap((one) => addressProblem(context, addressing, one)),
+      ...remembering.flatMap((one) => addressProblem(context, one)),
       ...forgetting.map(forgetful),
       ...remembering.filter(startsEmpty).map(emptyMaster),
     ],
@@ -103,7 +87,7 @@ function busProblem(context: CheckContext, member: ServerMember): Problem | unde
   };
 }
 
-function networkProblems(context: CheckContext, addressing: Addressing): Problem[] {
+function networkProblems(context: CheckContext): Problem[] {
   // Nodes with the same networks reach the same others.
   const alike = groupBy(context.data, ({ service }) => {
     const { networkMode, networks } = networkOwner(context, service);
@@ -120,13 +104,13 @@ function networkProblems(context: CheckContext, addressing: Addressing): Problem
       rule: 'no-shared-network',
       what: (names) => text('{0} would share no network with {1}', names, nameOf(center)),
       member,
-      changes: addressing.joinNetwork(member, center) ?? [],
+      changes: addressingOf(context).joinNetwork(member, center) ?? [],
       causes: ['joinNetwork'],
     }));
 }
 
 /** Nodes save each other's addresses, and never look for a node that has moved. */
-function addressProblem(context: CheckContext, addressing: Addressing, member: ServerMember): Problem[] {
+function addressProblem(context: CheckContext, member: ServerMember): Problem[] {
   const peer = context.data.find((one) => one !== member);
   const { variables } = member.start;
   // Bitnami's script corrects the addresses at each start.
@@ -148,7 +132,7 @@ function addressProblem(context: CheckContext, addressing: Addressing, member: S
           userAction('repair'),
         )
       : undefined;
-  const changes = addressing.assignFixedAddress(member, network.name)?.changes ?? [];
+  const changes = addressingOf(context).assignFixedAddress(member, network.name)?.changes ?? [];
   return [
     {
       rule: 'unstable-address',

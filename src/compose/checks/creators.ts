@@ -5,10 +5,10 @@ import { imageNamed, variableName } from '../../core/startup/images';
 import type { Launch } from '../../core/startup/read-start';
 import { isKnown, spanOf, spansOf, type Word } from '../../core/startup/traced';
 import { hasGap } from '../read/interpolate';
-import { isServer, type Member, type ServerMember } from '../setup';
+import { isServer, type Member, nameOf, namesOf, type ServerMember, settingText } from '../setup';
 import { missingCreator, passwordOf, RETRIES } from './add-creator';
-import type { Addressing } from './addressing';
-import { type CheckContext, nameOf, namesOf, type Problem, settingText } from './check-context';
+import { addressingOf } from './addressing';
+import type { CheckContext, Problem } from './check-context';
 import { secondStart } from './create-again';
 import {
   addressIn,
@@ -28,7 +28,6 @@ import { whyUnknown } from './unset-variables';
 /** @param isSaved whether the nodes would find a cluster in their files at the next start */
 export function clusterCreation(
   context: CheckContext,
-  addressing: Addressing,
   isSaved: boolean,
 ): { outlook: Text[]; problems: Problem[] } {
   const { members, helpers } = context.group;
@@ -37,7 +36,7 @@ export function clusterCreation(
   const isUnread = members.some((one) => !isServer(one));
   const creator = isUnread && context.isLive ? undefined : helpers.find(isCreator);
   if (creator) {
-    const problems = creatorProblems(context, addressing, creator, isSaved);
+    const problems = creatorProblems(context, creator, isSaved);
     const again = isSaved ? secondStart(context, creator) : undefined;
     if (again) problems.push(again);
     const isDoubtful = !exists && hasFailedLikeThis(creator, creator.start.launch);
@@ -81,7 +80,7 @@ export function clusterCreation(
       );
     return { outlook: [], problems: [] };
   }
-  if (!isScripted) return { outlook: [], problems: missingCreator(context, addressing) };
+  if (!isScripted) return { outlook: [], problems: missingCreator(context) };
   context.unchecked.push(text('whether the cluster would be created ({0})', text('a script decides')));
   return { outlook: [], problems: isUnread ? [] : scripts.flatMap((one) => failedScript(one) ?? []) };
 }
@@ -115,12 +114,7 @@ function hasFailedLikeThis({ container, service }: Member, { words }: Launch): b
   return !hasNewLogin && words.every(({ value }) => before.includes(value));
 }
 
-function creatorProblems(
-  context: CheckContext,
-  addressing: Addressing,
-  member: Creator,
-  isSaved: boolean,
-): Problem[] {
+function creatorProblems(context: CheckContext, member: Creator, isSaved: boolean): Problem[] {
   const { service } = member;
   const { launch } = member.start;
   const { words, input } = launch;
@@ -140,9 +134,7 @@ function creatorProblems(
         advice: text('A variable may be empty. Set it, or use the names of the services.'),
       },
     ];
-  const problems = nodeWords(launch).flatMap(
-    (word, i) => wrongNode(context, addressing, member, word, i) ?? [],
-  );
+  const problems = nodeWords(launch).flatMap((word, i) => wrongNode(context, member, word, i) ?? []);
   const twice = nodeWords(launch).find(
     (word, i, all) => all.findIndex(({ value }) => value === word.value) < i,
   );
@@ -212,7 +204,6 @@ function missingLogin(context: CheckContext, member: Member): Problem | undefine
 /** @param position among the nodes that it is given */
 function wrongNode(
   context: CheckContext,
-  addressing: Addressing,
   member: Creator,
   word: Word,
   position: number,
@@ -244,7 +235,7 @@ function wrongNode(
   // Some may be on another machine, so we do not guess which service an address means.
   const isGuess =
     isUncertain && !context.isLive && nodeWords(member.start.launch).length !== context.data.length;
-  const address = meant && !isGuess ? addressing.of(member, meant, { needsIp }) : undefined;
+  const address = meant && !isGuess ? addressingOf(context).of(member, meant, { needsIp }) : undefined;
   const value = `${address?.host}:${address?.port}`;
   return {
     ...common,

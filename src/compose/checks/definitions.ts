@@ -7,27 +7,18 @@ import { keysOf } from '../../core/model/topology';
 import { isKnown, type Span, spanOf } from '../../core/startup/traced';
 import type { Service } from '../read/model';
 import { directivesNamed, settingName, settingOf } from '../read/service-start';
-import { memberOf, type ServerMember } from '../setup';
-import type { Addressing } from './addressing';
-import {
-  type CheckContext,
-  changeSetting,
-  dataFolder,
-  isScaled,
-  keepsData,
-  keepsFile,
-  nameOf,
-  type Problem,
-  settingText,
-} from './check-context';
+import { dataFolder, keepsData, keepsFile } from '../saved-data';
+import { isScaled, memberOf, nameOf, type ServerMember, settingText } from '../setup';
+import { addressingOf } from './addressing';
+import { type CheckContext, changeSetting, type Problem } from './check-context';
 import { linksIn } from './links';
 import { deniedFile, mayBeDenied } from './permissions';
 import { reach, sharedNetworks } from './reach';
 
-type Check = (member: ServerMember, context: CheckContext, addressing: Addressing) => Problem | undefined;
+type Check = (member: ServerMember, context: CheckContext) => Problem | undefined;
 
-export const definitionProblems = (context: CheckContext, addressing: Addressing): Problem[] =>
-  CHECKS.flatMap((check) => context.nodes.flatMap((member) => check(member, context, addressing) ?? []));
+export const definitionProblems = (context: CheckContext): Problem[] =>
+  CHECKS.flatMap((check) => context.nodes.flatMap((member) => check(member, context) ?? []));
 
 const inBackground: Check = (member) => {
   const written = settingOf(member.start, 'daemonize');
@@ -130,7 +121,7 @@ const sameId: Check = (member, { sentinels, setup }) => {
 };
 
 /** What a sentinel has saved about replicas and other sentinels, here or on the machine of the file's author. */
-const rememberedNodes: Check = (member, context, addressing) => {
+const rememberedNodes: Check = (member, context) => {
   if (!member.start.isSentinel) return undefined;
   const names = linksIn(context).flatMap((link) => (link.member === member ? link.name.split(' ')[2] : []));
   const known = ['known-replica', 'known-sentinel']
@@ -149,7 +140,7 @@ const rememberedNodes: Check = (member, context, addressing) => {
   const other = first.destination.member;
   const fixed =
     isSaved && other
-      ? addressing.assignFixedAddress(other, sharedNetworks(context, member, other)[0]?.name ?? '')
+      ? addressingOf(context).assignFixedAddress(other, sharedNetworks(context, member, other)[0]?.name ?? '')
       : undefined;
   return {
     rule: 'sentinel-known-nodes',

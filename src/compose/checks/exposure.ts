@@ -6,8 +6,8 @@ import { isKnown } from '../../core/startup/traced';
 import type { Change } from '../change';
 import type { ServicePort } from '../read/model';
 import { directivesNamed, settingOf } from '../read/service-start';
-import { networksIn, type ServerMember } from '../setup';
-import { accessOf, type CheckContext, changeSetting, type Problem, settingText } from './check-context';
+import { networksIn, type ServerMember, settingText } from '../setup';
+import { accessOf, type CheckContext, changeSetting, type Problem } from './check-context';
 import { linksIn } from './links';
 import { isOnHost, mappedPorts, networkOwner } from './reach';
 

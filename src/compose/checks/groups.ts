@@ -3,8 +3,8 @@
 import { groupBy } from '../../core/model/util/group-by';
 import { imageNamed, isReplicaMode } from '../../core/startup/images';
 import { textOf } from '../../core/startup/traced';
-import { isServer, type Member, type ServerMember, type Setup } from '../setup';
-import { CheckContext, type Group, type LiveState, settingText } from './check-context';
+import { isSentinel, isServer, type Member, type ServerMember, type Setup, settingText } from '../setup';
+import { CheckContext, type Group, type LiveState } from './check-context';
 import { addressIn, isCreator, nodeWords } from './create-command';
 import { linksIn, type WrittenLink } from './links';
 import { areApart, portsOf, reach, serviceAt } from './reach';
@@ -185,7 +185,7 @@ function targetOf(
   candidates: readonly Member[],
   named: ReadonlySet<Member>,
 ): Member | undefined {
-  const isData = (one: Member | undefined) => one && !(isServer(one) && one.start.isSentinel);
+  const isData = (one: Member | undefined) => one && !isSentinel(one);
   const host = setting ? setting.values[0]?.value : masterInVariables(member);
   const called = host ? serviceAt(whole, member, host) : undefined;
   if (isData(destination?.member) && destination?.member !== member) return destination?.member;

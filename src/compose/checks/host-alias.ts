@@ -2,9 +2,9 @@
 
 import { isBoundLocally, isHostAlias } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
-import type { Member, ServerMember } from '../setup';
+import { type Member, namesOf, type ServerMember } from '../setup';
 import { announcedHost } from './announcements';
-import { type CheckContext, namesOf, type Problem } from './check-context';
+import type { CheckContext, Problem } from './check-context';
 import { linksIn } from './links';
 import { mappedPorts, networkOwner } from './reach';
 

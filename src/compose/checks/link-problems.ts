@@ -9,17 +9,10 @@ import { userAction } from '../../core/model/user-actions';
 import { spanOf } from '../../core/startup/traced';
 import type { Change } from '../change';
 import { settingOf } from '../read/service-start';
-import { isServer, type Member, type ServerMember } from '../setup';
-import type { Addressing } from './addressing';
+import { isScaled, isServer, type Member, nameOf, type ServerMember, settingText } from '../setup';
+import { addressingOf } from './addressing';
 import { announcedHost, isWrongHost, wrongHostProblem } from './announcements';
-import {
-  type CheckContext,
-  changeSetting,
-  isScaled,
-  nameOf,
-  type Problem,
-  settingText,
-} from './check-context';
+import { type CheckContext, changeSetting, type Problem } from './check-context';
 import { isOnExternalNetwork } from './exposure';
 import { isClusterNode, isHelper, isRedis, namesMaster, replicaVariable } from './groups';
 import { isIncomplete, linksIn, type WrittenLink } from './links';
@@ -43,11 +36,11 @@ const LINK_FINDINGS = [
 
 export function linkProblems(
   context: CheckContext,
-  addressing: Addressing,
   links: readonly WrittenLink[],
   master: Member,
 ): Problem[] {
-  const problems = links.flatMap((link) => linkProblem(context, addressing, link, master) ?? []);
+  const addressing = addressingOf(context);
+  const problems = links.flatMap((link) => linkProblem(context, link, master) ?? []);
   const isByName = ({ member, destination }: WrittenLink) =>
     destination?.kind === 'name' && destination.member === master && member !== master;
   if (context.isLive && addressing.avoidsNames && !addressing.doNamesBlock && links.some(isByName))
@@ -62,7 +55,7 @@ export function linkProblems(
   const others = links
     .filter(isByName)
     .filter(({ member }) => !problems.some((one) => one.member === member))
-    .flatMap((link) => pointAt(addressing, link, master, true));
+    .flatMap((link) => pointAt(context, link, master, true));
   return problems.map((one) =>
     assignsFixedAddress(one) ? { ...one, changes: [...one.changes, ...others] } : one,
   );
@@ -147,12 +140,7 @@ export function lostLink(context: CheckContext, link: WrittenLink): Problem | un
   };
 }
 
-function linkProblem(
-  context: CheckContext,
-  addressing: Addressing,
-  link: WrittenLink,
-  master: Member,
-): Problem | undefined {
+function linkProblem(context: CheckContext, link: WrittenLink, master: Member): Problem | undefined {
   const { member, name, setting: written, address, destination } = link;
   const common = { member, setting: name, span: written?.span, causes: LINK_FINDINGS };
   if (isIncomplete(member, written)) return missingValue(link, master);
@@ -178,7 +166,7 @@ function linkProblem(
     member.start.isSentinel || context.nodes.some((one) => announcedHost(one, context) === host?.value);
   if (use && context.sentinels.length > 0 && isHandedOn() && isWrongHost(context, use))
     return wrongHostProblem(context, use);
-  const mayBlock = addressing.doNamesBlock || mayFailLookup(context, member, target);
+  const mayBlock = addressingOf(context).doNamesBlock || mayFailLookup(context, member, target);
   const lookupMayStallServer = mayBlock && destination?.kind === 'name';
   const isMaster = member.node !== undefined && observedRole(member.node) === 'master';
   const connects = destination?.member === target && /^(name|fixed|assigned)$/.test(destination.kind);
@@ -200,7 +188,7 @@ function linkProblem(
   if (connects && destination.kind !== 'assigned' && !lookupMayStallServer) return undefined;
   if (mayBeIntended(context, link)) return undefined;
   const wrong = { ...common, ...wrongLink(context, link, target, lookupMayStallServer) };
-  return withCure(context, addressing, link, target, wrong, lookupMayStallServer);
+  return withCure(context, link, target, wrong, lookupMayStallServer);
 }
 
 /** Whether the owner may want a link as it is: it leads to a server outside the project, or a second master has none. */
@@ -223,13 +211,13 @@ function mayBeIntended(
 /** Adds the changes that correct a link, or only advice where they would lose data or rest on a guess. */
 function withCure(
   context: CheckContext,
-  addressing: Addressing,
   link: WrittenLink,
   target: Member,
   wrong: Omit<Problem, 'changes'>,
   lookupMayStallServer: boolean,
 ): Problem {
   const { member, name, setting: written, destination } = link;
+  const addressing = addressingOf(context);
   const host = written?.values[0];
   if (!member.start.isSentinel && context.hasOwnData(member, target))
     return {
@@ -264,7 +252,7 @@ function withCure(
   const changes =
     joinChanges ??
     (fixedAddressCures ? addressAssignment?.changes : undefined) ??
-    pointAt(addressing, link, target, context.isLive || wrong.rule === 'hostname-lookup');
+    pointAt(context, link, target, context.isLive || wrong.rule === 'hostname-lookup');
   return {
     ...wrong,
     changes,
@@ -421,20 +409,19 @@ function blockingLookup(context: CheckContext, member: ServerMember, name: strin
 }
 
 function pointAt(
-  addressing: Addressing,
+  context: CheckContext,
   { member, name, setting: written, host }: WrittenLink,
   target: Member,
   avoidsName: boolean,
 ): Change[] {
-  const address = addressing.of(member, target, { avoidsName });
+  const address = addressingOf(context).of(member, target, { avoidsName });
   if (!address) return [];
   const { answer } = member.node ?? {};
   const running = answer?.kind === 'sentinel' ? answer.views[0]?.quorum : undefined;
-  const quorum =
-    written?.values[2]?.value ?? String(running ?? majorityOf(addressing.context.sentinels.length));
+  const quorum = written?.values[2]?.value ?? String(running ?? majorityOf(context.sentinels.length));
   const values = [address.host, String(address.port), ...(member.start.isSentinel ? [quorum] : [])];
   if (address.changes.length === 0 && values.join(' ') === written?.text) return [];
-  const deadHost = isDeadHost(addressing.context, host) ? host : undefined;
+  const deadHost = isDeadHost(context, host) ? host : undefined;
   return [...address.changes, { kind: 'setting', service: member.service, name, values, deadHost }];
 }
 

@@ -3,16 +3,8 @@
 import { text } from '../../core/model/text';
 import { isKnown, type Word } from '../../core/startup/traced';
 import { directivesNamed, settingOf } from '../read/service-start';
-import { isServer, type Member, type ServerMember } from '../setup';
-import {
-  accessOf,
-  type CheckContext,
-  changeSetting,
-  definitionOf,
-  nameOf,
-  type Problem,
-  settingText,
-} from './check-context';
+import { isServer, type Member, nameOf, type ServerMember, settingText } from '../setup';
+import { accessOf, type CheckContext, changeSetting, definitionOf, type Problem } from './check-context';
 import { hasReplicas } from './create-command';
 import { workingAddresses } from './reach';
 import type { Roles } from './roles';

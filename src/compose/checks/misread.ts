@@ -8,8 +8,9 @@ import { isKnown, plainWord, unknownText, wordOf } from '../../core/startup/trac
 import { isAsStarted } from '../changed-since';
 import { containerPath } from '../read/container-files';
 import { type Directive, type ServerStart, settingOf } from '../read/service-start';
-import { isServer, type Member, type ServerMember, type Setup } from '../setup';
-import { accessOf, dataFolder, type LiveState, settingText } from './check-context';
+import { dataFolder } from '../saved-data';
+import { isServer, type Member, type ServerMember, type Setup, settingText } from '../setup';
+import { accessOf, type LiveState } from './check-context';
 import { hasUsers } from './logins';
 import { differingSettings } from './settings';
 

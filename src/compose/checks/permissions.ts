@@ -7,8 +7,9 @@ import { type Text, text } from '../../core/model/text';
 import { baseName } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
 import { containerPath, mountAt, sourceOf } from '../read/container-files';
-import type { ServerMember } from '../setup';
-import { type CheckContext, dataFolder, isScaled, type Problem, settingText } from './check-context';
+import { dataFolder } from '../saved-data';
+import { isScaled, type ServerMember, settingText } from '../setup';
+import type { CheckContext, Problem } from './check-context';
 
 export const permissionProblems = (context: CheckContext): Problem[] =>
   context.nodes.flatMap((member) => {

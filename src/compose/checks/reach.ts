@@ -15,8 +15,16 @@ import { imageNamed } from '../../core/startup/images';
 import { allServices } from '../read/compare-readings';
 import { hasGap } from '../read/interpolate';
 import type { Service, ServicePort } from '../read/model';
-import { isServer, type Member, memberOf, membersBy, networksIn, type ServerMember } from '../setup';
-import { type CheckContext, settingText } from './check-context';
+import {
+  isServer,
+  type Member,
+  memberOf,
+  membersBy,
+  networksIn,
+  type ServerMember,
+  settingText,
+} from '../setup';
+import type { CheckContext } from './check-context';
 
 export type Reach =
   /** `assigned`: by an address that the engine chose, and may give to another container. */

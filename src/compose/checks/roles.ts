@@ -5,17 +5,9 @@ import { keysOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { mostCommon, only } from '../../core/model/util/group-by';
 import { settingOf } from '../read/service-start';
-import { isServer, type Member } from '../setup';
-import type { Addressing } from './addressing';
-import {
-  type CheckContext,
-  dataFolder,
-  keepsData,
-  lacksAof,
-  nameOf,
-  namesOf,
-  type Problem,
-} from './check-context';
+import { dataFolder, keepsData, lacksAof } from '../saved-data';
+import { isServer, type Member, nameOf, namesOf } from '../setup';
+import type { CheckContext, Problem } from './check-context';
 import { linkProblems, lostLink } from './link-problems';
 import { linksIn, type WrittenLink } from './links';
 
@@ -51,10 +43,10 @@ function isOutdated(context: CheckContext, member: Member): boolean {
   return hasKeys && !(context.isInSync(member) && isServer(member) && keepsData(member));
 }
 
-export function roleProblems(context: CheckContext, addressing: Addressing, roles: Roles): Problem[] {
+export function roleProblems(context: CheckContext, roles: Roles): Problem[] {
   const { links, wouldBe, master } = roles;
   if (!master) return context.isLive ? [] : links.flatMap((link) => lostLink(context, link) ?? []);
-  const problems = linkProblems(context, addressing, links, master);
+  const problems = linkProblems(context, links, master);
   if (!wouldBe || wouldBe === master) return problems.concat(emptyStart(context, master) ?? []);
   // Swapping roles means removing `replicaof` from one service and adding it to another.
   // Doing only one of these would leave two masters or none, so every node has to be editable (see `isStuck`).

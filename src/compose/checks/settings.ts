@@ -13,9 +13,9 @@ import { planRepair } from '../../diagnosis/repair/plans/plan-repair';
 import { plannedSettings } from '../../diagnosis/repair/plans/planned-settings';
 import { plansIn } from '../../diagnosis/repair/plans/repair-plan';
 import { settingOf } from '../read/service-start';
-import { masterNames, type ServerMember } from '../setup';
+import { masterNames, nameOf, type ServerMember, settingText } from '../setup';
 import { announcesHost } from './announcements';
-import { type CheckContext, changeSetting, nameOf, type Problem, settingText } from './check-context';
+import { type CheckContext, changeSetting, type Problem } from './check-context';
 
 interface ComparedSetting {
   readonly name: string;

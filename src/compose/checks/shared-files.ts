@@ -7,20 +7,10 @@ import { containerPath, isKept, mountAt } from '../read/container-files';
 import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';
 import { listOf, valueAt } from '../read/yaml-tree';
-import { isServer, type ServerMember, type Setup } from '../setup';
-import {
-  type CheckContext,
-  dataFolder,
-  EXITS,
-  isScaled,
-  type Problem,
-  settingText,
-  wantsAof,
-} from './check-context';
+import { dataFolder, statePath, wantsAof } from '../saved-data';
+import { isScaled, isServer, type ServerMember, type Setup, settingText } from '../setup';
+import { type CheckContext, EXITS, type Problem } from './check-context';
 import { isClusterNode } from './groups';
-
-export const statePath = (member: ServerMember): string =>
-  containerPath(dataFolder(member), settingText(member, 'cluster-config-file') ?? 'nodes.conf');
 
 /** The file from which a server would load its keys; undefined if it saves none. */
 function keysPath(context: CheckContext, member: ServerMember): string | undefined {

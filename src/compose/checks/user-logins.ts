@@ -11,8 +11,8 @@ import {
 import { isKnown, type Word, wordOf } from '../../core/startup/traced';
 import { chooseLogin } from '../../diagnosis/repair/plans/choose-login';
 import { directivesNamed, settingOf } from '../read/service-start';
-import type { ServerMember } from '../setup';
-import { accessOf, type CheckContext, settingText } from './check-context';
+import { type ServerMember, settingText } from '../setup';
+import { accessOf, type CheckContext } from './check-context';
 
 export interface Login {
   readonly user: string | undefined;

@@ -7,12 +7,12 @@ import { render, type Text, type TextArg, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { groupBy } from '../../core/model/util/group-by';
 import { plainValue } from '../change';
-import { keyOf, namesOf, type Problem } from '../checks/check-context';
+import { keyOf, type Problem } from '../checks/check-context';
 import type { StartCheck } from '../checks/check-start';
 import type { Cured } from '../cure';
 import { BACKED_UP_FIRST } from '../describe-start';
 import { settingOf } from '../read/service-start';
-import { isServer, memberOf, type Setup } from '../setup';
+import { isServer, memberOf, namesOf, type Setup } from '../setup';
 import { endangeredBy, keysRisk, SUBNET_RISK } from './fix-risk';
 import type { LintFix } from './lint-result';
 

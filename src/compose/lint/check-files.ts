@@ -2,7 +2,7 @@
 
 import { render, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/group-by';
-import { keyOf, type LiveState, nameOf, namesOf, type Problem } from '../checks/check-context';
+import { keyOf, type LiveState, type Problem } from '../checks/check-context';
 import { checkStart, type StartCheck } from '../checks/check-start';
 import { addressIn, nodeWords } from '../checks/create-command';
 import { isHelper, isRedis } from '../checks/groups';
@@ -12,7 +12,7 @@ import { isIgnored } from '../ignored';
 import type { Project } from '../read/model';
 import { isEnabled } from '../read/project';
 import { directivesNamed } from '../read/service-start';
-import type { Member, Setup } from '../setup';
+import { type Member, nameOf, namesOf, type Setup } from '../setup';
 import { riskOf } from './fix-risk';
 import { missingVariables } from './missing-variables';
 

@@ -7,20 +7,14 @@
  */
 
 import { type Text, text } from '../../core/model/text';
-import {
-  dataFolder,
-  type Group,
-  keepsFile,
-  namesOf,
-  type Problem,
-  settingText,
-} from '../checks/check-context';
+import type { Group, Problem } from '../checks/check-context';
 import { isCreator, isInScript, replicasOf } from '../checks/create-command';
 import { isClusterNode } from '../checks/groups';
 import { canBePatched } from '../cure';
 import { AS_ROOT, type LintRule, RULES, WATCHES } from '../rules';
+import { dataFolder, keepsFile } from '../saved-data';
 import { mayReplicate } from '../servers-at-stake';
-import { isServer, type Member } from '../setup';
+import { isSentinel, isServer, type Member, namesOf, settingText } from '../setup';
 
 /** The rules whose fix may turn a server that has run as a master into a replica, or give it other files. */
 const NEW_ROLE: readonly LintRule[] = [
@@ -37,8 +31,6 @@ export const keysRisk = (names: string): Text =>
 export const SUBNET_RISK = text(
   'This fix adds a subnet. It needs “docker compose down”, and only one copy of the project can then run at a time.',
 );
-
-const isSentinel = (member: Member): boolean => isServer(member) && member.start.isSentinel;
 
 function mayHaveOwnKeys(member: Member): boolean {
   if (isServer(member))

@@ -16,8 +16,14 @@ import {
   type Unreadable,
 } from './find-projects';
 import { type Confirmation, type LintOptions, type ProjectAttempt, ProjectLint } from './lint-project';
-import type { LintFix, LintResult } from './lint-result';
-import { type FixAttempt, type FixScope, type LintProblem, withReasons } from './lint-result';
+import {
+  type FixAttempt,
+  type FixScope,
+  type LintFix,
+  type LintProblem,
+  type LintResult,
+  withReasons,
+} from './lint-result';
 
 /** What has become of a project's fix. */
 export type FixOutcome =

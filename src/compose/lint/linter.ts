@@ -8,8 +8,6 @@ import {
   type HostInterface,
   keyOf,
   type LiveState,
-  nameOf,
-  namesOf,
   type Problem,
   withoutServers,
 } from '../checks/check-context';
@@ -28,7 +26,7 @@ import { UnknownPath } from '../read/load';
 import type { Machine, Project, ProjectLabels } from '../read/model';
 import type { LintRule } from '../rules';
 import { serversAtStake } from '../servers-at-stake';
-import { type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
+import { type Member, memberOf, nameOf, namesOf, readSetup, type Setup, type SetupSources } from '../setup';
 import { cautionsOf } from './cautions';
 import { checkFiles, type FilesCheck } from './check-files';
 import { hasSafeFix } from './fix-risk';

@@ -7,8 +7,7 @@ import { distinctBy } from '../../core/model/util/group-by';
 import { UnreadableFile } from '../read/limits';
 import { costsOf, losesKeys } from './cautions';
 import type { Unreadable } from './find-projects';
-import type { LintFix, LintProblem } from './lint-result';
-import { isPartial } from './lint-result';
+import { isPartial, type LintFix, type LintProblem } from './lint-result';
 import type { FixOutcome, LintRun } from './lint-run';
 
 export interface PlainProblem

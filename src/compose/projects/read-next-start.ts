@@ -26,8 +26,14 @@ import type { Machine, Project, ProjectLabels, Service } from '../read/model';
 import { isEnabled, readProject } from '../read/project';
 import { isLintRule } from '../rules';
 import { serversAtStake } from '../servers-at-stake';
-import type { ProjectContainer } from '../setup';
-import { isSame, type Member, readSetup, type Setup, type SetupSources } from '../setup';
+import {
+  isSame,
+  type Member,
+  type ProjectContainer,
+  readSetup,
+  type Setup,
+  type SetupSources,
+} from '../setup';
 import { objectionTo } from './check-patch';
 import { Compose, namedProfiles } from './compose-config';
 import { hostInterfacesOf } from './host-interfaces';

@@ -8,7 +8,8 @@ import { infoOf, sendAll } from '../compare-data/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
 import { readMemory } from '../nodes/read-memory';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { readMonitorOptions, readRunningConfig } from './read-running';
+import { reportedValues } from '../servers/node-config';
+import { readMonitorOptions } from './read-running';
 import { AVOID_MEMORY_LOSS, isTighter, memoryLoss, type Values } from './settings';
 
 /** A node did not take a setting, and all nodes have their previous values again. */
@@ -41,7 +42,7 @@ export async function configureDataNodes(
   await allOrNone(
     [...nodes.filter((node) => !masters.includes(node)), ...masters],
     rounds.filter(({ size }) => size > 0),
-    ({ connection }) => readRunningConfig(connection, [...values.keys()]),
+    ({ connection }) => reportedValues(connection, [...values.keys()]),
     writeConfig,
     operation,
   );
@@ -116,7 +117,7 @@ async function allOrNone(
 }
 
 const writeConfig: Write = async (node, values, operation) => {
-  const now = await readRunningConfig(node.connection, ['maxmemory', 'appendonly', 'save']);
+  const now = await reportedValues(node.connection, ['maxmemory', 'appendonly', 'save']);
   const commands = (names: readonly string[]): string[][] =>
     names.filter((name) => values.has(name)).map((name) => ['CONFIG', 'SET', name, values.get(name) ?? '']);
   const others = [...values.keys()].filter((name) => !now.has(name));

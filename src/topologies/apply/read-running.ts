@@ -15,12 +15,6 @@ import type { Running } from './plan-apply';
 import { withoutReleased } from './plan-size';
 import type { Values, WantedSetting } from './settings';
 
-/** Asks for each setting by name, because a pattern leaves out hidden ones. @throws NoRoute, NoReply, ServerError */
-export const readRunningConfig = async (
-  connection: NodeConnection,
-  names: readonly string[],
-): Promise<Values> => new Map(Object.entries(await reportedValues(connection, names)));
-
 /** @throws NoRoute, NoReply, ServerError */
 export const readMonitorOptions = async (connection: NodeConnection, masterName: string): Promise<Values> =>
   fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName])) ?? new Map();
@@ -36,7 +30,7 @@ export async function readRunning(
   const names = settings.map(({ name }) => name);
   const unreported = settings.filter(({ value }) => value === undefined);
   const ofData = async ({ connection, containerId }: NodeHandle): Promise<Values> => {
-    const values = new Map(await readRunningConfig(connection, names));
+    const values = new Map(await reportedValues(connection, names));
     const file = unreported.length > 0 ? await readFile(engine, containerId, DATA_CONF) : undefined;
     for (const setting of unreported) values.set(setting.name, valueIn(setting.name, String(file ?? '')));
     return values;

@@ -12,10 +12,9 @@ import { withBusSetting } from '../create/cluster-bus';
 import { dataAuthLines } from '../create/server-config';
 import { explained } from '../nodes/node-handle';
 import { fetchImage, serverStartOf, serverVersionOf } from '../servers/inspect-image';
-import { asBytes } from '../servers/node-config';
+import { asBytes, reportedValues } from '../servers/node-config';
 import { runningImage } from '../servers/running-image';
 import { OVERRIDDEN, TrialExited, UNTESTED, withTrialServer } from '../servers/trial-server';
-import { readRunningConfig } from './read-running';
 import { isDataNode } from './rolling-restart/restart-plan';
 import { settingLines, type WantedSetting } from './settings';
 
@@ -72,7 +71,7 @@ async function examine(
   if (name === 'loglevel')
     await connection.run(['CONFIG', 'SET', name, valueIn(name, lines.slice(-1)) || 'notice']);
   else if (OVERRIDDEN.includes(name)) return { name, lines, value: undefined, isLive: false };
-  const value = (await readRunningConfig(connection, [name])).get(name);
+  const value = (await reportedValues(connection, [name])).get(name);
   const [reply] = value === undefined ? [] : await connection.batch([['CONFIG', 'SET', name, value]]);
   return { name, lines, value, isLive: value !== undefined && !(reply instanceof ServerError) };
 }

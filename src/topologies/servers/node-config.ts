@@ -18,6 +18,7 @@ import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
 import { isDataNode, type NodeChange, needsImage } from '../apply/rolling-restart/restart-plan';
+import type { Values } from '../apply/settings';
 import { withBusSetting } from '../create/cluster-bus';
 import { confName, dataAuthLines, samePasswords, sentinelAuthLines } from '../create/server-config';
 import { REWRITE } from '../failover/failover-plan';
@@ -110,13 +111,16 @@ async function traitsOf(engine: Engine, image: string): Promise<ImageTraits> {
   return { server, moduleConf, modulePaths: [...(modules?.from ?? []), ...loaded] };
 }
 
-/** The values of those directives that a server reports. @throws NoRoute, NoReply, ServerError */
+/**
+ * The values of those directives that a server reports. Asks for each by name, because a pattern leaves out hidden ones.
+ * @throws NoRoute, NoReply, ServerError
+ */
 export async function reportedValues(
   connection: NodeConnection,
   directives: readonly string[],
-): Promise<Record<string, string>> {
+): Promise<Values> {
   const replies = await Promise.all(directives.map((name) => connection.run(['CONFIG', 'GET', name])));
-  return Object.fromEntries(replies.flatMap((reply) => [...(fieldsOf(reply) ?? [])]));
+  return new Map(replies.flatMap((reply) => [...(fieldsOf(reply) ?? [])]));
 }
 
 /**
@@ -129,7 +133,7 @@ export async function nodesLacking(
   monitor: NodeControl,
   { nodes }: TopologySnapshot,
   change: NodeChange,
-  settings: Readonly<Record<string, string>>,
+  settings: Values,
 ): Promise<Set<string>> {
   const lacksConfig = async (node: NodeSnapshot, config: ConfigChange): Promise<boolean> => {
     const directives = changedDirectives(config);
@@ -137,8 +141,8 @@ export async function nodesLacking(
     const { conf } = await readConfig(await monitor.connect(), node);
     const wanted = withChange(conf, inLatin1(config));
     return directives.some((name) =>
-      name in settings
-        ? values[name] !== settings[name]
+      settings.has(name)
+        ? values.get(name) !== settings.get(name)
         : linesOf(name, conf).join('\n') !== linesOf(name, wanted).join('\n'),
     );
   };

@@ -8,17 +8,15 @@ import {
   type ServerSettings,
   turnsPersistenceOff,
 } from '../../../core/model/config/server-settings';
-import type { OperationContext } from '../../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf, topologyStructure } from '../../../core/model/topology';
-import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
 import { timeLimits } from '../../../core/time-limits';
 import { REWRITE } from '../../failover/failover-plan';
 import type { Participant } from '../../failover/readiness';
 import { applySettings, readSettings } from '../../nodes/server-settings';
 import { describedSettings, handMadeSettings } from '../../servers/hand-made';
-import type { NodeChange } from './restart-plan';
+import type { Rollout } from './rollout';
 
 /** What a replica lacks of the settings and users that its master was given by hand. Contains passwords. */
 export interface Carry {
@@ -36,13 +34,8 @@ export interface Carry {
  * @param pending ids of the nodes that will restart
  * @throws Failure, Cancelled, and connection errors
  */
-export async function planCarries(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  pending: ReadonlySet<string>,
-  change: NodeChange,
-  signal: AbortSignal,
-): Promise<Carry[]> {
+export async function planCarries(rollout: Rollout, pending: ReadonlySet<string>): Promise<Carry[]> {
+  const { monitor, topology, change, operation } = rollout;
   const { spec } = topology;
   if (!spec) return [];
   const changing = change.config ? changedDirectives(change.config) : [];
@@ -62,7 +55,7 @@ export async function planCarries(
         (name) => !isOwnSetting(name) && !keepsOwnValue(name, [wanted, present]) && !changing.includes(name),
       );
       if (differing.length > 0 && !described.has(image))
-        described.set(image, await describedSettings(monitor, topology, spec, master, signal));
+        described.set(image, await describedSettings(monitor, topology, spec, master, operation.signal));
       const byHand = handMadeSettings(wanted, described.get(image) ?? wanted);
       const config = new Map(
         [...(wanted.config ?? [])].filter(
@@ -106,11 +99,7 @@ export function withCarried(carries: readonly Carry[], replica: Participant): Pa
 }
 
 /** Sets and saves what a replica lacks. @returns notes, also on what it refused @throws Failure, and connection errors */
-export async function carryOver(
-  monitor: ServerAccess,
-  carry: Carry,
-  operation: OperationContext,
-): Promise<Text[]> {
+export async function carryOver({ monitor, operation }: Rollout, carry: Carry): Promise<Text[]> {
   const { replica, config, users } = carry;
   if (config.size + users.size === 0) return carryNotes(carry);
   const connection = await monitor.connectionTo(replica.id);

@@ -6,13 +6,13 @@ import { Failure } from '../../../core/model/failure';
 import { formatBytes } from '../../../core/model/format';
 import { onUntestedVersion } from '../../../core/model/images/untested-version';
 import { refuseLoss } from '../../../core/model/loss';
-import { isFullCache, type Memory } from '../../../core/model/memory-limits';
+import { isFullCache } from '../../../core/model/memory-limits';
 import { NEVER, type OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf, topologyStructure, usesTls } from '../../../core/model/topology';
+import { containerOf, dataNodes, topologyStructure, usesTls } from '../../../core/model/topology';
 import { getOrCreate } from '../../../core/model/util/cache';
-import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
+import type { NodeControl } from '../../../core/monitor/roles';
 import { loadedModules } from '../../backup/restore/modules';
 import { dumpFileOf, idle, tidy, written } from '../../backup/snapshots/consistent-save';
 import { checkFailover } from '../../failover/check-readiness';
@@ -36,6 +36,7 @@ import {
   UNTESTED,
   withTrialServer,
 } from '../../servers/trial-server';
+import type { Values } from '../settings';
 import { type Carry, carryNotes, planCarries, withCarried } from './carry-settings';
 import { interruptedMasters } from './hand-over';
 import { liveConfigReader } from './live-config';
@@ -50,7 +51,7 @@ import {
   type RestartCheck,
   stoppedNodes,
 } from './restart-plan';
-import { settledTopology } from './settled-topology';
+import { type Rollout, settledTopology } from './rollout';
 
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on
@@ -84,7 +85,7 @@ export async function checkRestart(
   const outdated = new Set(found.nodes.filter((node) => needsImage(node, change)).map(({ id }) => id));
   operation.step(text('Checking {0}', found.name));
   const topology = await settledTopology(monitor, found, outdated, operation.signal);
-  return tryChange(monitor, topology, change, operation).catch(async (error: unknown) => {
+  return tryChange({ monitor, topology, change, operation }).catch(async (error: unknown) => {
     if (error instanceof TrialExited && change.image !== undefined)
       throw onUntestedVersion(error, change.image, await serverVersionOf(engine, change.image, NEVER));
     throw explained(UNTESTED, error);
@@ -97,23 +98,18 @@ export function assertManaged({ origin, state, name }: TopologySnapshot): void {
     throw new Failure(text('{0} cannot be changed: it is incomplete, or was created elsewhere.', name));
 }
 
-async function tryChange(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  change: NodeChange,
-  operation: OperationContext,
-): Promise<RestartCheck> {
-  const { trials, returning, settings } = await tryConfigurations(monitor, topology, change, operation);
+async function tryChange(rollout: Rollout): Promise<RestartCheck> {
+  const { monitor, topology, change } = rollout;
+  const { trials, returning, settings } = await tryConfigurations(rollout);
   const pending = await nodesLacking(monitor, topology, change, settings);
-  const carries = await planCarries(monitor, topology, pending, change, operation.signal);
+  const carries = await planCarries(rollout, pending);
   const notes = carries.flatMap(carryNotes);
   const wanted: { readonly trial: Trial; readonly master: NodeSnapshot }[] = [];
   for (const { master, replicas } of topologyStructure(topology).shards) {
     if (!master) continue;
-    if (pending.has(master.id))
-      await assertRestartable(monitor, topology, master, settings, carries, operation);
+    if (pending.has(master.id)) await assertRestartable(rollout, master, settings, carries);
     const family = [master, ...replicas].filter(({ id }) => pending.has(id) && !returning.has(id));
-    if (family.length > 0) notes.push(...(await rejectedWrites(monitor, master, replicas.length)));
+    if (family.length > 0) notes.push(...(await rejectedWrites(rollout, master, replicas.length)));
     // One node for each format in which the shard's data is stored; a replica if possible, to spare the master a fork.
     for (const node of new Map(family.map((one) => [containerOf(one).image, one])).values()) {
       const trial = trials.get(node.id);
@@ -121,8 +117,8 @@ async function tryChange(
     }
   }
   const firstWays = new Map<string, Promise<WayBack>>();
-  const results = await inBatches(wanted, await trialsAtATime(monitor, topology), ({ trial, master }) =>
-    tryData(monitor, trial, master, firstWays, operation),
+  const results = await inBatches(wanted, await trialsAtATime(rollout), ({ trial, master }) =>
+    tryData(rollout, trial, master, firstWays),
   );
   const verdict =
     results.find(({ way }) => way?.exists === false)?.way ?? results.find(({ way }) => way)?.way;
@@ -157,8 +153,8 @@ async function inBatches<T, R>(
 }
 
 /** A trial holds two more copies of a node. Together with the nodes, the trials stay within half of the engine's memory. */
-async function trialsAtATime(monitor: ServerAccess, { nodes }: TopologySnapshot): Promise<number> {
-  const infos = await settleAll(nodes.filter(isDataNode).map((node) => readInfo(monitor, node, 'memory')));
+async function trialsAtATime({ monitor, topology }: Rollout): Promise<number> {
+  const infos = await settleAll(dataNodes(topology).map((node) => readInfo(monitor, node, 'memory')));
   const bytes = (field: string): number[] => infos.map((info) => Number(info.get(field)));
   const sizes = bytes('used_memory_rss');
   const room = Math.min(...bytes('total_system_memory')) / 2 - sizes.reduce((sum, size) => sum + size, 0);
@@ -170,16 +166,12 @@ interface TriedConfigurations {
   readonly trials: ReadonlyMap<string, Trial>;
   /** Ids of the replicas that go back to their previous image. They copy their master instead of loading their files. */
   readonly returning: ReadonlySet<string>;
-  readonly settings: Record<string, string>;
+  readonly settings: Values;
 }
 
 /** Nodes that differ only in their address and role are tried once. */
-async function tryConfigurations(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  change: NodeChange,
-  operation: OperationContext,
-): Promise<TriedConfigurations> {
+async function tryConfigurations(rollout: Rollout): Promise<TriedConfigurations> {
+  const { monitor, topology, change, operation } = rollout;
   const engine = await monitor.connect();
   const directives = change.config
     ? changedDirectives(change.config).filter((name) => !OVERRIDDEN.includes(name))
@@ -187,7 +179,7 @@ async function tryConfigurations(
   const trials = new Map<string, Trial>();
   const distinct = new Map<string, Trial>();
   const returning = new Set<string>();
-  const liveConfigOf = liveConfigReader(monitor, topology, operation.signal);
+  const liveConfigOf = liveConfigReader(rollout);
   for (const node of pendingNodes(topology, change)) {
     const predecessor = await returnOf(engine, topology, node, change);
     if (predecessor) returning.add(node.id);
@@ -209,7 +201,7 @@ async function tryConfigurations(
       return reportedValues(server.connection, directives);
     });
   });
-  return { trials, returning, settings: reported.findLast(Boolean) ?? {} };
+  return { trials, returning, settings: reported.findLast(Boolean) ?? new Map() };
 }
 
 /** What a rolling restart and replication need. `rename-command` can take them away. */
@@ -243,17 +235,15 @@ const DATA_FILES = ['appendonly', 'dbfilename', 'appendfilename', 'appenddirname
 
 /** A master has to be able to fail over or, without replicas, to find its data again. */
 async function assertRestartable(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Rollout,
   master: NodeSnapshot,
-  settings: Readonly<Record<string, string>>,
+  settings: Values,
   carries: readonly Carry[],
-  operation: OperationContext,
 ): Promise<void> {
   assertNoOpenSlots(master, topology);
   if (loneMasters(topology).includes(master)) {
     const now = await reportedValues(await monitor.connectionTo(master.id), DATA_FILES);
-    const moved = DATA_FILES.find((name) => name in settings && settings[name] !== now[name]);
+    const moved = DATA_FILES.find((name) => settings.has(name) && settings.get(name) !== now.get(name));
     if (moved === undefined) return;
     throw new Failure(
       text('{0} might not find its data after a restart with a different value for {1}', master.name, moved),
@@ -268,13 +258,9 @@ async function assertRestartable(
   await checkFailover(monitor, topology, plan, operation, (replica) => withCarried(carries, replica));
 }
 
-async function rejectedWrites(
-  monitor: ServerAccess,
-  master: NodeSnapshot,
-  replicas: number,
-): Promise<Text[]> {
+async function rejectedWrites({ monitor }: Rollout, master: NodeSnapshot, replicas: number): Promise<Text[]> {
   const name = 'min-replicas-to-write';
-  const needed = Number((await reportedValues(await monitor.connectionTo(master.id), [name]))[name]);
+  const needed = Number((await reportedValues(await monitor.connectionTo(master.id), [name])).get(name));
   return replicas > 0 && needed >= replicas
     ? [text('Writes are rejected while a replica restarts, because min-replicas-to-write is {0}.', needed)]
     : [];
@@ -296,12 +282,12 @@ interface DataResult {
 
 /** @param firstWays the first test of a downgrade to each image */
 async function tryData(
-  monitor: NodeControl,
+  rollout: Rollout,
   trial: Trial,
   master: NodeSnapshot,
   firstWays: Map<string, Promise<WayBack>>,
-  operation: OperationContext,
 ): Promise<DataResult> {
+  const { monitor, operation } = rollout;
   const { node, image } = trial;
   const { signal } = operation;
   operation.step(text('Testing whether the image {1} can load the data of {0}', node.name, image));
@@ -319,14 +305,10 @@ async function tryData(
       );
       const notes = [
         ...gone.map(({ name }) => text('The module {0} will no longer be loaded.', name)),
-        ...(await assertEnoughRoom(
-          server,
-          await readMemory(await monitor.connectionTo(master.id)),
-          operation,
-        )),
+        ...(await assertEnoughRoom(rollout, server, master)),
       ];
       if (!needsImage(node, { image })) return { source: node.name, image, notes, way: undefined };
-      const test = (): Promise<WayBack> => tryWayBack(monitor, trial, server, dump.file, operation);
+      const test = (): Promise<WayBack> => tryWayBack(rollout, trial, server, dump.file);
       const old = containerOf(node).image;
       const isFirst = !firstWays.has(old);
       const first = await getOrCreate(firstWays, old, test);
@@ -343,19 +325,19 @@ async function tryData(
 
 /**
  * The same data may take more memory in another server.
- * @param master its memory now
  * @returns the loss, if it is accepted
  */
 async function assertEnoughRoom(
+  { monitor, operation }: Rollout,
   { name, connection }: TemporaryServer,
-  master: Memory,
-  operation: OperationContext,
+  master: NodeSnapshot,
 ): Promise<Text[]> {
+  const now = await readMemory(await monitor.connectionTo(master.id));
   const { used, limit } = await readMemory(connection);
   if (limit === 0 || used <= limit) return [];
   // The temporary server has another policy, so that it keeps all keys.
-  if (isFullCache({ ...master, limit }, [master]))
-    return [text('The cache is full, so it goes on evicting keys ({0}).', master.policy)];
+  if (isFullCache({ ...now, limit }, [now]))
+    return [text('The cache is full, so it goes on evicting keys ({0}).', now.policy)];
   const loss = text(
     '{0} would need {1} of memory, more than its maxmemory of {2}, so keys would be evicted or writes rejected.',
     name,
@@ -368,11 +350,10 @@ async function assertEnoughRoom(
 
 /** Starts the node's present image with the files that the new server writes. */
 async function tryWayBack(
-  monitor: NodeControl,
-  { topology, node, image }: Trial,
+  { monitor, topology, operation }: Rollout,
+  { node, image }: Trial,
   { connection, containerId }: TemporaryServer,
   dumpFile: string,
-  operation: OperationContext,
 ): Promise<WayBack> {
   const engine = await monitor.connect();
   const old = await runningImage(engine, containerOf(node).id);
@@ -382,13 +363,9 @@ async function tryWayBack(
   const files = await readConfig(engine, node, containerId, TRIAL_DIR);
   const config = await changedConfig(engine, topology.spec, node, files, { image: old }, image);
   const snapshot = { container: containerId, path: `${TRIAL_DIR}/${dumpFile}` };
+  const trial = { topology, node, image: old, config, snapshot };
   try {
-    await withTrialServer(
-      monitor,
-      { topology, node, image: old, config, snapshot },
-      operation.signal,
-      async () => {},
-    );
+    await withTrialServer(monitor, trial, operation.signal, async () => {});
     const note = text(
       'You can downgrade later: {0} can read the data that {1} writes, as long as you use no newer features.',
       old,

@@ -8,8 +8,10 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { type Text, text } from '../../../core/model/text';
 import {
   containerOf,
+  dataNodes,
   isAt,
   masterOf,
+  mastersOf,
   observedRole,
   offsetOf,
   sentinelNodes,
@@ -26,8 +28,7 @@ import { makeMaster, redirect } from '../../failover/switch-roles';
 import { connectNodes, nodeHandles } from '../../nodes/node-handle';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { serverFile } from '../../servers/node-config';
-import { isDataNode } from './restart-plan';
-import { SETTLED_MS, staysAway } from './settled-topology';
+import { SETTLED_MS, staysAway } from './rollout';
 
 /**
  * Not empty while a master hands over. It tells our unfinished failover from roles that a user has arranged. It is
@@ -43,7 +44,7 @@ export async function interruptedMasters(
   engine: Engine,
   topology: TopologySnapshot,
 ): Promise<NodeSnapshot[]> {
-  const nodes = topology.shape === 'cluster' ? [] : topology.nodes.filter(isDataNode);
+  const nodes = topology.shape === 'cluster' ? [] : dataNodes(topology);
   const marks = await Promise.all(nodes.map((node) => readFile(engine, containerOf(node).id, `/${MARK}`)));
   return nodes.filter((_, i) => marks[i]?.length);
 }
@@ -69,15 +70,9 @@ export async function handOver(
     assertChecks([await provePingsAnswered(pair, nodes, SETTLED_MS, operation.signal)]);
   }
   await mark(engine, master, to.name);
+  const agreed = plan.kind === 'failover' ? plan : undefined;
   try {
-    const outcome = await runFailover(
-      monitor,
-      topology.id,
-      to.id,
-      operation,
-      plan.kind === 'failover' ? plan : undefined,
-      { vet },
-    );
+    const outcome = await runFailover(monitor, topology.id, to.id, operation, agreed, { vet });
     await mark(engine, master, '');
     // Other remarks are about their versions, or about settings that were carried over or named before.
     return outcome.evictedKeys ? (outcome.remarks ?? []) : [];
@@ -127,22 +122,19 @@ export async function finishHandOver(
         });
       const busy = now.nodes.find((node) => !observedRole(node))?.name ?? failingOver(now);
       if (busy !== undefined) return new NotYet(`${busy} is not ready`);
-      return now.nodes.filter(isMaster).length > 1 ? new NotYet('several nodes are master') : now;
+      return mastersOf(now).length > 1 ? new NotYet('several nodes are master') : now;
     },
     { signal: operation.signal, timeoutMs: SETTLED_MS, everyMs: 250 },
   );
   const resolve = await connectNodes(monitor, topology, operation);
-  const data = topology.nodes.filter(isDataNode);
+  const data = dataNodes(topology);
   // The nodes may have been used or restarted since, so the old master is only preferred among equals.
   const [newest = old] = data.toSorted(
     (a, b) => offsetOf(b) - offsetOf(a) || Number(b.id === old.id) - Number(a.id === old.id),
   );
   const chosen = data.find(isMaster) ?? newest;
   const master = resolve(nodeRef(chosen));
-  const replicas = data
-    .filter(({ id }) => id !== chosen.id)
-    .map(nodeRef)
-    .map(resolve);
+  const replicas = data.filter(({ id }) => id !== chosen.id).map((node) => resolve(nodeRef(node)));
   if (!isMaster(chosen)) await makeMaster(master);
   for (const replica of replicas) await redirect(replica, master);
   if (sentinelViews(topology).some(({ view }) => !isAt(chosen, view.masterIp, view.masterPort))) {

@@ -1,8 +1,7 @@
 import { isOwnSetting } from '../../../core/model/config/server-settings';
 import { configWord } from '../../../core/model/quoting';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerOf } from '../../../core/model/topology';
-import type { NodeControl } from '../../../core/monitor/roles';
 import { loadedModules } from '../../backup/restore/modules';
 import { REWRITE } from '../../failover/failover-plan';
 import { applySettings, readSettings } from '../../nodes/server-settings';
@@ -11,6 +10,7 @@ import { runningImage } from '../../servers/running-image';
 import { LOADED_MS } from '../../servers/temporary-server';
 import { OVERRIDDEN, TRIAL_DIR, trialConf, withTrialServer } from '../../servers/trial-server';
 import { isDataNode } from './restart-plan';
+import type { Rollout } from './rollout';
 
 /** A server refuses to exit while it writes its first append-only file. */
 const isLeftOut = (name: string): boolean =>
@@ -21,11 +21,8 @@ const isLeftOut = (name: string): boolean =>
  * CONFIG SET permanent, so a temporary twin with their settings and users runs it.
  * @returns a function that throws Failure, Cancelled, and connection errors
  */
-export function liveConfigReader(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  signal: AbortSignal,
-): (node: NodeSnapshot) => Promise<NodeConfig> {
+export function liveConfigReader(rollout: Rollout): (node: NodeSnapshot) => Promise<NodeConfig> {
+  const { monitor, topology, operation } = rollout;
   const known = new Map<string, string>();
   return async (node) => {
     const engine = await monitor.connect();
@@ -37,14 +34,9 @@ export function liveConfigReader(
     const modules = (await loadedModules({ name: node.name, connection }))
       .filter(({ load: [path] }) => path !== undefined && !files.conf.includes(path))
       .map(({ load }) => `loadmodule ${load.map(configWord).join(' ')}\n`);
-    const image = await runningImage(engine, containerOf(node).id, signal);
-    const config = await changedConfig(
-      engine,
-      topology.spec,
-      node,
-      { ...files, conf: `${files.conf}\n${modules.join('')}` },
-      {},
-    );
+    const image = await runningImage(engine, containerOf(node).id, operation.signal);
+    const withModules = { ...files, conf: `${files.conf}\n${modules.join('')}` };
+    const config = await changedConfig(engine, topology.spec, node, withModules, {});
     const essence = JSON.stringify([
       image,
       trialConf(config.conf, 0).split('\n').sort(),
@@ -53,7 +45,7 @@ export function liveConfigReader(
     ]);
     const conf =
       known.get(essence) ??
-      (await withTrialServer(monitor, { topology, node, image, config }, signal, async (twin) => {
+      (await withTrialServer(monitor, { topology, node, image, config }, operation.signal, async (twin) => {
         await applySettings(twin.connection, settings, isLeftOut);
         await twin.connection.run(REWRITE, LOADED_MS);
         return (await readConfig(engine, node, twin.containerId, TRIAL_DIR)).conf;

@@ -1,16 +1,59 @@
 import { readLogTail } from '../../../core/docker/containers/logs';
+import { maskedEntries } from '../../../core/known-passwords';
 import { MAX_LOG_LINES } from '../../../core/logs/parse-log';
 import { writesRunBy } from '../../../core/model/copies/running-copy';
+import { Failure } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { type Info, serverFacts } from '../../../core/model/parse/info';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerOf } from '../../../core/model/topology';
-import type { NodeControl } from '../../../core/monitor/roles';
+import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
 import { type Comparison, compareReplica } from '../../compare-data/compare-replica';
+import { infoOf } from '../../compare-data/keyspace';
 import { readInfo } from '../../nodes/node-state';
 import { reportedValues } from '../../servers/node-config';
 import { hasReached, positionIn } from '../../start-stop/master-data';
+
+/** A replica does not have what its master has, so it must not take over. */
+export class ReplicaDiffers extends Failure {}
+
+/** A replica differs because it cannot run some of its master's writes. */
+export class ReplicaRejects extends ReplicaDiffers {}
+
+const COUNTER = 'unexpected_error_replies';
+
+/** Logged for each command that is counted there (networking.c, afterErrorReply). */
+const REJECTED = /== CRITICAL == This (?:replica|server) is sending an error to its [\w-]+: (.*)/;
+
+/**
+ * How many commands of its master or its append-only file a server has failed to run since it started. It goes on after
+ * each, and its offset and link look as if nothing had happened.
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+export async function countRejected(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<number> {
+  const info = await infoOf({ name, connection: await monitor.connectionTo(id) }, 'stats');
+  return Number(info.get(COUNTER) ?? 0);
+}
+
+/**
+ * The last such command in the server's words; undefined if there is none. Its log still has it after CONFIG RESETSTAT.
+ * @param containerId by default the one in the snapshot
+ * @throws Failure, NoRoute, NoReply, ServerError
+ */
+export async function lastRejected(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  containerId: string = containerOf(node).id,
+): Promise<string | undefined> {
+  const count = await countRejected(monitor, node);
+  const log = maskedEntries(await readLogTail(await monitor.connect(), containerId, MAX_LOG_LINES));
+  const start = log.findLastIndex(({ message }) => /^Server initialized/.test(message));
+  const said = log.slice(start + 1).flatMap(({ message }) => REJECTED.exec(message)?.[1] ?? []);
+  // The arguments of an unknown command are the user's data, or a password.
+  const reason = said.at(-1)?.replace(/, with args beginning with:.*/, "'");
+  return reason ?? (count > 0 ? `${COUNTER}:${count}` : undefined);
+}
 
 /** A replica that needs longer to apply what its master has just done is compared. In ms. */
 const CAUGHT_UP_MS = 1000;
@@ -46,7 +89,7 @@ export class CopyChecks {
     const { monitor, operation } = this;
     const goal = await readInfo(monitor, master, 'all');
     const program = programOf(replica, await readInfo(monitor, replica, 'server'));
-    const isLoaded = await hasOnlyLoadedData(monitor, master, replica, goal, operation.signal);
+    const isLoaded = await this.#hasOnlyLoadedData(master, replica, goal);
     if (isLoaded && program === programOf(master, goal)) return { kind: 'same' };
     const writes = writesRunBy(goal);
     const isUnchanged = isLoaded && writes !== undefined && writes === this.#writesBefore.get(replica.id);
@@ -56,30 +99,29 @@ export class CopyChecks {
     if (isUnchanged && comparison.kind === 'same') this.#comparedLoads.add(load);
     return comparison;
   }
-}
 
-/** Whether nothing in a replica stems from its own files or from clients, and it has verified the snapshot's checksum. */
-async function hasOnlyLoadedData(
-  monitor: NodeControl,
-  master: NodeSnapshot,
-  replica: NodeSnapshot,
-  goal: Info,
-  signal: AbortSignal,
-): Promise<boolean> {
-  let own = await readInfo(monitor, replica, 'all');
-  if (own.get('slave_read_only') !== '1') return false;
-  for (const { id } of [master, replica]) {
-    const { rdbchecksum } = await reportedValues(await monitor.connectionTo(id), ['rdbchecksum']);
-    if (rdbchecksum !== 'yes') return false;
+  /** Whether nothing in a replica stems from its own files or from clients, and it has verified the snapshot's checksum. */
+  async #hasOnlyLoadedData(master: NodeSnapshot, replica: NodeSnapshot, goal: Info): Promise<boolean> {
+    const { monitor, operation } = this;
+    let own = await readInfo(monitor, replica, 'all');
+    if (own.get('slave_read_only') !== '1') return false;
+    for (const { id } of [master, replica]) {
+      const values = await reportedValues(await monitor.connectionTo(id), ['rdbchecksum']);
+      if (values.get('rdbchecksum') !== 'yes') return false;
+    }
+    const position = positionIn(goal);
+    const log = await readLogTail(await monitor.connect(), containerOf(replica).id, MAX_LOG_LINES);
+    if (streamLoadedIn(log) !== position.replicationId) return false;
+    for (
+      const end = performance.now() + CAUGHT_UP_MS;
+      !hasReached(own, position);
+      await rest(5, operation.signal)
+    ) {
+      if (performance.now() > end) return false;
+      own = await readInfo(monitor, replica, 'all');
+    }
+    return own.get('master_link_status') === 'up';
   }
-  const position = positionIn(goal);
-  const log = await readLogTail(await monitor.connect(), containerOf(replica).id, MAX_LOG_LINES);
-  if (streamLoadedIn(log) !== position.replicationId) return false;
-  for (const end = performance.now() + CAUGHT_UP_MS; !hasReached(own, position); await rest(5, signal)) {
-    if (performance.now() > end) return false;
-    own = await readInfo(monitor, replica, 'all');
-  }
-  return own.get('master_link_status') === 'up';
 }
 
 /** The replication id of the last full synchronization since the server started, if that has succeeded. */

@@ -11,12 +11,20 @@ import { LockLost, NEVER, type OperationContext } from '../../../core/model/oper
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf, mastersOf } from '../../../core/model/topology';
-import type { NodeControl, Provisioner, TopologyReader } from '../../../core/monitor/roles';
+import type { Provisioner } from '../../../core/monitor/roles';
 import type { NodeConnection } from '../../../core/redis/connection';
 import { nodeRef, replicaOfCommand } from '../../failover/failover-plan';
+import { warnOf } from '../../nodes/node-handle';
 import type { Remark } from '../../nodes/remark';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { takeDown } from '../../start-stop/take-down';
+
+/** A node that gets a new container, as it was before that. */
+interface Replacing {
+  readonly monitor: Provisioner;
+  readonly topology: TopologySnapshot;
+  readonly node: NodeSnapshot;
+}
 
 /**
  * {@link recreateNode} with any changes. The old container is only removed once the data was found in the new one.
@@ -35,17 +43,10 @@ export async function replaceNode(
   const said: Remark[] = [];
   let made: Replacement | undefined;
   const replacement = (): Replacement => existing(made);
+  const replacing = { monitor, topology, node };
   const steps = {
     async stop(beforeStop: () => Promise<void>): Promise<void> {
-      made = await answeringReplacement(
-        monitor,
-        engine,
-        topology,
-        node,
-        changes,
-        beforeStop,
-        operation.signal,
-      );
+      made = await answeringReplacement(replacing, engine, changes, beforeStop, operation.signal);
     },
     start: async (): Promise<void> => changes.restore?.(replacement().id),
   };
@@ -61,38 +62,33 @@ export async function replaceNode(
 }
 
 async function answeringReplacement(
-  monitor: Provisioner,
+  replacing: Replacing,
   engine: Engine,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
   { difference, fill, beforeStop, undo, confirm }: Changes,
   proveSaved: () => Promise<void>,
   signal: AbortSignal,
 ): Promise<Replacement> {
+  const { monitor, node } = replacing;
   // The login is copied before the new container starts: if that fails, no write is lost.
   const prepare = async (newId: string, filling: AbortSignal) => {
     await monitor.discovery.copyLogin(node, newId);
     await fill(newId, filling);
   };
   const oldIsBack = async (error: unknown): Promise<never> => {
-    if (!(error instanceof LockLost)) await returned(monitor, topology, node);
+    if (!(error instanceof LockLost)) await returned(replacing);
     throw error;
   };
-  const replacement = await replaceContainer(
-    engine,
-    containerOf(node).id,
-    difference,
-    async () => {
-      await beforeStop?.();
-      await proveSaved();
-    },
-    prepare,
-    signal,
-    undo,
-  ).catch(oldIsBack);
+  const mayStop = async (): Promise<void> => {
+    await beforeStop?.();
+    await proveSaved();
+  };
+  const oldId = containerOf(node).id;
+  const replacement = await replaceContainer(engine, oldId, difference, mayStop, prepare, signal, undo).catch(
+    oldIsBack,
+  );
   try {
     // Not cancellable: once the new container runs, it may have accepted writes that the old one lacks.
-    await awaitServer(monitor, topology, node, replacement.id);
+    await awaitServer(replacing, replacement.id);
     await confirm?.(replacement.id);
     return replacement;
   } catch (error) {
@@ -116,11 +112,10 @@ async function mayHaveNewWrites(engine: Engine, { answer }: NodeSnapshot, newId:
  * Waits for the restored old container, which may have forgotten whose replica it was. Errors are only logged: the
  * original failure is more important.
  */
-async function returned(monitor: NodeControl, topology: TopologySnapshot, node: NodeSnapshot): Promise<void> {
-  if (node.container?.state !== 'running') return;
-  await awaitServer(monitor, topology, node, containerOf(node).id).catch((error: unknown) =>
-    monitor.log.warn(`${node.name} after its return: ${errorMessage(error)}`),
-  );
+async function returned(replacing: Replacing): Promise<void> {
+  const { name, container } = replacing.node;
+  if (container?.state !== 'running') return;
+  await awaitServer(replacing, container.id).catch(warnOf(replacing.monitor.log, `${name} after its return`));
 }
 
 const notReached = (node: NodeSnapshot, error: unknown): Failure =>
@@ -155,12 +150,8 @@ const UP_MS = 90_000;
  * Waits for the server in a node's new container, and restores its role. Not cancellable: the node must not stay missing.
  * @throws Failure
  */
-async function awaitServer(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-  containerId: string,
-): Promise<void> {
+async function awaitServer(replacing: Replacing, containerId: string): Promise<void> {
+  const { monitor, topology, node } = replacing;
   const outcome = await waitUntil(
     text('{0}: waiting for its server to respond', node.name),
     async () => {
@@ -175,7 +166,7 @@ async function awaitServer(
         const role = node.answer.kind === 'sentinel' ? [['SENTINEL', 'MYID']] : [['ROLE']];
         const [reply] = await connection.batch(role, 2000);
         if (reply instanceof Error) return new NotYet(`${node.name}: ${reply.message}`);
-        await restoreRole(monitor, topology, node, connection, reply);
+        await restoreRole(replacing, connection, reply);
         return true;
       } catch (error) {
         return new NotYet(`${node.name}: ${errorMessage(error)}`);
@@ -189,17 +180,11 @@ async function awaitServer(
 /**
  * Gives a restarted server the role that it had. It starts with the role in its command or file, which may be from
  * before a failover.
- * @param before the topology before the restart
  * @param role the server's reply to ROLE
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-async function restoreRole(
-  monitor: TopologyReader,
-  before: TopologySnapshot,
-  node: NodeSnapshot,
-  connection: NodeConnection,
-  role: unknown,
-): Promise<void> {
+async function restoreRole(replacing: Replacing, connection: NodeConnection, role: unknown): Promise<void> {
+  const { node } = replacing;
   if (node.answer.kind !== 'data' || node.answer.cluster || !Array.isArray(role)) return;
   const was = node.answer.replication;
   const [is, host, port] = role;
@@ -209,11 +194,11 @@ async function restoreRole(
   if (is === 'master') return wasFollowing ? void (await connection.run(wasFollowing)) : undefined;
   if (was.role === 'replica' && host === was.masterHost && Number(port) === was.masterPort) return;
   // After a failover, the sentinels decide whom it follows.
-  if (await hasNewMaster(monitor, before)) return;
+  if (await hasNewMaster(replacing)) return;
   await connection.run(wasFollowing || ['REPLICAOF', 'NO', 'ONE']);
 }
 
-async function hasNewMaster(monitor: TopologyReader, before: TopologySnapshot): Promise<boolean> {
+async function hasNewMaster({ monitor, topology: before }: Replacing): Promise<boolean> {
   const known = mastersOf(before).map(({ name }) => name);
   return mastersOf(await monitor.query(before.id)).some(({ name }) => !known.includes(name));
 }

@@ -1,5 +1,5 @@
 import { Failure } from '../../../core/model/failure';
-import { LockLost, NEVER, type OperationContext } from '../../../core/model/operation-context';
+import { LockLost, NEVER } from '../../../core/model/operation-context';
 import { afterChanges } from '../../../core/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { nameList, type Text, text } from '../../../core/model/text';
@@ -10,11 +10,10 @@ import { nodeHandles } from '../../nodes/node-handle';
 import { releaseAfterFailure, releaseHolds } from '../../start-stop/release-holds';
 import { handOver } from './hand-over';
 import { predecessorOf } from './predecessor';
-import { CopyChecks } from './proven-copy';
-import { countRejected, lastRejected, ReplicaDiffers, ReplicaRejects } from './rejected-commands';
+import { CopyChecks, countRejected, lastRejected, ReplicaDiffers, ReplicaRejects } from './proven-copy';
 import { restartNode } from './restart-node';
-import { type NodeChange, nextStep } from './restart-plan';
-import { settledTopology } from './settled-topology';
+import { nextStep } from './restart-plan';
+import { type Rollout, settledTopology } from './rollout';
 
 export interface Restarted {
   /** Names of the nodes, in order. */
@@ -26,10 +25,8 @@ export interface Restarted {
 /** A change was given up before any master had it, and the replicas are as they were. */
 export class BackedOut extends Failure {}
 
-interface Run {
-  readonly monitor: Provisioner;
-  readonly initial: TopologySnapshot;
-  readonly operation: OperationContext;
+/** Its topology is the one before the first restart. */
+interface Run extends Rollout<Provisioner> {
   /** Ids of the nodes that lack the change. */
   readonly pending: Set<string>;
   /** Ids of the replicas whose data is yet to be compared with their master's. */
@@ -46,25 +43,15 @@ interface Run {
  * @throws BackedOut, Failure, Cancelled, and connection errors
  */
 export async function restartAll(
-  monitor: Provisioner,
-  initial: TopologySnapshot,
+  rollout: Rollout<Provisioner>,
   nodeIds: ReadonlySet<string>,
-  change: NodeChange,
-  operation: OperationContext,
 ): Promise<Restarted> {
+  const { monitor, topology: initial, operation } = rollout;
   const pending = new Set(nodeIds);
   // An interrupted run may have restarted any of the others.
   const uncompared = new Set(initial.nodes.map(({ id }) => id));
-  const run: Run = {
-    monitor,
-    initial,
-    operation,
-    pending,
-    uncompared,
-    recopied: new Set(),
-    copies: new CopyChecks(monitor, operation),
-    notes: [],
-  };
+  const copies = new CopyChecks(monitor, operation);
+  const run: Run = { ...rollout, pending, uncompared, recopied: new Set(), copies, notes: [] };
   const demoted = new Set<string>();
   const restarted: string[] = [];
   try {
@@ -91,8 +78,8 @@ export async function restartAll(
       } else {
         operation.step(text('Restarting {0} ({1} of {2})', name, restarted.length + 1, nodeIds.size));
         const master = masterOf(step.node, topology);
-        if (master) await run.copies.beforeRestart(master, step.node);
-        run.notes.push(...(await restartNode(monitor, topology, step.node, change, operation, { pending })));
+        if (master) await copies.beforeRestart(master, step.node);
+        run.notes.push(...(await restartNode(step.node, { ...run, topology })));
         pending.delete(id);
         restarted.push(name);
         operation.step(text('Waiting for {0} to rejoin', name));
@@ -140,7 +127,7 @@ async function vetReplicas(run: Run, topology: TopologySnapshot): Promise<boolea
       operation.step(
         text('{0} differs from its master {1}, so it is copying all data again', replica.name, master.name),
       );
-      await restartNode(monitor, topology, replica, {}, operation, { pending, startsEmpty: true });
+      await restartNode(replica, { ...run, topology, change: {}, startsEmpty: true });
       recopied.add(replica.id);
       run.uncompared.add(replica.id);
       return false;
@@ -177,10 +164,9 @@ async function flawOf(
  * promote them if their master failed.
  * @returns the failure to report
  */
-async function backOut(
-  { monitor, initial, operation, pending }: Run,
-  flaw: ReplicaDiffers,
-): Promise<Failure> {
+async function backOut(run: Run, flaw: ReplicaDiffers): Promise<Failure> {
+  const { monitor, topology: initial, pending } = run;
+  const operation = { ...run.operation, signal: NEVER };
   const { what, why } = flaw;
   const engine = await monitor.connect();
   for (const { id } of initial.nodes.filter((node) => !pending.has(node.id))) {
@@ -189,14 +175,13 @@ async function backOut(
     const predecessor = node && (await predecessorOf(engine, topology, node));
     if (!node || !predecessor) continue;
     operation.step(text('Rolling back the change on {0}', node.name));
-    await restartNode(
-      monitor,
+    await restartNode(node, {
+      ...run,
       topology,
-      node,
-      { image: predecessor.image },
-      { ...operation, signal: NEVER },
-      { pending, predecessor },
-    );
+      change: { image: predecessor.image },
+      operation,
+      predecessor,
+    });
     pending.add(id);
   }
   const topology = await settledTopology(monitor, initial, new Set(), NEVER);

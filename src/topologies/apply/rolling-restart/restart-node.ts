@@ -4,12 +4,12 @@ import type { Engine } from '../../../core/docker/engine';
 import { putFiles } from '../../../core/docker/files/files';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import { errorMessage, Failure } from '../../../core/model/failure';
-import { NEVER, type OperationContext } from '../../../core/model/operation-context';
+import { NEVER } from '../../../core/model/operation-context';
 import { EMPTY_SNAPSHOT } from '../../../core/model/rdb/sync-snapshot';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf, masterOf } from '../../../core/model/topology';
-import type { Provisioner, ServerAccess } from '../../../core/monitor/roles';
+import type { Provisioner } from '../../../core/monitor/roles';
 import { dumpFileOf, idle, type SavingMaster, tidy } from '../../backup/snapshots/consistent-save';
 import { compactAppendOnlyFile, removeAppendOnlyFile } from '../../backup/snapshots/data-files';
 import { serverCommand } from '../../create/server-config';
@@ -31,12 +31,13 @@ import { DataNotLoaded } from '../../start-stop/confirm-data';
 import { failsOverByItself, holdReplica } from '../../start-stop/holds';
 import { pauseForStop, STOPPED_MS } from '../../start-stop/master-data';
 import { keepPredecessor, type Predecessor, predecessorOf, returnOf } from './predecessor';
+import { countRejected, lastRejected } from './proven-copy';
 import { AFTER, BEFORE } from './put-back';
-import { countRejected, lastRejected } from './rejected-commands';
 import { type Changes, replaceNode } from './replace-node';
-import { isDataNode, type NodeChange, needsImage } from './restart-plan';
+import { isDataNode, needsImage } from './restart-plan';
+import type { Rollout } from './rollout';
 
-interface RestartOptions {
+interface NodeRestart extends Rollout<Provisioner> {
   /** Ids of the nodes that lack the change. */
   readonly pending: ReadonlySet<string>;
   /** For a replica: it gives up its files, and copies its master. */
@@ -51,14 +52,8 @@ interface RestartOptions {
  * @returns what the user has to know about it
  * @throws Failure, Cancelled, and connection errors
  */
-export async function restartNode(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-  change: NodeChange,
-  operation: OperationContext,
-  options: RestartOptions,
-): Promise<Text[]> {
+export async function restartNode(node: NodeSnapshot, restart: NodeRestart): Promise<Text[]> {
+  const { monitor, topology, change, operation, pending } = restart;
   const engine = await monitor.connect();
   const oldId = containerOf(node).id;
   const master = masterOf(node, topology);
@@ -71,18 +66,18 @@ export async function restartNode(
   if (dump) await idle(await server(), operation.signal);
   // Also if the image stays: the container's own options name a tag, which may have moved to another version.
   const image = await runningImage(engine, oldId);
-  const returning = options.predecessor ?? (await returnOf(engine, topology, node, change));
-  const startsEmpty = master && (options.startsEmpty || returning !== undefined);
+  const returning = restart.predecessor ?? (await returnOf(engine, topology, node, change));
+  const startsEmpty = master && (restart.startsEmpty || returning !== undefined);
   // A replica skips commands that it does not know: Redis 8 sends HINCRBYFLOAT as HSETEX. With its snapshot, it would
   // continue from there and differ for good.
   const mayHaveSkipped = master && needsImage(node, change) && !needsImage(master, change);
   const resyncs = startsEmpty || mayHaveSkipped || (master && (await countRejected(monitor, node)) > 0);
   const discarded = dump && resyncs ? [serverFile(dump.file, EMPTY_SNAPSHOT)] : [];
-  const isAhead = master && options.pending.has(master.id) && !returning;
+  const isAhead = master && pending.has(master.id) && !returning;
   const earlier = isAhead ? await predecessorOf(engine, topology, node) : undefined;
   const loadsAppendOnlyFile = async (): Promise<boolean> =>
     !change.config &&
-    (await reportedValues((await server()).connection, ['appendonly'])).appendonly === 'yes';
+    (await reportedValues((await server()).connection, ['appendonly'])).get('appendonly') === 'yes';
   let before: NodeConfig | undefined;
   const changes: Changes = {
     difference: await differenceFor(engine, node, change.image ?? image),
@@ -91,24 +86,18 @@ export async function restartNode(
       await saveConfig(monitor, node);
       const pause = pauseForStop(node) === 'pause' ? pauseCommands('pause', STOPPED_MS) : [];
       if (dump && !startsEmpty) await compactAppendOnlyFile(await server(), pause);
-      if (master) await assertRoles(monitor, node, master);
+      if (master) await assertRoles(restart, node, master);
       if (!startsEmpty) return;
       await operation.proveLock?.();
       await removeAppendOnlyFile(engine, oldId, await server());
     },
     fill: async (newId) => {
       before = await readConfig(engine, node);
-      const after = await changedConfig(
-        engine,
-        topology.spec,
-        node,
-        returning ?? before,
-        change,
-        returning?.image ?? image,
-      );
+      const writer = returning?.image ?? image;
+      const after = await changedConfig(engine, topology.spec, node, returning ?? before, change, writer);
       await putFiles(engine, oldId, '/', [serverFile(BEFORE, before.conf), serverFile(AFTER, after.conf)]);
       if (earlier) await keepPredecessor(engine, newId, earlier);
-      else if (isAhead && options.pending.has(node.id)) {
+      else if (isAhead && pending.has(node.id)) {
         const imageId = (await imageIdOf(engine, image)) ?? image;
         await keepPredecessor(engine, newId, { ...before, image, imageId, master: containerOf(master).id });
       }
@@ -134,17 +123,13 @@ export async function restartNode(
       remedies: ['showLog'],
     });
   const notes: Text[] = [];
+  const uncancelable = { ...operation, signal: NEVER };
   // The container is replaced even if only a setting changes, so that rollback and recovery need only one code path.
-  const newId = await replaceNode(
-    monitor,
-    topology,
-    node,
-    changes,
-    { ...operation, signal: NEVER },
-    notes,
-  ).catch((error: unknown) => {
-    throw error instanceof DataNotLoaded ? notLoaded(error.why) : error;
-  });
+  const newId = await replaceNode(monitor, topology, node, changes, uncancelable, notes).catch(
+    (error: unknown) => {
+      throw error instanceof DataNotLoaded ? notLoaded(error.why) : error;
+    },
+  );
   // A replica is compared with its master instead, and may be receiving a snapshot under the same name.
   if (!dump || master) return notes;
   const why = await lastRejected(monitor, node, newId);
@@ -160,11 +145,7 @@ async function differenceFor(engine: Engine, node: NodeSnapshot, name: string): 
 }
 
 /** A replica must not stop if it has been elected meanwhile, or is about to be needed. */
-async function assertRoles(
-  monitor: ServerAccess,
-  replica: NodeSnapshot,
-  master: NodeSnapshot,
-): Promise<void> {
+async function assertRoles({ monitor }: Rollout, replica: NodeSnapshot, master: NodeSnapshot): Promise<void> {
   const role = async ({ id }: NodeSnapshot): Promise<string> =>
     roleOf({ connection: await monitor.connectionTo(id) }).catch(errorMessage);
   const ofMaster = await role(master);

@@ -6,6 +6,7 @@ import { render, type Text, text } from '../../../core/model/text';
 import { isReached, observedRole, topologyStructure } from '../../../core/model/topology';
 import { distinctBy } from '../../../core/model/util/group-by';
 import { successorIn } from '../../failover/plan-failover';
+import type { Values } from '../settings';
 
 /** What is different about the nodes after a rolling restart. */
 export interface NodeChange {
@@ -23,7 +24,7 @@ export interface RestartCheck {
   /** What was tried, and what that did to the nodes. Only of interest before the change. */
   readonly tried?: readonly Text[];
   /** What a server reports for the changed directives; undefined if nothing could be tried yet. */
-  readonly settings?: Readonly<Record<string, string>>;
+  readonly settings?: Values;
 }
 
 /** Each shard and each step has its notes, and many say the same. */

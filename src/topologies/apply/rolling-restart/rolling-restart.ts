@@ -9,8 +9,8 @@ import { LossRefused } from '../../../core/model/loss';
 import { LockLost, type OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { observedRole } from '../../../core/model/topology';
-import type { NodeControl, Provisioner } from '../../../core/monitor/roles';
+import { mastersOf } from '../../../core/model/topology';
+import type { Provisioner } from '../../../core/monitor/roles';
 import { suggestedBackupName } from '../../backup/backup-layout';
 import { createBackup, deleteBackup } from '../../backup/create-backup';
 import { explained, nodeHandles } from '../../nodes/node-handle';
@@ -20,14 +20,15 @@ import { DataNotLoaded } from '../../start-stop/confirm-data';
 import { startNodes } from '../../start-stop/lifecycle';
 import { releaseHolds } from '../../start-stop/release-holds';
 import { checkTopology } from '../../verify/verify-topology';
+import type { Values } from '../settings';
 import { carryOver, planCarries } from './carry-settings';
 import { assertManaged, checkRestart } from './check-restart';
 import { finishHandOver } from './hand-over';
+import { ReplicaDiffers } from './proven-copy';
 import { settleContainers } from './put-back';
-import { ReplicaDiffers } from './rejected-commands';
 import { BackedOut, type Restarted, restartAll } from './restart-all';
 import { distinctTexts, type NodeChange, needsImage, type RestartCheck, stoppedNodes } from './restart-plan';
-import { SETTLED_MS } from './settled-topology';
+import { type Rollout, SETTLED_MS } from './rollout';
 
 export interface RestartOutcome extends Restarted {
   /** The data from before a change of the image. */
@@ -63,16 +64,15 @@ export async function rollingRestart(
       });
     const topology = await monitor.query(topologyId, { relist: true });
     const pending = await nodesLacking(monitor, topology, change, settings);
-    const backup = await backUp(monitor, topology, change, operation);
+    const rollout = { monitor, topology, change, operation };
+    const backup = await backUp(rollout);
     const carried: Text[] = [];
-    for (const carry of await planCarries(monitor, topology, pending, change, operation.signal))
-      carried.push(...(await carryOver(monitor, carry, operation)));
-    const outcome = await restartAll(monitor, topology, pending, change, operation).catch(
-      (error: unknown) => {
-        throw partlyDone(explained(unfinished, error));
-      },
-    );
-    await readBack(monitor, topologyId, change, settings, operation);
+    for (const carry of await planCarries(rollout, pending))
+      carried.push(...(await carryOver(rollout, carry)));
+    const outcome = await restartAll(rollout, pending).catch((error: unknown) => {
+      throw partlyDone(explained(unfinished, error));
+    });
+    await readBack(rollout, settings);
     return { ...outcome, backup, notes: distinctTexts([...notes, ...carried, ...outcome.notes]) };
   } catch (error) {
     throw explained(unfinished, error);
@@ -105,12 +105,7 @@ async function recover(
 }
 
 /** Once a master has the new image, the earlier backup is kept: the old image might be unable to read a new one. */
-async function backUp(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  change: NodeChange,
-  operation: OperationContext,
-): Promise<Backup | undefined> {
+async function backUp({ monitor, topology, change, operation }: Rollout): Promise<Backup | undefined> {
   if (!topology.nodes.some((node) => needsImage(node, change))) return undefined;
   const engine = await monitor.connect();
   const name = `${topology.name.slice(0, 40)} before ${change.image?.slice(-45)}`;
@@ -118,8 +113,7 @@ async function backUp(
   const [earlier] = saved
     .filter((backup) => backup.topology.id === topology.id && backup.name.startsWith(name))
     .sort((a, b) => b.at - a.at);
-  if (earlier && topology.nodes.some((node) => observedRole(node) === 'master' && !needsImage(node, change)))
-    return earlier;
+  if (earlier && mastersOf(topology).some((node) => !needsImage(node, change))) return earlier;
   const free = suggestedBackupName(name, saved);
   for (const { labels } of await listBackupVolumes(engine)) {
     // No finished backup has this name, so an interrupted run has left the volume.
@@ -129,14 +123,9 @@ async function backUp(
   return createBackup(monitor, topology.id, free, operation);
 }
 
-async function readBack(
-  monitor: NodeControl,
-  topologyId: string,
-  change: NodeChange,
-  settings: Readonly<Record<string, string>>,
-  operation: OperationContext,
-): Promise<void> {
-  const topology = await monitor.query(topologyId, { relist: true });
+async function readBack(rollout: Rollout, settings: Values): Promise<void> {
+  const { monitor, change, operation } = rollout;
+  const topology = await monitor.query(rollout.topology.id, { relist: true });
   operation.step(text('Checking {0}', topology.name));
   const lacking = await nodesLacking(monitor, topology, change, settings);
   const names = topology.nodes.filter(({ id }) => lacking.has(id)).map(({ name }) => name);

@@ -24,8 +24,8 @@ export async function compactAppendOnlyFile(
   hold: readonly RedisCommand[],
 ): Promise<void> {
   const { name, connection } = server;
-  const { appendonly, [PREAMBLE]: preamble } = await reportedValues(connection, ['appendonly', PREAMBLE]);
-  if (appendonly !== 'yes') return;
+  const values = await reportedValues(connection, ['appendonly', PREAMBLE]);
+  if (values.get('appendonly') !== 'yes') return;
   const set = (directive: string, value: string): RedisCommand => ['CONFIG', 'SET', directive, value];
   const known = await connection.run(['COMMAND', 'INFO', 'BGREWRITEAOF']);
   // Turning it on also rewrites it. The old files stay until the new one is complete.
@@ -36,7 +36,7 @@ export async function compactAppendOnlyFile(
   await idle(server, NEVER);
   await sendAll(server, [
     ...hold,
-    ...(preamble === 'no' ? [set(PREAMBLE, 'yes'), ...rewrite, set(PREAMBLE, 'no')] : rewrite),
+    ...(values.get(PREAMBLE) === 'no' ? [set(PREAMBLE, 'yes'), ...rewrite, set(PREAMBLE, 'no')] : rewrite),
   ]);
   const look = async (): Promise<true | NotYet> => {
     if (hold.length > 0) await sendAll(server, hold);
@@ -59,12 +59,10 @@ export async function removeAppendOnlyFile(
   containerId: string,
   { name, connection }: SavingMaster,
 ): Promise<void> {
-  const {
-    dir = '',
-    appenddirname,
-    appendfilename,
-  } = await reportedValues(connection, ['dir', 'appenddirname', 'appendfilename']);
-  const paths = [appenddirname, appendfilename].flatMap((file) => (file ? posix.join(dir, file) : []));
+  const names = ['appenddirname', 'appendfilename'];
+  const values = await reportedValues(connection, ['dir', ...names]);
+  const files = names.flatMap((setting) => values.get(setting) || []);
+  const paths = files.map((file) => posix.join(values.get('dir') ?? '', file));
   const { exitCode, stderr } = await exec(engine, containerId, ['rm', '-rf', '--', ...paths]);
   if (exitCode !== 0)
     throw new Failure(text('The append-only file of {0} could not be removed', name), { why: stderr.trim() });

@@ -1,10 +1,19 @@
 import { Failure } from '../../../core/model/failure';
+import type { OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
-import type { TopologyReader } from '../../../core/monitor/roles';
+import type { NodeControl, TopologyReader } from '../../../core/monitor/roles';
 import { NotYet, waitUntil } from '../../nodes/wait';
-import { unsettled } from './restart-plan';
+import { type NodeChange, unsettled } from './restart-plan';
+
+/** A change on its way to the nodes of a topology. */
+export interface Rollout<Monitor = NodeControl> {
+  readonly monitor: Monitor;
+  readonly topology: TopologySnapshot;
+  readonly change: NodeChange;
+  readonly operation: OperationContext;
+}
 
 /** How long nodes may take to find each other while none of them transfers or loads data. ms */
 export const SETTLED_MS = 60_000;

@@ -8,7 +8,7 @@ import { settingOf } from '../read/service-start';
 import { plainOf, valueAt } from '../read/yaml-tree';
 import { isScaled, nameOf } from '../setup';
 import { addressingOf } from './addressing';
-import type { CheckContext, Problem } from './check-context';
+import { asProblems, type CheckContext, type Problem } from './check-context';
 
 /** A shell command that succeeds if a node belongs to a cluster that serves all slots. */
 export const hasCluster = (client: string, options: string): string =>
@@ -76,16 +76,13 @@ export function missingCreator(context: CheckContext): Problem[] {
     path: ['services', 'create-cluster'],
     value: definition,
   };
-  return [
-    {
-      rule: 'cluster-not-created',
-      // Many owners run the command by hand.
-      isUncertain: true,
-      what: () => text('The nodes would start without a cluster, because nothing in the project creates one'),
-      member,
-      changes: isPossible ? [...addresses.flatMap((one) => one?.changes ?? []), adding] : [],
-      advice: text('Add a service that runs “redis-cli --cluster create”.'),
-      causes: ['cluster-never-created'],
-    },
-  ];
+  return asProblems(member, {
+    rule: 'cluster-not-created',
+    // Many owners run the command by hand.
+    isUncertain: true,
+    what: () => text('The nodes would start without a cluster, because nothing in the project creates one'),
+    changes: isPossible ? [...addresses.flatMap((one) => one?.changes ?? []), adding] : [],
+    advice: text('Add a service that runs “redis-cli --cluster create”.'),
+    causes: ['cluster-never-created'],
+  });
 }

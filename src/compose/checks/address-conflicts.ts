@@ -7,7 +7,7 @@ import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';
 import { valueAt } from '../read/yaml-tree';
 import { isServer, type Member, nameOf, networksIn } from '../setup';
-import type { CheckContext, Problem } from './check-context';
+import { type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
 import { isOnHost, networkOwner, portsOf } from './reach';
 
 interface Claim {
@@ -56,8 +56,8 @@ const claimsByKey = oncePer((setup: CheckContext['setup']) => {
 const overlap = (a = '', b = ''): boolean => a === b || ((a === '' || b === '') && !`${a}${b}`.includes(':'));
 
 export function addressConflicts(context: CheckContext): Problem[] {
-  return context.group.members.flatMap((member) => [
-    ...claimsOf(context, member).flatMap((claim) => conflict(context, member, claim) ?? []),
+  return checkEach(context.group.members, (member) => [
+    ...claimsOf(context, member).map((claim) => conflict(context, member, claim)),
     ...outsideSubnet(context, member),
   ]);
 }
@@ -66,7 +66,7 @@ function conflict(
   context: CheckContext,
   member: Member,
   { key, hostIp, shown, span }: Claim,
-): Problem | undefined {
+): Flaw | undefined {
   const first =
     claimsByKey(context.setup)
       .get(key)
@@ -85,15 +85,13 @@ function conflict(
             nameOf(first),
             shown,
           ),
-    member,
     span,
-    changes: [],
     advice: text('Give each container a port or an address of its own.'),
   };
 }
 
-function outsideSubnet({ setup }: CheckContext, member: Member): Problem[] {
-  return member.service.networks.flatMap(({ key, name, address }): Problem | [] => {
+function outsideSubnet({ setup }: CheckContext, member: Member): Flaw[] {
+  return member.service.networks.flatMap(({ key, name, address }): Flaw | [] => {
     const network = networksIn(setup).find((one) => one.name === name);
     if (hasGap(address) || hasGap(network?.subnet)) return [];
     if (!address || !network || network.isExternal || (network.subnet && isInSubnet(address, network.subnet)))
@@ -105,9 +103,7 @@ function outsideSubnet({ setup }: CheckContext, member: Member): Problem[] {
       isUncertain: !network.subnet || !network.hasOnePool || name !== `${member.service.project}_${key}`,
       what: (names) =>
         text('{0} would not start, because {1} is not in the subnet of its network', names, address),
-      member,
       span: spanOfAddress(member, key),
-      changes: [],
       advice: text('Give the network a subnet that contains the address, under “ipam”.'),
     };
   });

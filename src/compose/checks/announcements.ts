@@ -11,7 +11,14 @@ import { isKnown } from '../../core/startup/traced';
 import type { Change } from '../change';
 import { type Setting, settingOf } from '../read/service-start';
 import { type Member, networksIn, type ServerMember, settingText } from '../setup';
-import { type CheckContext, changeSetting, definitionOf, type Problem } from './check-context';
+import {
+  type CheckContext,
+  changeSetting,
+  checkEach,
+  definitionOf,
+  type Flaw,
+  type Problem,
+} from './check-context';
 import { linksIn } from './links';
 import { busPortOf, isDecidedByFiles, mappedPorts, networkOwner, portOf, portsOf, reach } from './reach';
 
@@ -115,7 +122,7 @@ const ANNOUNCE_FINDINGS = [
 ] as const;
 
 /** The machine has got another address in the same network, or the files have that of somebody else's machine. */
-export function wrongHostProblem(context: CheckContext, use: AddressUse): Problem {
+export function wrongHostProblem(context: CheckContext, use: AddressUse): Flaw {
   const { member, name, written } = use;
   const host = hostOf(use);
   const gateways = [...context.live.networks.values()].map(({ gateway }) => gateway);
@@ -139,7 +146,6 @@ export function wrongHostProblem(context: CheckContext, use: AddressUse): Proble
       (!context.isLive && written.values[0]?.chars[0]?.unset !== undefined),
     what: (names) =>
       text('{0} would use {1} for this machine, where the other containers cannot reach it', names, host),
-    member,
     span,
     // Without servers, nothing shows that the nodes run on this machine.
     changes:
@@ -155,7 +161,7 @@ export function wrongHostProblem(context: CheckContext, use: AddressUse): Proble
 export function announcementProblems(context: CheckContext): Problem[] {
   // Without sentinels, nobody connects to the address that a replica announces.
   if (context.shape === 'replication') return [];
-  const problems = context.nodes.flatMap((member) => wrongAnnouncement(context, member) ?? []);
+  const problems = checkEach(context.nodes, (member) => wrongAnnouncement(context, member));
   if (context.shape !== 'sentinel') return problems;
   // Say one of two replicas announces a wrong address: the other can still be promoted.
   // So the problem is certain only if all replicas, or all sentinels, announce an address
@@ -175,7 +181,7 @@ export function announcementProblems(context: CheckContext): Problem[] {
   return problems.map((one) => ({ ...one, isUncertain: !lost.has(one.member) }));
 }
 
-function wrongAnnouncement(context: CheckContext, member: ServerMember): Problem | undefined {
+function wrongAnnouncement(context: CheckContext, member: ServerMember): Flaw | undefined {
   const use = announcementOf(member, context);
   if (use && isForHost(context, use))
     return isWrongHost(context, use) ? wrongHostProblem(context, use) : unpublishedBus(context, use);
@@ -184,7 +190,7 @@ function wrongAnnouncement(context: CheckContext, member: ServerMember): Problem
 }
 
 /** Cluster nodes that announce the machine's address reach each other's bus through it too. */
-function unpublishedBus(context: CheckContext, { member, written }: AddressUse): Problem | undefined {
+function unpublishedBus(context: CheckContext, { member, written }: AddressUse): Flaw | undefined {
   if (context.shape !== 'cluster' || context.isLive || context.data.length < 2) return undefined;
   const own = busPortOf(member);
   const announced = Number(settingText(member, 'cluster-announce-bus-port')) || own;
@@ -194,9 +200,7 @@ function unpublishedBus(context: CheckContext, { member, written }: AddressUse):
     rule: 'announce-address',
     isUncertain: true,
     what: (names) => text('{0} would announce a port for the cluster bus that is not published', names),
-    member,
     span: written.span,
-    changes: [],
     advice: text('Add “{0}” to its ports. Other machines must not reach that port.', `${announced}:${own}`),
   };
 }
@@ -219,7 +223,7 @@ function unknownToSentinels(
   context: CheckContext,
   member: ServerMember,
   use: AddressUse | undefined,
-): Problem | undefined {
+): Flaw | undefined {
   const prefix = announcePrefix(member, context);
   const port = settingOf(member.start, `${prefix}-port`);
   const viewer = context.sentinels.find((one) => one !== member);
@@ -243,7 +247,6 @@ function unknownToSentinels(
     isUncertain,
     what: (names) =>
       text('{0} would announce the wrong address {1} to the sentinels', names, `${host}:${announced}`),
-    member,
     span: written.span,
     changes: (use && correctPort(context, use)) ?? (isUncertain && !context.isLive ? [] : removal),
     advice: reachableAddress(),
@@ -252,7 +255,7 @@ function unknownToSentinels(
 }
 
 /** Before the nodes have met, no finding can show this. */
-function unknownToCluster(context: CheckContext, use: AddressUse): Problem | undefined {
+function unknownToCluster(context: CheckContext, use: AddressUse): Flaw | undefined {
   const viewer = viewerOf(use, context);
   if (!viewer || (context.isLive && isFormed(use.member))) return undefined;
   const { member, written, port } = use;
@@ -266,7 +269,6 @@ function unknownToCluster(context: CheckContext, use: AddressUse): Problem | und
     isUncertain,
     what: (all) =>
       text('{0} would announce “{1}”, where the other nodes would not find them', all, written.text),
-    member,
     span: written.span,
     changes:
       isUncertain && !context.isLive

@@ -90,8 +90,8 @@ export interface RunFacts {
   readonly parent: string | undefined;
 }
 
-/** Something that would go wrong at the next start. */
-export interface Problem {
+/** Something that would go wrong at the next start, as the check of one member finds it. */
+export interface Flaw {
   readonly rule: LintRule;
   /** What it is about, if a service can have several problems of this rule: a setting, a port or a path. */
   readonly setting?: string | undefined;
@@ -99,14 +99,13 @@ export interface Problem {
   readonly isUncertain?: boolean;
   /** Describes the problem for a list of service names, so that one sentence covers all services that have it. */
   readonly what: (names: string) => Text;
-  readonly member: Member;
   readonly losesData?: boolean;
   /** Set if `up` would fail or never end. Like a loss of data, no patch may bring that about. */
   readonly blocksStart?: boolean;
   /** What causes it; by default, the service's definition. */
   readonly span?: Span | undefined;
   /** The changes that cure the problem. All of them, or none, must be made. */
-  readonly changes: readonly Change[];
+  readonly changes?: readonly Change[];
   /** What those changes can cost besides what their rule says. `lint` replaces it with the whole cost. */
   readonly risk?: Text | undefined;
   /** What the user has to do if there are no changes. */
@@ -116,6 +115,20 @@ export interface Problem {
   /** Set if it is only known to be wrong because the running server differs. */
   readonly isDifference?: boolean;
 }
+
+/** A flaw, and the member that has it. */
+export interface Problem extends Flaw {
+  readonly member: Member;
+  readonly changes: readonly Change[];
+}
+
+type Found = Flaw | undefined | readonly (Flaw | undefined)[];
+
+export const asProblems = (member: Member, found: Found): Problem[] =>
+  [found].flat().flatMap((flaw) => (flaw ? { changes: [], ...flaw, member } : []));
+
+export const checkEach = <M extends Member>(members: readonly M[], check: (member: M) => Found): Problem[] =>
+  members.flatMap((member) => asProblems(member, check(member)));
 
 /** The findings about a server that does not start. */
 export const EXITS = ['exited', 'restarting'] as const;

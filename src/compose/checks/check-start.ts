@@ -13,7 +13,7 @@ import { dataFolder, isMasterWithKeys, keepsData, lacksAof, savesAtStop } from '
 import { isServer, type Member, nameOf, namesOf, type Setup } from '../setup';
 import { addressConflicts } from './address-conflicts';
 import { announcementProblems } from './announcements';
-import { CheckContext, type Group, keyOf, type LiveState, type Problem } from './check-context';
+import { CheckContext, checkEach, type Group, keyOf, type LiveState, type Problem } from './check-context';
 import { clusterOutlook } from './cluster';
 import { definitionProblems } from './definitions';
 import { exposedServers, exposureProblems } from './exposure';
@@ -187,25 +187,21 @@ function keptBy(member: Member, context: CheckContext): DataKeeping['keptBy'] {
 
 /** A replica gets its data again from its master. */
 const aofProblems = ({ data }: CheckContext): Problem[] =>
-  data
-    .filter((member) => isMasterWithKeys(member) && lacksAof(member))
-    .map((member) => ({
-      rule: 'data-loss',
-      setting: 'appendonly',
-      what: (names) =>
-        text(
-          '{0} would start empty: with “appendonly yes” it ignores the RDB file, and there is no AOF yet',
-          names,
-        ),
-      member,
-      losesData: true,
-      span: settingOf(member.start, 'appendonly')?.span,
-      changes: [],
-      advice: text(
-        'Before you stop the project, send “CONFIG SET appendonly yes” to {0}, and wait until “INFO persistence” shows aof_rewrite_in_progress:0.',
-        nameOf(member),
+  checkEach(data.filter(isMasterWithKeys).filter(lacksAof), (member) => ({
+    rule: 'data-loss',
+    setting: 'appendonly',
+    what: (names) =>
+      text(
+        '{0} would start empty: with “appendonly yes” it ignores the RDB file, and there is no AOF yet',
+        names,
       ),
-    }));
+    losesData: true,
+    span: settingOf(member.start, 'appendonly')?.span,
+    advice: text(
+      'Before you stop the project, send “CONFIG SET appendonly yes” to {0}, and wait until “INFO persistence” shows aof_rewrite_in_progress:0.',
+      nameOf(member),
+    ),
+  }));
 
 function keptOutlook(context: CheckContext): Text[] {
   const keeping = context.data.filter(keepsData);

@@ -14,7 +14,7 @@ import { dataFolder, isMasterWithKeys, keepsData, remembersCluster, statePath } 
 import { nameOf, namesOf, type ServerMember, settingText } from '../setup';
 import { addressingOf } from './addressing';
 import { announcementProblems, isFormed } from './announcements';
-import { type CheckContext, changeSetting, type Problem } from './check-context';
+import { type CheckContext, changeSetting, checkEach, type Flaw, type Problem } from './check-context';
 import { clusterCreation } from './creators';
 import { areApart, busPortOf, isOnHost, networkOwner, reach, sharedNetworks } from './reach';
 import { sharedState } from './shared-files';
@@ -27,7 +27,7 @@ export function clusterOutlook(context: CheckContext): { outlook: Text[]; proble
   const problems = [
     ...networkProblems(context),
     ...announcementProblems(context),
-    ...context.data.flatMap((one) => busProblem(context, one) ?? sharedState(context, one) ?? []),
+    ...checkEach(context.data, (one) => busProblem(context, one) ?? sharedState(context, one)),
     ...creation.problems,
   ];
   if (!isSaved) return { outlook: problems.length === 0 ? creation.outlook : [], problems };
@@ -37,9 +37,9 @@ export function clusterOutlook(context: CheckContext): { outlook: Text[]; proble
     outlook: [text('{0} would rejoin the cluster that is saved in nodes.conf.', namesOf(remembering))],
     problems: [
       ...problems,
-      ...remembering.flatMap((one) => addressProblem(context, one)),
-      ...forgetting.map(forgetful),
-      ...remembering.filter(startsEmpty).map(emptyMaster),
+      ...checkEach(remembering, (one) => addressProblem(context, one)),
+      ...checkEach(forgetting, forgetful),
+      ...checkEach(remembering.filter(startsEmpty), emptyMaster),
     ],
   };
 }
@@ -48,7 +48,7 @@ export function clusterOutlook(context: CheckContext): { outlook: Text[]; proble
 const NEWEST_TAG = /^(?:latest|8|(?:8-)?(?:alpine|trixie))$/;
 
 /** Redis 8.12 refuses a cluster bus without TLS, unless a setting allows it. Old servers exit if they find that setting. */
-function busProblem(context: CheckContext, member: ServerMember): Problem | undefined {
+function busProblem(context: CheckContext, member: ServerMember): Flaw | undefined {
   const version = versionInTag(member.baseImage);
   const isAllowed = settingText(member, BUS_PROTECTION)?.toLowerCase() === 'no';
   if (isAllowed || settingText(member, 'tls-cluster')?.toLowerCase() === 'yes') return undefined;
@@ -77,7 +77,6 @@ function busProblem(context: CheckContext, member: ServerMember): Problem | unde
             '{0} would exit where its tag means Redis 8.12 or later, which refuses a cluster bus without TLS',
             names,
           ),
-    member,
     span: settingOf(member.start, 'cluster-enabled')?.span,
     changes: isCertain && !isReachable ? [changeSetting(member, BUS_PROTECTION, ['no'])] : [],
     advice: isCertain
@@ -98,19 +97,17 @@ function networkProblems(context: CheckContext): Problem[] {
   );
   const center = alike[counts.indexOf(Math.max(...counts))]?.[0];
   if (!center) return [];
-  return context.data
-    .filter((member) => areApart(context, member, center))
-    .map((member) => ({
-      rule: 'no-shared-network',
-      what: (names) => text('{0} would share no network with {1}', names, nameOf(center)),
-      member,
-      changes: addressingOf(context).joinNetwork(member, center) ?? [],
-      causes: ['joinNetwork'],
-    }));
+  const apart = context.data.filter((member) => areApart(context, member, center));
+  return checkEach(apart, (member) => ({
+    rule: 'no-shared-network',
+    what: (names) => text('{0} would share no network with {1}', names, nameOf(center)),
+    changes: addressingOf(context).joinNetwork(member, center) ?? [],
+    causes: ['joinNetwork'],
+  }));
 }
 
 /** Nodes save each other's addresses, and never look for a node that has moved. */
-function addressProblem(context: CheckContext, member: ServerMember): Problem[] {
+function addressProblem(context: CheckContext, member: ServerMember): Flaw | undefined {
   const peer = context.data.find((one) => one !== member);
   const { variables } = member.start;
   // Bitnami's script corrects the addresses at each start.
@@ -124,7 +121,7 @@ function addressProblem(context: CheckContext, member: ServerMember): Problem[] 
   const isAnnounced = context.isLive
     ? peer && self && announced === self.ip && reach(context, peer, self.ip, self.port).kind !== 'assigned'
     : announced !== undefined;
-  if (!network || network.address || isCorrected || isAnnounced) return [];
+  if (!network || network.address || isCorrected || isAnnounced) return undefined;
   const isForUser =
     !context.isLive && context.data.some((one) => mayHaveSavedState(one, context))
       ? text(
@@ -133,21 +130,18 @@ function addressProblem(context: CheckContext, member: ServerMember): Problem[] 
         )
       : undefined;
   const changes = addressingOf(context).assignFixedAddress(member, network.name)?.changes ?? [];
-  return [
-    {
-      rule: 'unstable-address',
-      isUncertain: true,
-      what: (names) =>
-        text(
-          '{0} may get other addresses than those in nodes.conf, where the nodes would not find each other',
-          names,
-        ),
-      member,
-      changes: isForUser ? changes.map((one) => ({ ...one, isForUser })) : changes,
-      advice: text('Give each node a fixed address (“ipv4_address” in Compose).'),
-      causes: ['drifted-address'],
-    },
-  ];
+  return {
+    rule: 'unstable-address',
+    isUncertain: true,
+    what: (names) =>
+      text(
+        '{0} may get other addresses than those in nodes.conf, where the nodes would not find each other',
+        names,
+      ),
+    changes: isForUser ? changes.map((one) => ({ ...one, isForUser })) : changes,
+    advice: text('Give each node a fixed address (“ipv4_address” in Compose).'),
+    causes: ['drifted-address'],
+  };
 }
 
 /** Only an engine could look into a volume. */
@@ -158,20 +152,16 @@ function mayHaveSavedState(member: ServerMember, { setup: { machine } }: CheckCo
   return mount.kind === 'volume' || machine.kindOf?.(sourceOf(mount, path, machine)) !== 'absent';
 }
 
-const forgetful = (member: ServerMember): Problem => ({
+const forgetful = (member: ServerMember): Flaw => ({
   rule: 'cluster-state-lost',
   isUncertain: member.node === undefined,
   what: (names) => text('{0} would start as a new node, which is not part of the cluster', names),
-  member,
   losesData: isMasterWithKeys(member),
-  changes: [],
   advice: text('Mount a volume at {0}.', dataFolder(member)),
 });
 
-const emptyMaster = (member: ServerMember): Problem => ({
+const emptyMaster = (): Flaw => ({
   rule: 'data-loss',
   what: (names) => text('{0} would start as master without any keys', names),
-  member,
   losesData: true,
-  changes: [],
 });

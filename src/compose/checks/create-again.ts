@@ -7,11 +7,11 @@ import { forShell } from '../edit/edit-candidates';
 import { atEnd } from '../edit/text-edit';
 import { namesOf } from '../setup';
 import { hasCluster } from './add-creator';
-import { type CheckContext, type Problem, rewrite } from './check-context';
+import { type CheckContext, type Flaw, rewrite } from './check-context';
 import { addressIn, type Creator, isInScript, nodeWords, spanOfCommand, WITH_VALUE } from './create-command';
 
 /** A failure at a later start does no harm, unless something waits for its success or it is restarted without end. */
-export function secondStart(context: CheckContext, member: Creator): Problem | undefined {
+export function secondStart(context: CheckContext, member: Creator): Flaw | undefined {
   const { service, start } = member;
   const waiting = context.setup.members.filter(
     (one) => one.service.dependsOn.get(service.name)?.condition === 'service_completed_successfully',
@@ -29,7 +29,6 @@ export function secondStart(context: CheckContext, member: Creator): Problem | u
             namesOf(waiting),
           )
         : text('{0} would fail once the nodes have saved their cluster, and be restarted without end', names),
-    member,
     span: spanOfCommand(member),
     changes: acceptExistingCluster(context, member),
     advice: text('Let it succeed if “redis-cli cluster info” shows that the cluster exists.'),
@@ -70,13 +69,6 @@ function acceptExistingCluster({ setup }: CheckContext, member: Creator): Change
   if (service.entrypoint && service.command) return [];
   const spell = (word: Word) => forShell(word, read);
   const value = ['sh', '-c', `${words.map(spell).join(' ')} || ${clusterTest(spell)}`];
-  return [
-    {
-      kind: 'key',
-      service,
-      path: [service.entrypoint ? 'entrypoint' : 'command'],
-      value,
-      replacesStart: true,
-    },
-  ];
+  const key = service.entrypoint ? 'entrypoint' : 'command';
+  return [{ kind: 'key', service, path: [key], value, replacesStart: true }];
 }

@@ -4,7 +4,7 @@ import { type Span, spanOf, type Word } from '../../core/startup/traced';
 import type { Change } from '../change';
 import type { ServiceStart } from '../read/service-start';
 import type { Member } from '../setup';
-import type { CheckContext, Problem } from './check-context';
+import type { CheckContext, Flaw } from './check-context';
 
 export interface Creator extends Member {
   readonly start: Extract<ServiceStart, { kind: 'creator' }>;
@@ -42,13 +42,13 @@ export const spanOfCommand = ({ start }: Creator): Span | undefined =>
 export const isInScript = ({ service, start }: Creator): boolean =>
   ![...(service.entrypoint ?? []), ...(service.command ?? [])].includes(start.launch.words[0] as Word);
 
-/** @param lowering the changes that ask for another number of replicas */
+/** @param changeReplicas gives the changes that ask for another number of replicas */
 export function tooFewNodes(
   member: Member,
   count: number,
   replicas: number,
   changeReplicas: (replicas: string) => Change[],
-): Problem | undefined {
+): Flaw | undefined {
   const needed = 3 * (replicas + 1);
   if (!(count < needed)) return undefined;
   return {
@@ -63,7 +63,6 @@ export function tooFewNodes(
         count,
         needed,
       ),
-    member,
     changes: count >= 3 ? changeReplicas(String(Math.floor(count / 3) - 1)) : [],
     advice: text('Add nodes, or lower “--cluster-replicas”.'),
     causes: CAUSES,

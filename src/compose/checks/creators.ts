@@ -8,7 +8,7 @@ import { hasGap } from '../read/interpolate';
 import { isServer, type Member, nameOf, namesOf, type ServerMember, settingText } from '../setup';
 import { missingCreator, passwordOf, RETRIES } from './add-creator';
 import { addressingOf } from './addressing';
-import type { CheckContext, Problem } from './check-context';
+import { asProblems, type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
 import { secondStart } from './create-again';
 import {
   addressIn,
@@ -36,9 +36,10 @@ export function clusterCreation(
   const isUnread = members.some((one) => !isServer(one));
   const creator = isUnread && context.isLive ? undefined : helpers.find(isCreator);
   if (creator) {
-    const problems = creatorProblems(context, creator, isSaved);
-    const again = isSaved ? secondStart(context, creator) : undefined;
-    if (again) problems.push(again);
+    const problems = asProblems(creator, [
+      ...creatorProblems(context, creator, isSaved),
+      isSaved ? secondStart(context, creator) : undefined,
+    ]);
     const isDoubtful = !exists && hasFailedLikeThis(creator, creator.start.launch);
     if (isDoubtful)
       context.unchecked.push(text('whether {0} would succeed (it failed the last time)', nameOf(creator)));
@@ -48,7 +49,8 @@ export function clusterCreation(
     };
   }
   const byVariables = context.data.find(createsByVariables);
-  if (byVariables && !context.isLive) return { outlook: [], problems: bitnamiCreation(context, byVariables) };
+  if (byVariables && !context.isLive)
+    return { outlook: [], problems: asProblems(byVariables, bitnamiCreation(context, byVariables)) };
   const scripts = helpers.filter(
     ({ service }) => /cluster|init|creat|setup|trib|join|conf/i.test(service.name) || !context.isLive,
   );
@@ -82,11 +84,11 @@ export function clusterCreation(
   }
   if (!isScripted) return { outlook: [], problems: missingCreator(context) };
   context.unchecked.push(text('whether the cluster would be created ({0})', text('a script decides')));
-  return { outlook: [], problems: isUnread ? [] : scripts.flatMap((one) => failedScript(one) ?? []) };
+  return { outlook: [], problems: isUnread ? [] : checkEach(scripts, failedScript) };
 }
 
 /** A repair forms the cluster in its place, but the nodes forget that with their containers. */
-function failedScript(member: Member): Problem | undefined {
+function failedScript(member: Member): Flaw | undefined {
   const { container, baseImage } = member;
   if (!container?.exitCode || !(imageNamed(baseImage) || /cluster/i.test(nameOf(member)))) return undefined;
   return {
@@ -97,8 +99,6 @@ function failedScript(member: Member): Problem | undefined {
         names,
         container.exitCode ?? 0,
       ),
-    member,
-    changes: [],
     advice: text('“docker compose logs {0}” shows its error. Correct its script.', nameOf(member)),
     causes: CAUSES,
   };
@@ -114,11 +114,11 @@ function hasFailedLikeThis({ container, service }: Member, { words }: Launch): b
   return !hasNewLogin && words.every(({ value }) => before.includes(value));
 }
 
-function creatorProblems(context: CheckContext, member: Creator, isSaved: boolean): Problem[] {
+function creatorProblems(context: CheckContext, member: Creator, isSaved: boolean): Flaw[] {
   const { service } = member;
   const { launch } = member.start;
   const { words, input } = launch;
-  const common = { member, span: spanOfCommand(member), causes: CAUSES };
+  const common = { span: spanOfCommand(member), causes: CAUSES };
   const has = (...options: string[]) => words.some(({ value }) => options.includes(value));
   if (!words.every(isKnown)) {
     context.unchecked.push(text('whether the cluster would be created ({0})', whyUnknown(words)));
@@ -130,7 +130,6 @@ function creatorProblems(context: CheckContext, member: Creator, isSaved: boolea
         ...common,
         rule: 'missing-value',
         what: (names) => text('{0} would be given addresses without a host', names),
-        changes: [],
         advice: text('A variable may be empty. Set it, or use the names of the services.'),
       },
     ];
@@ -147,7 +146,6 @@ function creatorProblems(context: CheckContext, member: Creator, isSaved: boolea
       isUncertain: true,
       span: twice.outer,
       what: (names) => text('{0} names the node {1} twice', names, twice.value),
-      changes: [],
     });
   const replicas = String(replicasOf(launch));
   const tooFew = tooFewNodes(member, nodeWords(launch).length, replicasOf(launch), (value) =>
@@ -179,7 +177,6 @@ function creatorProblems(context: CheckContext, member: Creator, isSaved: boolea
       rule: 'cluster-create-login',
       span: given.outer,
       what: (names) => text('{0} would be unable to log in to {1}', names, namesOf(context.data)),
-      changes: [],
       advice: text('Give it the password that the nodes require.'),
     });
   const early = earlyStart(context, member, isSaved, problems.length > 0);
@@ -187,7 +184,7 @@ function creatorProblems(context: CheckContext, member: Creator, isSaved: boolea
 }
 
 /** The nodes require a password, and no variable gives it to the client. */
-function missingLogin(context: CheckContext, member: Member): Problem | undefined {
+function missingLogin(context: CheckContext, member: Member): Flaw | undefined {
   const { service } = member;
   const password = passwordOf(context);
   const hasVariable = ['REDISCLI_AUTH', 'VALKEYCLI_AUTH'].some((name) => service.environment.has(name));
@@ -195,25 +192,18 @@ function missingLogin(context: CheckContext, member: Member): Problem | undefine
   return {
     rule: 'cluster-create-login',
     what: (names) => text('{0} would be unable to log in to {1}', names, namesOf(context.data)),
-    member,
     changes: [{ kind: 'variable', service, name: 'REDISCLI_AUTH', value: context.secretFor(password) }],
     causes: CAUSES,
   };
 }
 
 /** @param position among the nodes that it is given */
-function wrongNode(
-  context: CheckContext,
-  member: Creator,
-  word: Word,
-  position: number,
-): Problem | undefined {
+function wrongNode(context: CheckContext, member: Creator, word: Word, position: number): Flaw | undefined {
   const { host, port } = addressIn(word);
   const { kind, member: found } = reach(context, member, host, port);
   const common = {
     rule: 'cluster-create-nodes',
     setting: `node ${position + 1}`,
-    member,
     span: spansOf(word.chars)[0],
     causes: CAUSES,
   } as const;
@@ -221,7 +211,6 @@ function wrongNode(
     return {
       ...common,
       what: (names) => text('{0} would find {1} without “cluster-enabled yes”', names, nameOf(found)),
-      changes: [],
     };
   const crossed =
     position === 0 && found && isServer(found) ? crossedBus(context, member, word, found) : undefined;
@@ -261,7 +250,7 @@ function crossedBus(
   member: Creator,
   word: Word,
   first: ServerMember,
-): Pick<Problem, 'what' | 'changes' | 'advice'> | undefined {
+): Pick<Flaw, 'what' | 'changes' | 'advice'> | undefined {
   const [host, port, busPort] = ['ip', 'port', 'bus-port'].map((name) =>
     settingText(first, `cluster-announce-${name}`),
   );
@@ -290,15 +279,10 @@ function earlyStart(
   member: Creator,
   isSaved: boolean,
   hasOtherCause: boolean,
-): Problem | undefined {
+): Flaw | undefined {
   const { service, container, start } = member;
   if (service.meaning.has('restart') && service.meaning.get('restart') !== '"no"') return undefined;
-  const common = {
-    rule: 'cluster-create-early',
-    member,
-    span: spanOfCommand(member),
-    causes: CAUSES,
-  } as const;
+  const common = { rule: 'cluster-create-early', span: spanOfCommand(member), causes: CAUSES } as const;
   if (context.isLive) {
     const hasFailed = (container?.exitCode ?? 0) !== 0 && !isSaved;
     if (!hasFailed || (hasOtherCause && service.meaning.has('depends_on'))) return undefined;
@@ -320,7 +304,7 @@ function earlyStart(
 const createsByVariables = ({ start }: ServerMember): boolean =>
   /^(yes|true|1)$/i.test(start.variables?.value('CLUSTER_CREATOR') ?? '');
 
-function bitnamiCreation(context: CheckContext, member: ServerMember): Problem[] {
+function bitnamiCreation(context: CheckContext, member: ServerMember): Flaw[] {
   const { service } = member;
   const { variables } = member.start;
   if (!variables) return [];
@@ -330,16 +314,14 @@ function bitnamiCreation(context: CheckContext, member: ServerMember): Problem[]
     .split(/[\s,;]+/)
     .filter(Boolean);
   const span = spanOf(variables.chars('NODES'));
-  const problems = nodes.flatMap((node): Problem | [] => {
+  const problems = nodes.flatMap((node): Flaw | [] => {
     const [host = '', port = portOf(member)] = node.split(':');
     if (reach(context, member, host, Number(port)).kind !== 'nowhere') return [];
     return {
       rule: 'cluster-create-nodes',
       isUncertain: !isDecidedByFiles(context, member, host),
       what: (names) => text('{0} would not find all nodes at the addresses that it is given', names),
-      member,
       span,
-      changes: [],
       advice: text('In {0}, name each service, with its port if that is another one.', named('NODES')),
       causes: CAUSES,
     };

@@ -10,15 +10,15 @@ import { directivesNamed, settingName, settingOf } from '../read/service-start';
 import { dataFolder, keepsData, keepsFile } from '../saved-data';
 import { isScaled, memberOf, nameOf, type ServerMember, settingText } from '../setup';
 import { addressingOf } from './addressing';
-import { type CheckContext, changeSetting, type Problem } from './check-context';
+import { type CheckContext, changeSetting, checkEach, type Flaw, type Problem } from './check-context';
 import { linksIn } from './links';
 import { deniedFile, mayBeDenied } from './permissions';
 import { reach, sharedNetworks } from './reach';
 
-type Check = (member: ServerMember, context: CheckContext) => Problem | undefined;
+type Check = (member: ServerMember, context: CheckContext) => Flaw | undefined;
 
 export const definitionProblems = (context: CheckContext): Problem[] =>
-  CHECKS.flatMap((check) => context.nodes.flatMap((member) => check(member, context) ?? []));
+  CHECKS.flatMap((check) => checkEach(context.nodes, (member) => check(member, context)));
 
 const inBackground: Check = (member) => {
   const written = settingOf(member.start, 'daemonize');
@@ -30,7 +30,6 @@ const inBackground: Check = (member) => {
   return {
     rule: 'daemonize',
     what: (names) => text('{0} would go into the background, which ends a container', names),
-    member,
     span: written.span,
     changes: [changeSetting(member, 'daemonize', ['no'])],
     causes: ['exited', 'restarting'],
@@ -60,7 +59,6 @@ const unwritableFile: Check = (member, context) => {
         names,
       );
     },
-    member,
     span: file.mount.span,
     changes: [{ kind: 'copyFile', service: member.service }],
     causes: ['unwritable-file', 'exited', 'restarting'],
@@ -90,7 +88,6 @@ const unknownMaster: Check = (member) => {
         first.words[2]?.value ?? '',
         monitors[0] ?? '',
       ),
-    member,
     span: spanOf(first.words[2]?.chars ?? []),
     changes: stray.flatMap((line) => {
       const [, name = '', , ...values] = line.words.map(({ value }) => value);
@@ -113,7 +110,6 @@ const sameId: Check = (member, { sentinels, setup }) => {
   return {
     rule: 'sentinel-myid',
     what: (names) => text('{0} would start with the id of another sentinel', names),
-    member,
     span: written.span,
     changes: [changeSetting(member, 'sentinel myid')],
     causes: ['same-sentinel-id'],
@@ -146,7 +142,6 @@ const rememberedNodes: Check = (member, context) => {
     rule: 'sentinel-known-nodes',
     what: (all) =>
       text('{0} would look for replicas and sentinels at addresses that they may no longer have', all),
-    member,
     span: spanOf(first.line.words[3]?.chars ?? []),
     changes: isSaved
       ? (fixed?.changes ?? [])
@@ -166,7 +161,6 @@ const modulesTwice: Check = (member) => {
     rule: 'duplicate-module',
     what: (names) =>
       text('{0} would exit, because the configuration file and the image load the same module', names),
-    member,
     span: spanOf(lines[0].words[1]?.chars ?? []),
     changes: lines.map((line) => changeSetting(member, settingName(line))),
     causes: ['modules-twice'],
@@ -187,7 +181,6 @@ const addedVolume: Check = (member) => {
     rule: 'data-loss',
     setting: 'volumes',
     what: (names) => text('{0} would start without the volume to which the data was moved', names),
-    member,
     losesData: true,
     changes: [
       {
@@ -213,7 +206,6 @@ const addedPort: Check = (member, context) => {
     rule: 'runtime-change',
     setting: 'ports',
     what: (names) => text('{0} would no longer be published on this machine', names),
-    member,
     changes: [{ kind: 'item', service, key: 'ports', value: `127.0.0.1:${node.port}:${node.port}` }],
   };
 };
@@ -229,10 +221,8 @@ const killedAtStop: Check = (member, context) => {
         '{0} would lose the writes since the last snapshot, because a shell keeps the stop signal from the server',
         names,
       ),
-    member,
     span: start.command?.[0]?.outer,
     losesData: true,
-    changes: [],
     advice: text('Put “exec” before the server’s command, and run SAVE before you stop the project.'),
   };
 };
@@ -253,10 +243,8 @@ const waitsInCircle: Check = (member, context) => {
         names,
         nameOf(master),
       ),
-    member,
     span,
     blocksStart: true,
-    changes: [],
   };
 };
 

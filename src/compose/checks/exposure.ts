@@ -7,26 +7,30 @@ import type { Change } from '../change';
 import type { ServicePort } from '../read/model';
 import { directivesNamed, settingOf } from '../read/service-start';
 import { networksIn, type ServerMember, settingText } from '../setup';
-import { accessOf, type CheckContext, changeSetting, type Problem } from './check-context';
+import {
+  accessOf,
+  type CheckContext,
+  changeSetting,
+  checkEach,
+  type Flaw,
+  type Problem,
+} from './check-context';
 import { linksIn } from './links';
 import { isOnHost, mappedPorts, networkOwner } from './reach';
 
 export const exposureProblems = (context: CheckContext): Problem[] =>
-  context.nodes.flatMap((member) =>
-    [localOnly(member, context) ?? [], openPort(member, context) ?? []].flat(),
-  );
+  checkEach(context.nodes, (member) => [localOnly(member, context), openPort(member, context)]);
 
 /** The servers that other machines could use without a password. A patch must not add to them. */
-export const exposedServers = (context: CheckContext): Problem[] =>
-  context.nodes
+export function exposedServers(context: CheckContext): Problem[] {
+  const exposed = context.nodes
     .filter((member) => isOpen(member) && !isBound(member) && !isProtected(member, context))
-    .filter((member) => isOnHost(context, member) || publicPorts(member, context).length > 0)
-    .map((member) => ({
-      rule: 'open-port',
-      what: (names) => text('{0} would accept commands from other machines, without a password', names),
-      member,
-      changes: [],
-    }));
+    .filter((member) => isOnHost(context, member) || publicPorts(member, context).length > 0);
+  return checkEach(exposed, () => ({
+    rule: 'open-port',
+    what: (names) => text('{0} would accept commands from other machines, without a password', names),
+  }));
+}
 
 /**
  * Whether a server may admit a client without a password. Unless the files are plain about that, only the running
@@ -87,7 +91,7 @@ function publishLocally(member: ServerMember, context: CheckContext): Change[] |
 }
 
 /** The sample configuration, which many people copy, admits nobody from another container. */
-function localOnly(member: ServerMember, context: CheckContext): Problem | undefined {
+function localOnly(member: ServerMember, context: CheckContext): Flaw | undefined {
   const hasPeers = context.nodes.some(
     (other) =>
       networkOwner(context, other.service) !== networkOwner(context, member.service) &&
@@ -107,7 +111,6 @@ function localOnly(member: ServerMember, context: CheckContext): Problem | undef
     rule: isBound(member) ? 'bind' : 'protected-mode',
     isUncertain: !isAsked || member.start.isSentinel,
     what: (names) => text('{0} would refuse connections from other containers', names),
-    member,
     span: settingOf(member.start, isBound(member) ? 'bind' : 'protected-mode')?.span,
     changes: closed ? [...opening, ...closed] : [],
     advice: text('Set a password, and let it listen on an address that the other nodes can reach.'),
@@ -122,7 +125,7 @@ function localOnly(member: ServerMember, context: CheckContext): Problem | undef
   };
 }
 
-function openPort(member: ServerMember, context: CheckContext): Problem | undefined {
+function openPort(member: ServerMember, context: CheckContext): Flaw | undefined {
   const { answer } = member.node ?? {};
   // If a lone server has a former replication id (master_replid2), somebody has made it a replica at some time.
   const wasDemoted =
@@ -133,7 +136,6 @@ function openPort(member: ServerMember, context: CheckContext): Problem | undefi
   return {
     rule: 'open-port',
     what: (names) => text('{0} would again accept commands from other machines, without a password', names),
-    member,
     span: publicPorts(member, context)[0]?.node.span,
     changes,
     causes: ['demoted-master'],

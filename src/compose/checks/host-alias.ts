@@ -4,7 +4,7 @@ import { isBoundLocally, isHostAlias } from '../../core/model/addresses/addresse
 import { text } from '../../core/model/text';
 import { type Member, namesOf, type ServerMember } from '../setup';
 import { announcedHost } from './announcements';
-import type { CheckContext, Problem } from './check-context';
+import { type CheckContext, checkEach, type Problem } from './check-context';
 import { linksIn } from './links';
 import { mappedPorts, networkOwner } from './reach';
 
@@ -34,7 +34,7 @@ export function hostAliasProblems(context: CheckContext): Problem[] {
   const users = context.shape === 'replication' ? naming : all;
   const local = context.nodes.filter((one) => isNamed(one) && isPublishedLocally(one, context));
   if (local.length > 0)
-    return naming.map((member) => ({
+    return checkEach(naming, (member) => ({
       rule: 'host-alias',
       what: (names) =>
         text(
@@ -43,20 +43,18 @@ export function hostAliasProblems(context: CheckContext): Problem[] {
           namesOf(local),
           host,
         ),
-      member,
       span: usesOf(member)[0]?.outer,
-      changes: [],
       advice: text('Use the name of the service, and the port on which it listens in its container.'),
     }));
-  return users
-    .filter(({ service }) => networkOwner(context, service) === service && !service.extraHosts.has(host))
-    .map((member) => ({
-      rule: 'host-alias',
-      what: (names) => text('{0} would find {1} only on Docker Desktop, not on Linux', names, host),
-      member,
-      span: (usesOf(member)[0] ?? first)?.outer,
-      changes: [{ kind: 'item', service: member.service, key: 'extra_hosts', value: `${host}:host-gateway` }],
-    }));
+  const lacking = users.filter(
+    ({ service }) => networkOwner(context, service) === service && !service.extraHosts.has(host),
+  );
+  return checkEach(lacking, (member) => ({
+    rule: 'host-alias',
+    what: (names) => text('{0} would find {1} only on Docker Desktop, not on Linux', names, host),
+    span: (usesOf(member)[0] ?? first)?.outer,
+    changes: [{ kind: 'item', service: member.service, key: 'extra_hosts', value: `${host}:host-gateway` }],
+  }));
 }
 
 /** The words of a server's settings, or of the command that creates a cluster. Undefined for any other start. */

@@ -12,8 +12,17 @@ import { indentAt, lineBreakOf, type ReadFile, spanOfWords, standsAlone } from '
 import { mayMount } from '../read/container-files';
 import { hasGap } from '../read/interpolate';
 import { type Directive, directivesNamed, settingName, settingOf } from '../read/service-start';
-import type { Member, ServerMember, Setup } from '../setup';
-import { type CheckContext, changeSetting, EXITS, isAnswering, type Problem, rewrite } from './check-context';
+import type { ServerMember, Setup } from '../setup';
+import {
+  type CheckContext,
+  changeSetting,
+  checkEach,
+  EXITS,
+  type Flaw,
+  isAnswering,
+  type Problem,
+  rewrite,
+} from './check-context';
 import { isClusterNode } from './groups';
 import { isOnHost, networkOwner } from './reach';
 import { mayExit, newerSetting, partsOf, unknownSetting, wrongValues } from './setting-forms';
@@ -28,17 +37,15 @@ const SINCE: Readonly<Record<string, readonly [number, number]>> = {
 };
 
 export const invalid = (
-  member: Member,
   line: Directive | undefined,
   why: Text,
   advice: Text | undefined,
   changes: readonly Change[] = [],
-): Problem => ({
+): Flaw => ({
   rule: 'invalid-setting',
   // A line with too few or too many values may have a password where a name belongs.
   setting: line && (/pass/.test(partsOf(line).name) ? partsOf(line).name : settingName(line)),
   what: (names) => text('{0} would exit, because {1}', names, why),
-  member,
   span: line && spanOf(line.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0)),
   changes,
   advice,
@@ -48,11 +55,12 @@ export const invalid = (
 export function invalidSettings(context: CheckContext): Problem[] {
   // A server that runs has accepted its settings.
   const doubtful = context.nodes.filter((one) => !isAnswering(one));
-  return doubtful.flatMap((member) => [
-    ...member.start.directives.flatMap((line) =>
-      line.words.every(isKnown) ? (invalidLine(member, line, context.setup) ?? []) : [],
-    ),
-    ...[wrongMode(member), foreignAddress(context, member)].filter((one) => one !== undefined),
+  return checkEach(doubtful, (member) => [
+    ...member.start.directives
+      .filter(({ words }) => words.every(isKnown))
+      .map((line) => invalidLine(member, line, context.setup)),
+    wrongMode(member),
+    foreignAddress(context, member),
   ]);
 }
 
@@ -66,7 +74,7 @@ function trailingComment(
   spelled: string,
   from: number,
   read: ReadFile,
-): Problem | undefined {
+): Flaw | undefined {
   const { words, origin } = line;
   const at = words.findIndex(
     ({ value, outer, chars }, i) =>
@@ -80,12 +88,12 @@ function trailingComment(
   const advice = text('Put the comment on a line of its own.');
   const kept = words[at - 1]?.outer;
   const whole = spanOfWords(words);
-  if (!whole || !kept || !standsAlone(whole, read)) return invalid(member, line, why, advice);
+  if (!whole || !kept || !standsAlone(whole, read)) return invalid(line, why, advice);
   const content = read(whole.file);
   const lines = [content.slice(kept.end, whole.end).trim(), content.slice(whole.start, kept.end)];
   const moved = lines.join(lineBreakOf(content) + indentAt(content, whole.start));
   const said = text('move the comment above “{0}”', spelled);
-  return invalid(member, line, why, undefined, [rewrite(member, whole, moved, said)]);
+  return invalid(line, why, undefined, [rewrite(member, whole, moved, said)]);
 }
 
 /** The settings that take addresses or numbers although the table does not say so. */
@@ -106,12 +114,12 @@ function hasVariable(
   return strict.some((value) => /\$[\w{(]/.test(value));
 }
 
-function unexpanded(member: ServerMember, line: Directive, spelled: string): Problem {
+function unexpanded(line: Directive, spelled: string): Flaw {
   const why = text('nothing replaces the variable in “{0}”', spelled);
   const advice = text('The server expands no variables. Write the value, or pass it as an argument.');
   // A server starts with any text as an address to announce, for instance, and fails only later.
   return {
-    ...invalid(member, line, why, advice),
+    ...invalid(line, why, advice),
     what: (names) => text('{0} would not work, because {1}', names, why),
   };
 }
@@ -127,7 +135,7 @@ function mayBeRewritten({ words }: Directive, { members }: Setup): boolean {
   );
 }
 
-function invalidLine(member: ServerMember, line: Directive, setup: Setup): Problem | undefined {
+function invalidLine(member: ServerMember, line: Directive, setup: Setup): Flaw | undefined {
   const read = (file: string): string => setup.machine.read(file) ?? '';
   if (line.origin.kind === 'image' || line.origin.kind === 'variable') return undefined;
   const { name: spelled, values } = partsOf(line);
@@ -139,11 +147,11 @@ function invalidLine(member: ServerMember, line: Directive, setup: Setup): Probl
   const commented = trailingComment(member, line, spelled, from, read);
   if (commented) return commented;
   if (hasVariable(name, values, form))
-    return mayBeRewritten(line, setup) ? undefined : unexpanded(member, line, spelled);
+    return mayBeRewritten(line, setup) ? undefined : unexpanded(line, spelled);
   const wrong = wrongValues(member, line);
   if (wrong) {
     const { why, advice, tableEnd } = wrong;
-    const problem = invalid(member, line, why, advice);
+    const problem = invalid(line, why, advice);
     return tableEnd
       ? { ...problem, isUncertain: true, what: (names) => mayExit(names, why, tableEnd) }
       : problem;
@@ -152,25 +160,19 @@ function invalidLine(member: ServerMember, line: Directive, setup: Setup): Probl
   const version = versionInTag(member.baseImage);
   if (version && !atLeast(version, major, minor))
     return invalid(
-      member,
       line,
       text('“{0}” needs version {1} or later', spelled, `${major}.${minor}`),
       text('Use a newer image.'),
     );
   const monitors = name === 'sentinel monitor' ? directivesNamed(member.start, `${name} ${values[0]}`) : [];
   if (monitors.filter(({ origin }) => origin.kind === 'line' || origin.kind === 'argument').indexOf(line) > 0)
-    return invalid(
-      member,
-      line,
-      text('it monitors two masters of one name'),
-      text('Remove one of the lines.'),
-    );
+    return invalid(line, text('it monitors two masters of one name'), text('Remove one of the lines.'));
   if (!member.start.withoutFolder.includes(line)) return newerSetting(member, line);
   const why = text('its container lacks the folder that “{0}” names', spelled);
   const value = name === 'dir' ? folderForData(member) : '';
   const changes = value === undefined ? [] : [changeSetting(member, settingName(line), [value])];
   return {
-    ...invalid(member, line, why, text('Mount a volume there.'), changes),
+    ...invalid(line, why, text('Mount a volume there.'), changes),
     risk: name === 'dir' ? text('It also changes where the server keeps its data.') : undefined,
   };
 }
@@ -182,19 +184,17 @@ function folderForData({ service }: ServerMember): string | undefined {
   return volumes.length === 1 ? volumes[0]?.target : undefined;
 }
 
-function wrongMode(member: ServerMember): Problem | undefined {
+function wrongMode(member: ServerMember): Flaw | undefined {
   const { start } = member;
   const forSentinel = start.directives.find(({ words }) => words[0]?.value.toLowerCase() === 'sentinel');
   if (!start.isSentinel && forSentinel)
     return invalid(
-      member,
       forSentinel,
       text('only a sentinel takes “sentinel” settings'),
       text('Start it with “--sentinel”.'),
     );
   if (start.isSentinel && start.command && !start.file)
     return invalid(
-      member,
       forSentinel,
       text('a sentinel needs a configuration file'),
       text('Make the file the first argument of {0}.', start.command[0]?.value ?? ''),
@@ -202,7 +202,6 @@ function wrongMode(member: ServerMember): Problem | undefined {
   const link = settingOf(start, 'replicaof');
   if (link && isClusterNode(member))
     return invalid(
-      member,
       link,
       text('a cluster node takes no “replicaof”'),
       text('Remove one of “replicaof” and “cluster-enabled”.'),
@@ -211,7 +210,7 @@ function wrongMode(member: ServerMember): Problem | undefined {
 }
 
 /** A server can listen only on the addresses of its own container. */
-function foreignAddress(context: CheckContext, member: ServerMember): Problem | undefined {
+function foreignAddress(context: CheckContext, member: ServerMember): Flaw | undefined {
   const bind = settingOf(member.start, 'bind');
   const { networks } = networkOwner(context, member.service);
   const foreign = bind?.values.find(
@@ -224,7 +223,6 @@ function foreignAddress(context: CheckContext, member: ServerMember): Problem | 
   if (!bind || !foreign || isOnHost(context, member) || networks.length === 0) return undefined;
   return {
     ...invalid(
-      member,
       bind,
       text('its container does not have the address {0}', foreign.value),
       text('Use “bind 0.0.0.0” with a password, and limit access by the address in “ports”.'),

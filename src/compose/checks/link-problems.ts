@@ -12,7 +12,14 @@ import { settingOf } from '../read/service-start';
 import { isScaled, isServer, type Member, nameOf, type ServerMember, settingText } from '../setup';
 import { addressingOf } from './addressing';
 import { announcedHost, isWrongHost, wrongHostProblem } from './announcements';
-import { type CheckContext, changeSetting, type Problem } from './check-context';
+import {
+  asProblems,
+  type CheckContext,
+  changeSetting,
+  EXITS,
+  type Flaw,
+  type Problem,
+} from './check-context';
 import { isOnExternalNetwork } from './exposure';
 import { isClusterNode, isHelper, isRedis, namesMaster, replicaVariable } from './groups';
 import { isIncomplete, linksIn, type WrittenLink } from './links';
@@ -40,7 +47,7 @@ export function linkProblems(
   master: Member,
 ): Problem[] {
   const addressing = addressingOf(context);
-  const problems = links.flatMap((link) => linkProblem(context, link, master) ?? []);
+  const problems = links.flatMap((link) => asProblems(link.member, linkProblem(context, link, master)));
   const isByName = ({ member, destination }: WrittenLink) =>
     destination?.kind === 'name' && destination.member === master && member !== master;
   if (context.isLive && addressing.avoidsNames && !addressing.doNamesBlock && links.some(isByName))
@@ -61,14 +68,12 @@ export function linkProblems(
   );
 }
 
-const missingValue = ({ member, name, setting: written }: WrittenLink, master?: Member): Problem => ({
+const missingValue = ({ name, setting: written }: WrittenLink, master?: Member): Flaw => ({
   rule: 'missing-value',
   setting: name,
   what: (names) => text('{0} would exit, because a value is missing after “{1}”', names, name),
-  member,
   span: written?.span,
   causes: ['exited', 'restarting'],
-  changes: [],
   advice:
     master &&
     text('A variable may be empty. The master is {0}, on port {1}.', nameOf(master), portOf(master)),
@@ -97,7 +102,7 @@ function whyUndecided(context: CheckContext, link: WrittenLink): Text | undefine
 }
 
 /** `extra_hosts` comes before the names of services. It is a warning, since the machine may run another server. */
-function hiddenName(context: CheckContext, link: WrittenLink, master: Member): Problem | undefined {
+function hiddenName(context: CheckContext, link: WrittenLink, master: Member): Flaw | undefined {
   const { member, name, setting: written, host, destination } = link;
   const isHidden =
     master.service.hostnames.includes(host) && member.service.extraHosts.get(host) === 'host-gateway';
@@ -112,15 +117,13 @@ function hiddenName(context: CheckContext, link: WrittenLink, master: Member): P
         names,
         host,
       ),
-    member,
     span: written?.span,
-    changes: [],
     advice: text('Remove {0} from “extra_hosts”.', host),
   };
 }
 
 /** A link among services of which none is evidently the master. */
-export function lostLink(context: CheckContext, link: WrittenLink): Problem | undefined {
+export function lostLink(context: CheckContext, link: WrittenLink): Flaw | undefined {
   const { member, setting: written, host, destination, address } = link;
   if (isIncomplete(member, written)) return missingValue(link);
   if (!written || isUndecided(context, link)) return undefined;
@@ -133,16 +136,14 @@ export function lostLink(context: CheckContext, link: WrittenLink): Problem | un
     setting: link.name,
     isUncertain: !isDecidedByFiles(context, member, host),
     what: (names) => text('{0} would look for the master at {1}, which leads to no master', names, address),
-    member,
     span: written.span,
-    changes: [],
     advice: text('Use the name of the master’s service, and the port on which it listens in its container.'),
   };
 }
 
-function linkProblem(context: CheckContext, link: WrittenLink, master: Member): Problem | undefined {
+function linkProblem(context: CheckContext, link: WrittenLink, master: Member): Flaw | undefined {
   const { member, name, setting: written, address, destination } = link;
-  const common = { member, setting: name, span: written?.span, causes: LINK_FINDINGS };
+  const common = { setting: name, span: written?.span, causes: LINK_FINDINGS };
   if (isIncomplete(member, written)) return missingValue(link, master);
   const hidden = hiddenName(context, link, master);
   if (hidden) return hidden;
@@ -174,12 +175,10 @@ function linkProblem(context: CheckContext, link: WrittenLink, master: Member): 
     return {
       rule: 'data-loss',
       setting: name,
-      member,
       span: written?.span,
       what: (names) =>
         text('{0} would replicate {1} again, and lose the data that only it has', names, nameOf(target)),
       losesData: true,
-      changes: [],
       advice: text(
         'Use {0} before you stop the project. If it is meant to stay a master, remove its “replicaof”.',
         userAction('backUp'),
@@ -213,23 +212,21 @@ function withCure(
   context: CheckContext,
   link: WrittenLink,
   target: Member,
-  wrong: Omit<Problem, 'changes'>,
+  wrong: Flaw,
   lookupMayStallServer: boolean,
-): Problem {
+): Flaw {
   const { member, name, setting: written, destination } = link;
   const addressing = addressingOf(context);
   const host = written?.values[0];
   if (!member.start.isSentinel && context.hasOwnData(member, target))
     return {
       ...wrong,
-      changes: [],
       advice: text('It has data of its own, so repair the running servers first.'),
     };
   const pointsAtTarget = destination?.member === target;
   if (!context.isLive && wrong.isUncertain && !pointsAtTarget && !isEvidentMaster(context, link, target))
     return {
       ...wrong,
-      changes: [],
       advice: text(
         'If {0} is meant to be its master, use “{1} {0} {2}”.',
         nameOf(target),
@@ -318,14 +315,12 @@ function rightTarget(context: CheckContext, { member, destination }: WrittenLink
   return isChained && upstream && upstream === destination?.member ? upstream : master;
 }
 
-type LinkFault = Pick<Problem, 'rule' | 'isUncertain' | 'what' | 'span'>;
-
 function wrongLink(
   context: CheckContext,
   { member, setting: written, host, address, destination }: WrittenLink,
   target: Member,
   lookupMayStallServer: boolean,
-): LinkFault {
+): Flaw {
   const name = nameOf(target);
   if (!written && member.start.isSentinel)
     return { rule: 'master-address', what: (names) => text('{0} would not monitor {1}', names, name) };
@@ -382,7 +377,7 @@ function wrongLink(
 }
 
 /** A link that names its master by a host name whose DNS lookup may fail or hang. */
-function blockingLookup(context: CheckContext, member: ServerMember, name: string): LinkFault {
+function blockingLookup(context: CheckContext, member: ServerMember, name: string): Flaw {
   if (!context.isLive && !context.isAtLeast(member, 6, 2))
     return {
       rule: 'hostname-lookup',
@@ -438,14 +433,13 @@ export function nameProblems(context: CheckContext): Problem[] {
       settingText(member, 'sentinel resolve-hostnames')?.toLowerCase() === 'yes' ||
       !context.isAtLeast(member, 6, 2);
     if (!member.start.isSentinel || !host || mayResolve) return [];
-    return {
-      rule: 'sentinel-resolve-hostnames' as const,
+    return asProblems(member, {
+      rule: 'sentinel-resolve-hostnames',
       isUncertain: versionInTag(member.baseImage) === undefined,
-      what: (names: string) => text('{0} would not be allowed to resolve the host name “{1}”', names, host),
-      member,
+      what: (names) => text('{0} would not be allowed to resolve the host name “{1}”', names, host),
       span: written?.span,
       changes: [changeSetting(member, 'sentinel resolve-hostnames', ['yes'])],
-      causes: ['exited', 'restarting', 'unreachable-replica'] as const,
-    };
+      causes: [...EXITS, 'unreachable-replica'],
+    });
   });
 }

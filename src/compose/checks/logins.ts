@@ -4,7 +4,14 @@ import { text } from '../../core/model/text';
 import { isKnown, type Word } from '../../core/startup/traced';
 import { directivesNamed, settingOf } from '../read/service-start';
 import { isServer, type Member, nameOf, type ServerMember, settingText } from '../setup';
-import { accessOf, type CheckContext, changeSetting, definitionOf, type Problem } from './check-context';
+import {
+  accessOf,
+  type CheckContext,
+  changeSetting,
+  checkEach,
+  definitionOf,
+  type Problem,
+} from './check-context';
 import { hasReplicas } from './create-command';
 import { workingAddresses } from './reach';
 import type { Roles } from './roles';
@@ -55,52 +62,47 @@ export function loginProblems(context: CheckContext, roles: Roles | undefined): 
 /** Sentinels have one password for a master and its replicas. Which one clients use is for the owner to say. */
 function otherPasswords(context: CheckContext, master: ServerMember): Problem[] {
   const wanted = settingOf(master.start, 'requirepass');
-  if (hasUsers(master, undefined) || wanted?.values.every(isKnown) === false) return [];
-  return context.data.flatMap((member) => {
+  if (hasUsers(master) || wanted?.values.every(isKnown) === false) return [];
+  return checkEach(context.data, (member) => {
     const own = settingOf(member.start, 'requirepass');
     // A replica without `requirepass` is fine: it answers a sentinel's AUTH with an error, which the sentinel ignores.
-    if (!own?.values.every(isKnown) || own.text === wanted?.text || hasUsers(member, undefined)) return [];
+    if (!own?.values.every(isKnown) || own.text === wanted?.text || hasUsers(member)) return undefined;
     const sent = context.sentinels.flatMap(({ start }) => directivesNamed(start, 'sentinel auth-pass'));
-    if (!wanted && sent.some(({ words }) => words[3]?.value === own.text)) return [];
+    if (!wanted && sent.some(({ words }) => words[3]?.value === own.text)) return undefined;
     const { label, span } = definitionOf(own, 'requirepass');
     return {
-      rule: 'different-passwords' as const,
-      what: (names: string) =>
+      rule: 'different-passwords',
+      what: (names) =>
         text(
           '{0} would have another password than {1}, so the sentinels could not log in to both',
           names,
           nameOf(master),
         ),
-      member,
       span,
-      changes: [],
       advice: text('Give {0} the same password as {1} has.', label, nameOf(master)),
-      causes: ['unreachable-replica', 'no-auth-pass', 'failover-login'] as const,
+      causes: ['unreachable-replica', 'no-auth-pass', 'failover-login'],
     };
   });
 }
 
 /** A server without a password rejects the login that the other nodes send to their master. */
 function openReplicas(context: CheckContext, master: ServerMember): Problem[] {
-  if (!settingOf(master.start, 'requirepass')?.values.every(isKnown) || hasUsers(master, undefined))
-    return [];
-  return context.data
-    .filter((member) => !settingOf(member.start, 'requirepass') && !hasUsers(member, undefined))
-    .filter((member) => settingText(member, 'replica-priority') !== '0')
-    .map((member) => ({
-      rule: 'different-passwords',
-      isUncertain: true,
-      what: (names) =>
-        text(
-          'After a failover to {0}, the other nodes could not log in, because only {1} has a password',
-          names,
-          nameOf(master),
-        ),
-      member,
-      span: settingOf(member.start, 'masterauth')?.span,
-      changes: [],
-      advice: text('Give {0} the same password as {1} has.', nameOf(member), nameOf(master)),
-    }));
+  if (!settingOf(master.start, 'requirepass')?.values.every(isKnown) || hasUsers(master)) return [];
+  const open = context.data
+    .filter((member) => !settingOf(member.start, 'requirepass') && !hasUsers(member))
+    .filter((member) => settingText(member, 'replica-priority') !== '0');
+  return checkEach(open, (member) => ({
+    rule: 'different-passwords',
+    isUncertain: true,
+    what: (names) =>
+      text(
+        'After a failover to {0}, the other nodes could not log in, because only {1} has a password',
+        names,
+        nameOf(master),
+      ),
+    span: settingOf(member.start, 'masterauth')?.span,
+    advice: text('Give {0} the same password as {1} has.', nameOf(member), nameOf(master)),
+  }));
 }
 
 /** Whether a node is logged in to its master right now with the password that its files have. */
@@ -259,7 +261,7 @@ function loginProblem(
  * Whether more than `requirepass` decides about a login. CONFIG REWRITE adds a line for the default user that says no more.
  * @param user the one to log in as; other users do not matter to the default one
  */
-export function hasUsers(member: ServerMember, user: string | undefined): boolean {
+export function hasUsers(member: ServerMember, user?: string): boolean {
   const users = member.start.directives
     .filter(({ words }) => words[0]?.value.toLowerCase() === 'user')
     .map(({ words }) => words.map(({ value }) => value))

@@ -73,7 +73,7 @@ function differs(start: ServerStart, name: string, fallback: string, running: st
 function hasOtherPassword(member: ServerMember, { fingerprint }: LiveState): boolean {
   const access = accessOf(member);
   const written = settingOf(member.start, 'requirepass');
-  if (!access || hasUsers(member, undefined) || written?.values.every(isKnown) === false) return false;
+  if (!access || hasUsers(member) || written?.values.every(isKnown) === false) return false;
   if (!written) return access.unnamed !== 'open';
   if (access.unnamed !== 'password') return true;
   const accepted = (access.passwords ?? []).filter(({ user }) => user === 'default');

@@ -11,23 +11,21 @@ import { atEnd } from '../edit/text-edit';
 import { mountAt, sourceOf } from '../read/container-files';
 import type { ServiceMount } from '../read/model';
 import { isServer, type Member, type ServerMember } from '../setup';
-import { type CheckContext, EXITS, type Problem, rewrite } from './check-context';
+import { type CheckContext, EXITS, type Flaw, rewrite } from './check-context';
 
-export function notInContainer(member: Member, path: string, span: Span | undefined): Problem {
+export function notInContainer(member: Member, path: string, span: Span | undefined): Flaw {
   const other = member.service.mounts.find(({ target }) => target.endsWith('.conf'));
   return {
     rule: 'missing-file',
     what: (names) => text('{0} would exit, because its container has no file {1}', names, path),
-    member,
     span,
-    changes: [],
     advice: other ? text('A file is mounted at {0}.', other.target) : text('Mount the file there.'),
     causes: EXITS,
   };
 }
 
 /** Docker makes an empty folder of whatever a bind mount names and the machine lacks. */
-export function missingFile({ setup }: CheckContext, member: Member, path: string): Problem | undefined {
+export function missingFile({ setup }: CheckContext, member: Member, path: string): Flaw | undefined {
   const { machine, members, projects } = setup;
   const mount = mountAt(member.service, path);
   if (mount?.kind !== 'bind' || !machine.relative) return undefined;
@@ -63,7 +61,6 @@ export function missingFile({ setup }: CheckContext, member: Member, path: strin
     // A path outside the project may exist on the machine for which the file is meant.
     isUncertain: isOutside,
     what: (names) => text('{0} would start without {1}, which does not exist', names, shown(missing)),
-    member,
     span: mount.written?.span ?? mount.span,
     changes:
       meant && mount.target === path
@@ -114,7 +111,7 @@ function unusedFileOf({ setup }: CheckContext, member: Member): Unused | undefin
 }
 
 /** The official images read no file unless the command names it. */
-export function unusedConfig(context: CheckContext, member: ServerMember): Problem | undefined {
+export function unusedConfig(context: CheckContext, member: ServerMember): Flaw | undefined {
   const unused = unusedFileOf(context, member);
   // A project that works without its files may not work with them.
   if (!unused || !context.setup.members.some((one) => unusedFileOf(context, one)?.givesRole))
@@ -135,7 +132,6 @@ export function unusedConfig(context: CheckContext, member: ServerMember): Probl
     rule: 'unused-config',
     isUncertain: !unused.givesRole,
     what: (names) => text('{0} would ignore {1}, because the command does not name that file', names, target),
-    member,
     span,
     changes,
     advice: text('Make the file the first argument of {0}.', server),

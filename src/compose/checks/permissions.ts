@@ -9,13 +9,13 @@ import { imageNamed } from '../../core/startup/images';
 import { containerPath, mountAt, sourceOf } from '../read/container-files';
 import { dataFolder } from '../saved-data';
 import { isScaled, type ServerMember, settingText } from '../setup';
-import type { CheckContext, Problem } from './check-context';
+import { type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
 
 export const permissionProblems = (context: CheckContext): Problem[] =>
-  context.nodes.flatMap((member) => {
-    const own = member.start.isSentinel ? sentinelFolder(context, member) : bitnamiFolder(context, member);
-    return [...(own ? [own] : []), ...foreignFolders(context, member)];
-  });
+  checkEach(context.nodes, (member) => [
+    member.start.isSentinel ? sentinelFolder(context, member) : bitnamiFolder(context, member),
+    ...foreignFolders(context, member),
+  ]);
 
 const isRedis8 = (context: CheckContext, member: ServerMember): boolean =>
   imageNamed(member.baseImage)?.product === 'redis' && context.isAtLeast(member, 8, 0);
@@ -66,7 +66,7 @@ function takesWorkingFolder(context: CheckContext, member: ServerMember): boolea
 }
 
 /** The entry point makes its user the owner of the working folder, but of no other. */
-function foreignFolders(context: CheckContext, member: ServerMember): Problem[] {
+function foreignFolders(context: CheckContext, member: ServerMember): Flaw[] {
   const { service, start } = member;
   const { machine } = context.setup;
   if (!dropsRoot(context, member)) return [];
@@ -91,9 +91,7 @@ function foreignFolders(context: CheckContext, member: ServerMember): Problem[] 
           names,
           mount.target,
         ),
-      member,
       span: mount.span,
-      changes: [],
       advice: isBelow(mount.target, start.folder)
         ? text('Keep only data in that folder, use a named volume, or make the user 999 its owner.')
         : text(
@@ -106,7 +104,7 @@ function foreignFolders(context: CheckContext, member: ServerMember): Problem[] 
 export const deniedFile = (names: string): Text =>
   text('{0} would exit on Linux, where the image’s user may not write the mounted file', names);
 
-function sentinelFolder(context: CheckContext, member: ServerMember): Problem | undefined {
+function sentinelFolder(context: CheckContext, member: ServerMember): Flaw | undefined {
   const { file, command } = member.start;
   const { machine } = context.setup;
   if (!command || !file?.isSaved || file.mount?.kind !== 'bind') return undefined;
@@ -127,7 +125,6 @@ function sentinelFolder(context: CheckContext, member: ServerMember): Problem | 
       isDenied
         ? deniedFile(names)
         : text('{0} would save to the same file as other sentinels, and so get their id at a restart', names),
-    member,
     span: file.mount.span,
     changes: mayCopy ? [{ kind: 'copyFile', service: member.service }] : [],
     advice: text('Give each sentinel a folder of its own, which the image’s user can write.'),
@@ -143,7 +140,7 @@ const isUnwritable = (
   machine.isOpenToAll?.(sourceOf(file.mount, file.path, machine)) === false;
 
 /** The official images make their user the owner of the data folder. Bitnami's never run as root. */
-function bitnamiFolder({ setup: { machine } }: CheckContext, member: ServerMember): Problem | undefined {
+function bitnamiFolder({ setup: { machine } }: CheckContext, member: ServerMember): Flaw | undefined {
   const { service, start } = member;
   const folder = dataFolder(member);
   const mount = mountAt(service, folder);
@@ -155,9 +152,7 @@ function bitnamiFolder({ setup: { machine } }: CheckContext, member: ServerMembe
     rule: 'file-permissions',
     what: (names) =>
       text('{0} would exit on Linux, where the image’s user may not write the mounted folder', names),
-    member,
     span: mount.span,
-    changes: [],
     advice: text('Use a named volume, or make the user 1001 the owner of the folder.'),
   };
 }

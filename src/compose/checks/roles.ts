@@ -7,7 +7,7 @@ import { mostCommon, only } from '../../core/model/util/group-by';
 import { settingOf } from '../read/service-start';
 import { dataFolder, keepsData, lacksAof } from '../saved-data';
 import { isServer, type Member, nameOf, namesOf } from '../setup';
-import type { CheckContext, Problem } from './check-context';
+import { asProblems, type CheckContext, type Flaw, type Problem } from './check-context';
 import { linkProblems, lostLink } from './link-problems';
 import { linksIn, type WrittenLink } from './links';
 
@@ -45,9 +45,11 @@ function isOutdated(context: CheckContext, member: Member): boolean {
 
 export function roleProblems(context: CheckContext, roles: Roles): Problem[] {
   const { links, wouldBe, master } = roles;
-  if (!master) return context.isLive ? [] : links.flatMap((link) => lostLink(context, link) ?? []);
+  if (!master)
+    return context.isLive ? [] : links.flatMap((link) => asProblems(link.member, lostLink(context, link)));
   const problems = linkProblems(context, links, master);
-  if (!wouldBe || wouldBe === master) return problems.concat(emptyStart(context, master) ?? []);
+  if (!wouldBe || wouldBe === master)
+    return [...problems, ...asProblems(master, emptyStart(context, master))];
   // Swapping roles means removing `replicaof` from one service and adding it to another.
   // Doing only one of these would leave two masters or none, so every node has to be editable (see `isStuck`).
   const losesData = isOutdated(context, wouldBe) && isServer(master) && keepsData(master);
@@ -55,25 +57,22 @@ export function roleProblems(context: CheckContext, roles: Roles): Problem[] {
     ({ id, container }) => container && !context.nodes.some(({ node }) => node?.id === id),
   );
   const isStuck = isUnread || problems.some(({ changes }) => changes.length === 0);
-  return [
-    {
-      rule: losesData ? 'data-loss' : 'conflicting-master',
-      setting: nameOf(master),
-      what: (names) =>
-        losesData
-          ? outdatedMaster(names, [master])
-          : text(
-              '{0} would start as master, although other nodes remember {1} as the master',
-              names,
-              nameOf(master),
-            ),
-      member: wouldBe,
-      losesData,
-      span: links.find(({ member }) => member === master)?.setting?.span,
-      changes: isStuck ? [] : problems.flatMap(({ changes }) => changes),
-      advice: failBack(wouldBe),
-    },
-  ];
+  return asProblems(wouldBe, {
+    rule: losesData ? 'data-loss' : 'conflicting-master',
+    setting: nameOf(master),
+    what: (names) =>
+      losesData
+        ? outdatedMaster(names, [master])
+        : text(
+            '{0} would start as master, although other nodes remember {1} as the master',
+            names,
+            nameOf(master),
+          ),
+    losesData,
+    span: links.find(({ member }) => member === master)?.setting?.span,
+    changes: isStuck ? [] : problems.flatMap(({ changes }) => changes),
+    advice: failBack(wouldBe),
+  });
 }
 
 const outdatedMaster = (names: string, losers: readonly Member[]): Text =>
@@ -91,7 +90,7 @@ const failBack = (master: Member): Text =>
   );
 
 /** A master that starts empty empties its replicas. */
-function emptyStart(context: CheckContext, master: Member): Problem | undefined {
+function emptyStart(context: CheckContext, master: Member): Flaw | undefined {
   const keepers = context.data.filter(
     (one) => one !== master && keepsData(one) && (!context.isLive || (one.node && keysOf(one.node) > 0)),
   );
@@ -103,9 +102,7 @@ function emptyStart(context: CheckContext, master: Member): Problem | undefined 
     setting: namesOf(keepers),
     isUncertain: !context.isLive,
     what: (names) => outdatedMaster(names, keepers),
-    member: master,
     losesData: true,
-    changes: [],
     advice: !context.isLive
       ? text('Let {0} save its data to a volume at {1}.', nameOf(master), dataFolder(master))
       : keepsData(master)

@@ -15,7 +15,7 @@ import { spanOf } from '../../core/startup/traced';
 import { BUS_PROTECTION } from '../../topologies/create/cluster-bus';
 import { type Directive, directivesNamed } from '../read/service-start';
 import type { ServerMember } from '../setup';
-import type { Problem } from './check-context';
+import type { Flaw } from './check-context';
 
 /** The name of a line's setting in lower case, such as `sentinel monitor`, and the values after it. */
 export function partsOf({ words }: Pick<Directive, 'words'>): {
@@ -133,7 +133,7 @@ const OWN_FORMS: Readonly<
 };
 
 /** A warning, because an image of that tag may have been built with more. */
-export function newerSetting(member: ServerMember, line: Directive): Problem | undefined {
+export function newerSetting(member: ServerMember, line: Directive): Flaw | undefined {
   const { name } = partsOf(line);
   const [major = 0, minor = 0] = KNOWN_SETTINGS.get(name)?.after?.split('.').map(Number) ?? [];
   const version = versionInTag(member.baseImage);
@@ -148,15 +148,13 @@ export function newerSetting(member: ServerMember, line: Directive): Problem | u
         member.baseImage,
         name,
       ),
-    member,
     span: spanOf(line.words[0]?.chars ?? []),
-    changes: [],
     advice: text('Remove it, or use the image for which the file was written.'),
   };
 }
 
 /** Only a warning, because a newer server or a module may have the setting. */
-export function unknownSetting(member: ServerMember, line: Directive): Problem | undefined {
+export function unknownSetting(member: ServerMember, line: Directive): Flaw | undefined {
   const { name, values } = partsOf(line);
   const isKnown = KNOWN_SETTINGS.has(name) || name === 'sentinel' || name === BUS_PROTECTION;
   if (isKnown || (isModuleSetting(name) && values.length > 0) || isOlderThanTable(member)) return undefined;
@@ -175,9 +173,7 @@ export function unknownSetting(member: ServerMember, line: Directive): Problem |
         : isShown
           ? text('{0} would probably exit, because no known version has the setting “{1}”', names, name)
           : text('{0} would probably exit, because no known version has this setting', names),
-    member,
     span: spanOf(line.words[name.includes(' ') ? 1 : 0]?.chars ?? []),
-    changes: [],
     advice: meant
       ? text('Did you mean “{0}”?', meant)
       : text('Remove it, unless a newer server or a module has it.'),

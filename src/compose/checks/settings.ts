@@ -15,7 +15,7 @@ import { plansIn } from '../../diagnosis/repair/plans/repair-plan';
 import { settingOf } from '../read/service-start';
 import { masterNames, nameOf, type ServerMember, settingText } from '../setup';
 import { announcesHost } from './announcements';
-import { type CheckContext, changeSetting, type Problem } from './check-context';
+import { type CheckContext, changeSetting, checkEach, type Flaw, type Problem } from './check-context';
 
 interface ComparedSetting {
   readonly name: string;
@@ -160,7 +160,7 @@ const normal = (value: string): string =>
 
 export function settingProblems(context: CheckContext): Problem[] {
   const planned = plannedValues(context);
-  return context.nodes.flatMap((member) => {
+  return checkEach(context.nodes, (member) => {
     const { node, start } = member;
     // What we have changed to hold off a failover is not meant to last.
     if (!node || node.evidence?.hold) return [];
@@ -171,11 +171,11 @@ export function settingProblems(context: CheckContext): Problem[] {
       /announce-(ip|(bus-|tls-)?port)$/.test(name) && announcesHost(member, context);
     return watched
       .filter((one) => !isForClients(one))
-      .flatMap((one): Problem | Problem[] => {
+      .flatMap((one): Flaw | [] => {
         const plan = planned.get(`${node.id} ${one.name}`);
         const problem = difference(member, one, plan?.value ?? one.running(node));
         if (!problem) return [];
-        if (plan) return { ...problem, causes: [plan.finding.rule] as Problem['causes'] };
+        if (plan) return { ...problem, causes: [plan.finding.rule] as Flaw['causes'] };
         if (context.wasAdvised(member, one.name) && !context.wasRepaired(member, one.name)) return [];
         if (mayAdopt(context, member, one.name, problem)) return { ...problem, isDifference: true };
         context.differences.push(
@@ -198,7 +198,12 @@ const CHOICES =
  * Whether the files may be given a value that the running server has. Unless our own repair has set it, somebody else has,
  * perhaps for a moment, or we have misread the files. Nothing is removed for that, and no choice is overwritten.
  */
-function mayAdopt(context: CheckContext, member: ServerMember, name: string, { changes }: Problem): boolean {
+function mayAdopt(
+  context: CheckContext,
+  member: ServerMember,
+  name: string,
+  { changes = [] }: Flaw,
+): boolean {
   const isJustRepaired = context.live.repaired.some(
     ({ remedy, nodes }) =>
       remedy.kind === 'action' &&
@@ -220,7 +225,7 @@ function difference(
   member: ServerMember,
   { name, fallback }: ComparedSetting,
   value: string | number | undefined,
-): Problem | undefined {
+): Flaw | undefined {
   if (value === undefined) return undefined;
   const wanted = String(value);
   // There are several ways to say “all addresses”.
@@ -254,7 +259,6 @@ function difference(
       isUnset
         ? text('{0} would start with “{1}” again', names, shown)
         : text('{0} would start with “{1}” instead of {2}', names, shown, instead),
-    member,
     span: written?.span,
     changes: [changeSetting(member, directive, isUnset ? undefined : [...before, ...wanted.split(' ')])],
   };

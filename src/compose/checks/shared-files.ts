@@ -9,7 +9,7 @@ import { settingOf } from '../read/service-start';
 import { listOf, valueAt } from '../read/yaml-tree';
 import { dataFolder, statePath, wantsAof } from '../saved-data';
 import { isScaled, isServer, type ServerMember, type Setup, settingText } from '../setup';
-import { type CheckContext, EXITS, type Problem } from './check-context';
+import { type CheckContext, checkEach, EXITS, type Flaw, type Problem } from './check-context';
 import { isClusterNode } from './groups';
 
 /** The file from which a server would load its keys; undefined if it saves none. */
@@ -55,15 +55,13 @@ function isShared(
   );
 }
 
-export function sharedState(context: CheckContext, member: ServerMember): Problem | undefined {
+export function sharedState(context: CheckContext, member: ServerMember): Flaw | undefined {
   if (!isShared(context, member, context.data, statePath)) return undefined;
   return {
     rule: 'shared-data',
     what: (names) =>
       text('{0} would share one nodes.conf, which only the first node to start can use', names),
-    member,
     span: mountAt(member.service, statePath(member))?.span,
-    changes: [],
     advice: text('Give each node a volume or a folder of its own at {0}.', dataFolder(member)),
     causes: EXITS,
   };
@@ -77,27 +75,21 @@ const dataServersIn = oncePer(({ members }: Setup) =>
 export function sharedKeys(context: CheckContext): Problem[] {
   const servers = dataServersIn(context.setup);
   const pathOf = (one: ServerMember): string | undefined => keysPath(context, one);
-  return context.data
-    .filter(
-      (one) => isShared(context, one, servers, pathOf) && !(isClusterNode(one) && sharedState(context, one)),
-    )
-    .map((member) => ({
-      rule: 'shared-data',
-      setting: wantsAof(member) ? 'appendfilename' : 'dbfilename',
-      isUncertain: true,
-      what: (names) =>
-        wantsAof(member)
-          ? text(
-              '{0} would share one append-only file, so a restart may load writes twice, or lose them',
-              names,
-            )
-          : text(
-              '{0} would share one snapshot file, so a restart may load the keys of another server',
-              names,
-            ),
-      member,
-      span: mountAt(member.service, pathOf(member) ?? '')?.span,
-      changes: [],
-      advice: text('Give each node a volume or a folder of its own at {0}.', dataFolder(member)),
-    }));
+  const sharing = context.data.filter(
+    (one) => isShared(context, one, servers, pathOf) && !(isClusterNode(one) && sharedState(context, one)),
+  );
+  return checkEach(sharing, (member) => ({
+    rule: 'shared-data',
+    setting: wantsAof(member) ? 'appendfilename' : 'dbfilename',
+    isUncertain: true,
+    what: (names) =>
+      wantsAof(member)
+        ? text(
+            '{0} would share one append-only file, so a restart may load writes twice, or lose them',
+            names,
+          )
+        : text('{0} would share one snapshot file, so a restart may load the keys of another server', names),
+    span: mountAt(member.service, pathOf(member) ?? '')?.span,
+    advice: text('Give each node a volume or a folder of its own at {0}.', dataFolder(member)),
+  }));
 }

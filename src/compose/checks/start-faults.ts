@@ -12,30 +12,29 @@ import { mountAt, sourceOf } from '../read/container-files';
 import type { Machine } from '../read/model';
 import { plainOf, valueAt } from '../read/yaml-tree';
 import { isServer, type Member, type ServerMember } from '../setup';
-import { type CheckContext, EXITS, type Problem, rewrite } from './check-context';
+import { type CheckContext, checkEach, EXITS, type Flaw, type Problem, rewrite } from './check-context';
 import { invalid } from './invalid-settings';
 import { missingFile, notInContainer, unusedConfig } from './mounted-files';
 
 export const startFaults = (context: CheckContext): Problem[] =>
-  [...context.group.members, ...context.group.helpers].flatMap(
-    (member) => protectKeys(faultOf(context, member)) ?? [],
+  checkEach([...context.group.members, ...context.group.helpers], (member) =>
+    protectKeys(member, faultOf(context, member)),
   );
 
 /**
  * Leaves the changes to the user if the server has keys: the settings that it has lacked so far may make it a replica,
  * or have it load other files.
  */
-function protectKeys(problem: Problem | undefined): Problem | undefined {
-  const node = problem?.member.node;
-  if (!problem || !node || keysOf(node) === 0) return problem;
+function protectKeys({ node }: Member, flaw: Flaw | undefined): Flaw | undefined {
+  if (!flaw?.changes || !node || keysOf(node) === 0) return flaw;
   const isForUser = text(
     'It has keys, which it may lose with other settings. Use {0} first.',
     userAction('backUp'),
   );
-  return { ...problem, changes: problem.changes.map((change) => ({ ...change, isForUser })) };
+  return { ...flaw, changes: flaw.changes.map((change) => ({ ...change, isForUser })) };
 }
 
-function faultOf(context: CheckContext, member: Member): Problem | undefined {
+function faultOf(context: CheckContext, member: Member): Flaw | undefined {
   const early = missingShell(member) ?? notExecutable(context, member);
   if (early) return early;
   if (isServer(member)) return unusedConfig(context, member) ?? noPassword(member);
@@ -55,10 +54,10 @@ function faultOf(context: CheckContext, member: Member): Problem | undefined {
       return span && byteOrderMark(context, member, span);
     case 'noValue':
       if (!KNOWN_SETTINGS.has(fault.option.replace(/^--/, '').toLowerCase()))
-        return joinedValue(member, span, fault.option);
+        return joinedValue(span, fault.option);
       return context.isLive ? undefined : noValue(member, span, fault);
     case 'replacedMount':
-      return context.isLive ? undefined : replacedMount(member, span, fault.path);
+      return context.isLive ? undefined : replacedMount(span, fault.path);
     case 'foldedDocument':
       return foldedDocument(context, member, span);
     case 'carriageReturn':
@@ -67,9 +66,7 @@ function faultOf(context: CheckContext, member: Member): Problem | undefined {
         // Git may have written the Windows line breaks on this machine only.
         isUncertain: true,
         what: (names) => text('{0} would not start, because its script has Windows line ends', names),
-        member,
         span,
-        changes: [],
         advice: text('Save the script with LF line ends, and add “*.sh eol=lf” to .gitattributes.'),
         causes: EXITS,
       };
@@ -79,29 +76,27 @@ function faultOf(context: CheckContext, member: Member): Problem | undefined {
 }
 
 /** Notepad and Windows PowerShell write a byte order mark, and the server takes it for a part of the first word. */
-function byteOrderMark({ setup: { machine } }: CheckContext, member: Member, span: Span): Problem {
+function byteOrderMark({ setup: { machine } }: CheckContext, member: Member, span: Span): Flaw {
   const why = text('its configuration file begins with a byte order mark');
   const advice = text('Save the file as UTF-8, without a byte order mark.');
   const removal = rewrite(member, span, '', text('remove the byte order mark'));
   const changes = machine.troubleWith?.(span.file) === 'utf16' ? [] : [removal];
-  return { ...invalid(member, undefined, why, advice, changes), span };
+  return { ...invalid(undefined, why, advice, changes), span };
 }
 
-const replacedMount = (member: Member, span: Span | undefined, path: string): Problem => ({
+const replacedMount = (span: Span | undefined, path: string): Flaw => ({
   rule: 'file-permissions',
   setting: path,
   // The script may go on without that command.
   isUncertain: true,
   what: (names) =>
     text('{0} would fail to replace {1}, as “sed -i” does, because that file is a mount', names, path),
-  member,
   span,
-  changes: [],
   advice: text('Write the result to another file, such as one in /tmp, and start the server with that.'),
 });
 
 /** A here-document needs its line breaks, which YAML keeps only in a `|` block. */
-function foldedDocument({ setup }: CheckContext, member: Member, span: Span | undefined): Problem {
+function foldedDocument({ setup }: CheckContext, member: Member, span: Span | undefined): Flaw {
   const start = span?.scalar?.start ?? -1;
   const isFolded = span && setup.machine.read(span.file)?.[start] === '>';
   const said = text('begin the block with “|” instead of “>”');
@@ -109,7 +104,6 @@ function foldedDocument({ setup }: CheckContext, member: Member, span: Span | un
     rule: 'line-break',
     what: (names) =>
       text('{0} would not get its here-document, because YAML folds those lines into one', names),
-    member,
     span,
     changes: isFolded ? [rewrite(member, { file: span.file, start, end: start + 1 }, '|', said)] : [],
     advice: text('Write the script in a block that begins with “|”.'),
@@ -118,12 +112,12 @@ function foldedDocument({ setup }: CheckContext, member: Member, span: Span | un
 }
 
 /** An option that has no value, and that no server knows. It is not quoted: it may end in a password. */
-function joinedValue(member: Member, span: Span | undefined, written: string): Problem {
+function joinedValue(span: Span | undefined, written: string): Flaw {
   const [before = ''] = written.replace(/^--/, '').toLowerCase().split('=');
   const isKnown = KNOWN_SETTINGS.has(before);
   const why = isKnown ? text('an equals sign follows “{0}”', before) : text('an unknown option has no value');
   return {
-    ...invalid(member, undefined, why, text('Put a space between the option and its value.')),
+    ...invalid(undefined, why, text('Put a space between the option and its value.')),
     setting: isKnown ? before : undefined,
     // A module's option may take the next one for its value.
     isUncertain: !isKnown,
@@ -135,7 +129,7 @@ const noValue = (
   member: Member,
   span: Span | undefined,
   { option, isLast }: StartFault & { kind: 'noValue' },
-): Problem => ({
+): Flaw => ({
   rule: 'missing-value',
   setting: option,
   // A variable with an empty default is meant to be set. And a few options, such as `--bind`, need no value.
@@ -147,9 +141,7 @@ const noValue = (
     isLast
       ? text('{0} would exit, because a value is missing after “{1}”', names, option)
       : text('{0} would exit, or take the next option for the missing value of “{1}”', names, option),
-  member,
   span,
-  changes: [],
   advice: text('Give the option a value. A variable may be empty.'),
 });
 
@@ -157,7 +149,7 @@ const mayUseShell = ({ service }: Member): boolean =>
   service.definitions.some((map) => JSON.stringify(plainOf(map)).includes('$'));
 
 /** Compose starts no shell for a command, and drops what follows `&&`, `;` or `|`. */
-function missingShell(member: Member): Problem | undefined {
+function missingShell(member: Member): Flaw | undefined {
   const { service, start } = member;
   const { key, chars = [] } = service.dropped ?? {};
   if (!key || !/(?:redis|valkey)-(?:server|sentinel)|--cluster\s+create/.test(textOf(chars)))
@@ -178,7 +170,6 @@ function missingShell(member: Member): Problem | undefined {
         names,
         /^[;&|<>]+/.exec(textOf(chars))?.[0] ?? '',
       ),
-    member,
     span: spanOf(chars.slice(0, 2)),
     changes: canWrap
       ? [{ kind: 'key', service, path: [key], value: ['sh', '-c', script], replacesStart: true }]
@@ -189,7 +180,7 @@ function missingShell(member: Member): Problem | undefined {
 }
 
 /** A mounted script that is started by its name. */
-function notExecutable({ setup: { machine } }: CheckContext, member: Member): Problem | undefined {
+function notExecutable({ setup: { machine } }: CheckContext, member: Member): Flaw | undefined {
   const { service } = member;
   const key = service.entrypoint ? 'entrypoint' : 'command';
   const [program] = service[key] ?? [];
@@ -206,7 +197,6 @@ function notExecutable({ setup: { machine } }: CheckContext, member: Member): Pr
     // Windows shows every file as executable.
     isUncertain: true,
     what: (names) => text('{0} would not start, because {1} is not executable', names, program.value),
-    member,
     span: program.outer,
     changes: shell ? startWithShell(shell, member, program, path, machine) : [],
     advice: text('Run “chmod +x” on it, and commit that.'),
@@ -238,7 +228,7 @@ function itemBefore(content: string, { start }: Span): string {
 const CONTINUED = /^(?:[ \t]*\r?\n\s*(?:--?\w|[\w.${}-]+:[\d$])[^\r\n#]*?(?=[ \t]*(?:\r?\n|$)))+/;
 
 /** YAML folds the lines of a `>` block only if they are indented alike. */
-function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): Problem | undefined {
+function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): Flaw | undefined {
   const content = setup.machine.read(span.file) ?? '';
   const start = content.slice(0, span.start).trimEnd().length;
   if (!content.slice(start, span.start).includes('\n')) return undefined;
@@ -248,12 +238,7 @@ function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): 
     !/\\\s/.test(content[start - 1] + lines) &&
     !/#/.test(content.slice(content.lastIndexOf('\n', start - 1), start));
   const whole = { ...span, scalar: undefined, start, end: start + lines.length };
-  const joinLines = rewrite(
-    member,
-    whole,
-    lines.replace(/\s*\n\s*/g, ' '),
-    text('join the lines of the command'),
-  );
+  const joined = lines.replace(/\s*\n\s*/g, ' ');
   return {
     rule: 'line-break',
     // A server that loses `--maxmemory` to the line break still does its job. One that loses `--replicaof` does not.
@@ -261,16 +246,15 @@ function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): 
       !group.helpers.includes(member) && !/--(?:replicaof|slaveof|sentinel|cluster-enabled)\b/.test(lines),
     what: (names) =>
       text('{0} would run a command without its last arguments, because a line break ends it', names),
-    member,
     span,
-    changes: isPlain ? [joinLines] : [],
+    changes: isPlain ? [rewrite(member, whole, joined, text('join the lines of the command'))] : [],
     advice: text('Write the command on one line.'),
     causes: ['cluster-never-created', 'not-in-cluster', ...EXITS],
   };
 }
 
 /** Bitnami's scripts refuse to start a server without a password, unless they are allowed to. */
-function noPassword(member: ServerMember): Problem | undefined {
+function noPassword(member: ServerMember): Flaw | undefined {
   const { variables, isSentinel } = member.start;
   if (!variables?.isUsualBuild || variables.allowsEmptyPassword || isSentinel || member.node)
     return undefined;
@@ -280,8 +264,6 @@ function noPassword(member: ServerMember): Problem | undefined {
     rule: 'missing-value',
     what: (names) =>
       text('{0} would exit, because the image needs {1} or ALLOW_EMPTY_PASSWORD=yes', names, name),
-    member,
-    changes: [],
     advice: text('Set one of the two.'),
   };
 }

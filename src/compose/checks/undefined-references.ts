@@ -6,7 +6,7 @@ import { allServices } from '../read/compare-readings';
 import { hasGap } from '../read/interpolate';
 import type { Project } from '../read/model';
 import { valueAt } from '../read/yaml-tree';
-import type { CheckContext, Problem } from './check-context';
+import { type CheckContext, checkEach, type Problem } from './check-context';
 
 const namesIn = oncePer((project: Project) => new Set(allServices(project).map(({ name }) => name)));
 
@@ -20,7 +20,7 @@ export function undefinedReferences({ setup, group }: CheckContext): Problem[] {
       ? text('If you mean that container, write the name of its service: {0}.', meant.name)
       : text('Define it, or add the file that does with “-f”.');
   };
-  return [...group.members, ...group.helpers].flatMap((member) => {
+  return checkEach([...group.members, ...group.helpers], (member) => {
     const { networks, dependsOn, definitions } = member.service;
     const written = definitions.map((map) => valueAt(map, 'networks')).findLast(Boolean)?.span;
     const missing = [
@@ -31,18 +31,14 @@ export function undefinedReferences({ setup, group }: CheckContext): Problem[] {
     ];
     return missing
       .filter(({ name }) => !hasGap(name))
-      .map(
-        ({ name, span }): Problem => ({
-          rule: 'undefined-reference',
-          setting: name,
-          // The file may be meant to be given together with another one.
-          isUncertain: true,
-          what: (names) => text('{0} would not start, because the project does not define {1}', names, name),
-          member,
-          span,
-          changes: [],
-          advice: adviceFor(name),
-        }),
-      );
+      .map(({ name, span }) => ({
+        rule: 'undefined-reference',
+        setting: name,
+        // The file may be meant to be given together with another one.
+        isUncertain: true,
+        what: (names) => text('{0} would not start, because the project does not define {1}', names, name),
+        span,
+        advice: adviceFor(name),
+      }));
   });
 }

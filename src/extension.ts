@@ -11,7 +11,6 @@ import { errorMessage, Failure } from './core/model/failure';
 import type { Log } from './core/model/log';
 import type { EngineMonitor } from './core/monitor/engine-monitor';
 import { EngineSession, EngineSessions, Session } from './core/monitor/engine-sessions';
-import { PerSession } from './core/monitor/per-session';
 import { createMonitor, FEATURES } from './features';
 import type { HostCall } from './protocol';
 import { endAllTraffic } from './topologies/traffic/running-traffic';
@@ -71,14 +70,16 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     FEATURES,
   );
   sessions.showAddresses(addresses);
-  const logs = new PerSession(sessions, ({ monitor }) => new NodeLogs(engineLogs(monitor), log));
-  const logsOfPods = new NodeLogs(podLogs(addresses.monitor), log);
-  const storeTimeline = ({ monitor, timeline }: Session): TimelineStorage =>
-    new TimelineStorage(context.workspaceState, timeline, monitor.store, log);
-  const timelines = new PerSession(sessions, storeTimeline);
-  const addressTimeline = storeTimeline(addresses);
+  const logs = sessions.eachShown((session) => {
+    const source =
+      session instanceof EngineSession ? engineLogs(session.monitor) : podLogs(addresses.monitor);
+    return new NodeLogs(source, log);
+  });
+  const timelines = sessions.eachShown(
+    ({ monitor, timeline }) => new TimelineStorage(context.workspaceState, timeline, monitor.store, log),
+  );
   flush = async () => {
-    const flushed = [...sessions.all, ...timelines.all, addressTimeline].map((one) => one.flush());
+    const flushed = [...sessions.all, ...timelines.bySession.values()].map((one) => one.flush());
     try {
       // The removal of sample data adds to the activity, but may take longer than VS Code waits.
       const removed = endAllTraffic().then(() => Promise.all(sessions.all.map((one) => one.flush())));
@@ -110,7 +111,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     version: String(context.extension.packageJSON.version),
     openDashboard: (topologyId, wanted, preserveFocus) => panels.open(topologyId, wanted, preserveFocus),
     followLogs: (nodeId) =>
-      (sessions.byAddress(nodeId) ? logsOfPods : logs.of(sessions.of(nodeId) ?? sessions.main))?.show(nodeId),
+      logs.bySession.get(sessions.byAddress(nodeId) ?? sessions.of(nodeId) ?? sessions.main)?.show(nodeId),
     showReport,
     reveal: (id) => view.reveal(id),
     terminalEnvironment: context.environmentVariableCollection,
@@ -143,10 +144,8 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     panels,
     view.onDidSelect((id) => panels.follow(id)),
     timelines,
-    addressTimeline,
     registerReports(),
     logs,
-    logsOfPods,
     view,
   );
   const api = topologyLabApi(commandContext, () => import('./ui/deferred'));

@@ -8,8 +8,7 @@ import {
   type EngineMonitorOptions,
   type MonitorFeatures,
 } from './core/monitor/engine-monitor';
-import type { SessionFeatures } from './core/monitor/engine-sessions';
-import { EngineSession, EngineSessions } from './core/monitor/engine-sessions';
+import { EngineSession, EngineSessions, type SessionFeatures } from './core/monitor/engine-sessions';
 import { Discovery } from './diagnosis/discovery/discovery';
 import { Diagnostics } from './diagnosis/evidence/diagnostics';
 import { ExerciseVolumes, listExercises } from './learn/exercises/exercise-volumes';

@@ -97,6 +97,11 @@ export interface Ending {
   dispose(): void;
 }
 
+/** One object for each session, created and disposed along with that session. */
+export interface PerSession<T> extends Ending {
+  readonly bySession: ReadonlyMap<Session, T>;
+}
+
 interface Attachment {
   readonly attach: (session: Session) => Ending;
   readonly ends: Map<Session, Ending>;
@@ -167,14 +172,16 @@ export class EngineSessions {
   }
 
   /** Runs `attach` for every session, including ones added later, and disposes its result when the session is removed. */
-  eachShown(attach: (session: Session) => Ending): Ending {
-    const one = { attach, ends: new Map<Session, Ending>() };
+  eachShown<T extends Ending>(attach: (session: Session) => T): PerSession<T> {
+    const one = { attach, ends: new Map<Session, T>() };
     this.#attached.add(one);
     this.#attach(one);
     return {
+      bySession: one.ends,
       dispose: () => {
         this.#attached.delete(one);
         for (const end of one.ends.values()) end.dispose();
+        one.ends.clear();
       },
     };
   }

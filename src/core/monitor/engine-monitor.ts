@@ -164,9 +164,9 @@ export class EngineMonitor implements Provisioner {
     await this.#creationsSettled;
   }
 
-  /** {@inheritDoc Listing.endedWork} */
+  /** {@inheritDoc WorkInProgress.endedWork} */
   async endedWork(topologyId: string): Promise<(lease: string) => boolean> {
-    return this.#listing.endedWork(await this.connect(), topologyId);
+    return this.#listing.work.endedWork(await this.connect(), topologyId);
   }
 
   /**

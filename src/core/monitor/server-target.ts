@@ -52,6 +52,8 @@ export function serverTarget(
   const isThere = engine.local || machine !== undefined;
   const host = isThere && !EVERY_ADDRESS.includes(publishedOn) ? publishedOn : engine.portHost;
   const inContainer = hostInContainer(node.port, node.container);
+  const askWith = (program: string, commands: readonly string[]): Promise<string> =>
+    execCommands(engine, id, [program, '-p', String(node.port)], [...commands, 'exit'], timeLimits.exec);
   return {
     key: `${id} ${ip} ${publishedPort}${loopback ? ` ${loopback}` : ''}`,
     name: node.name,
@@ -60,7 +62,7 @@ export function serverTarget(
     tunnel: () => openTunnel(engine, id, node.port, inContainer || undefined),
     networkTunnel: engine.local || !ip ? undefined : () => openTunnel(engine, id, node.port, ip),
     limitTunnels: getOrCreate(tunnelLimits(engine), machine, () => pLimit(TUNNELS_AT_ONCE)),
-    ownClient: (commands) => askOwnClient(engine, id, node.port, commands),
+    ownClient: (commands) => askWith('redis-cli', commands).catch(() => askWith('valkey-cli', commands)),
     proofs: proofsOf(engine),
     login,
     ...(tls && { tls }),
@@ -71,17 +73,6 @@ export function serverTarget(
 function addressInNetwork({ ip, sharedNetwork }: ContainerRoutes): string | undefined {
   if (!sharedNetwork) return ip;
   return isLoopback(sharedNetwork.ip ?? '') ? undefined : sharedNetwork.ip;
-}
-
-async function askOwnClient(
-  engine: Engine,
-  id: string,
-  port: number,
-  commands: readonly string[],
-): Promise<string> {
-  const ask = (program: string) =>
-    execCommands(engine, id, [program, '-p', String(port)], [...commands, 'exit'], timeLimits.exec);
-  return ask('redis-cli').catch(() => ask('valkey-cli'));
 }
 
 /** The addresses that engines report for ports published on all of the host's addresses, or without an address. */

@@ -1,6 +1,5 @@
 import type { Backup } from '../model/backup';
-import type { ExerciseProgress } from '../model/exercise-progress';
-import { uniteProgress } from '../model/exercise-progress';
+import { type ExerciseProgress, uniteProgress } from '../model/exercise-progress';
 import type { Failure } from '../model/failure';
 import type { DataLoss } from '../model/losses/data-loss';
 import { LossWatch } from '../model/losses/loss-watch';

@@ -15,9 +15,9 @@ interface NodeHistory {
   readonly series: Map<SeriesName, Ring>;
   /** The time of the latest point, ms. */
   last: number;
-  mark: OffsetMark | undefined;
+  mark?: OffsetMark | undefined;
   /** The replication id in its latest answer, however old. */
-  replicationId: string | undefined;
+  replicationId?: string;
 }
 
 /** After this many intervals without an answer, the curve has a gap. */
@@ -87,7 +87,7 @@ export class ReplicationHistory {
     const { answer } = node;
     if (answer.kind === 'sentinel' || answer.kind === 'pending') return;
     const nodes = this.#topologies.get(topology.id) ?? new Map<string, NodeHistory>();
-    const history = nodes.get(node.id) ?? unheard();
+    const history: NodeHistory = nodes.get(node.id) ?? { series: new Map(), last: 0 };
     const at = answer.kind === 'data' ? answer.at : this.now();
     if (at <= history.last || (answer.kind !== 'data' && history.series.size === 0)) return;
     const missed = at - history.last > MISSED * this.intervalMs();
@@ -120,13 +120,6 @@ export class ReplicationHistory {
     }
   }
 }
-
-const unheard = (): NodeHistory => ({
-  series: new Map(),
-  last: 0,
-  mark: undefined,
-  replicationId: undefined,
-});
 
 /** The offset at which a node's replication id changed, or NaN if it did not. */
 function historyBegan({ replicationId }: NodeHistory, answer: NodeSnapshot['answer']): number {

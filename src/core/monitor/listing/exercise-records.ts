@@ -10,39 +10,32 @@ import { readStoredExercise, type StoredExercise } from '../../stored/exercise-r
 import { packRecords } from '../../stored/records';
 import type { ExerciseRecord, Store } from '../store';
 
+type Owner = Pick<TopologySnapshot, 'id' | 'name'>;
+
+const write = (engine: Engine, { id, name }: Owner, suffix: string, labels: VolumeRow['labels']) =>
+  createVolume(engine, {
+    name: `${name}-${id.slice(0, 8)}-${suffix}`,
+    labels: { ...writeTopologyLabels({ topology: id, name }), ...labels },
+  });
+
 /**
  * Records progress in the label of an empty volume, which is removed with the topology. Labels cannot change, so each
  * record has its own volume. The furthest one counts, and of those the latest, so windows need no lock.
  * @throws Failure
  */
-export function writeExercise(
-  engine: Engine,
-  { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
-  record: ExerciseRecord,
-): Promise<void> {
+export function writeExercise(engine: Engine, owner: Owner, record: ExerciseRecord): Promise<void> {
   const value = record === 'ended' ? record : `${record.shape}-${record.done}`;
   const nodes = record === 'ended' ? {} : (record.copiedKeys ?? {});
   const copies = Object.keys(nodes).length > 0 ? { at: Date.now(), nodes } : undefined;
-  return createVolume(engine, {
-    name: `${name}-${id.slice(0, 8)}-${value}${copies ? `-${copies.at}` : ''}`,
-    labels: {
-      ...writeTopologyLabels({ topology: id, name }),
-      [LABEL.exercise]: value,
-      ...(copies && { [LABEL.copiedKeys]: JSON.stringify(copies) }),
-    },
+  return write(engine, owner, copies ? `${value}-${copies.at}` : value, {
+    [LABEL.exercise]: value,
+    ...(copies && { [LABEL.copiedKeys]: JSON.stringify(copies) }),
   });
 }
 
 /** Of two notes with one key, the engine keeps the first. @throws Failure */
-export async function writeExerciseNote(
-  engine: Engine,
-  { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
-  note: ExerciseNote,
-): Promise<void> {
-  await createVolume(engine, {
-    name: `${name}-${id.slice(0, 8)}-${keyOfNote(note)}`,
-    labels: { ...writeTopologyLabels({ topology: id, name }), [LABEL.exerciseNote]: packNote(note) },
-  });
+export async function writeExerciseNote(engine: Engine, owner: Owner, note: ExerciseNote): Promise<void> {
+  await write(engine, owner, keyOfNote(note), { [LABEL.exerciseNote]: packNote(note) });
 }
 
 /** @throws Failure if it does not fit into a label */

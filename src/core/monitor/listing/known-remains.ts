@@ -1,5 +1,4 @@
-import type { ContainerRow } from '../../docker/containers/container-row';
-import { holderIn, isInFormerNetwork } from '../../docker/containers/container-row';
+import { type ContainerRow, holderIn, isInFormerNetwork } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { LABEL, readTopologyLabels, type TopologyLabels } from '../../docker/labels';
 import { listTopologyNetworks, type NetworkRow } from '../../docker/networks/networks';
@@ -108,11 +107,7 @@ export interface Gaps extends Omit<MissingParts, 'nodes'> {
  * @param seesAll false if machines of a Swarm do not respond: the network may be known only to them
  * @returns by id, the topologies that lack something
  */
-export function findGaps(
-  rows: readonly ContainerRow[],
-  remains: Remains,
-  seesAll: boolean,
-): Map<string, Gaps> {
+export function findGaps(rows: Rows, remains: Remains, seesAll: boolean): Map<string, Gaps> {
   const volumes = remains.volumes.flatMap((row) => readNodeVolume(row) ?? []);
   const ids = new Set([...volumes, ...rows.flatMap(({ labels }) => labels ?? [])].map((one) => one.topology));
   const found = new Map<string, Gaps>();
@@ -133,7 +128,7 @@ export function findGaps(
   return found;
 }
 
-function lacksNetwork(containers: readonly ContainerRow[], network: NetworkRow | undefined): boolean {
+function lacksNetwork(containers: Rows, network: NetworkRow | undefined): boolean {
   if (containers.some(({ addresses }) => addresses.length > 0)) return false;
   return !network || containers.some(({ facts }) => isInFormerNetwork(facts, network));
 }

@@ -70,7 +70,7 @@ type Rows = readonly ContainerRow[];
 /** Lists the topologies on one engine and puts them into the store. Only one listing runs at a time. */
 export class Listing {
   readonly marks: CompletionMarks;
-  readonly #work: WorkInProgress;
+  readonly work: WorkInProgress;
   readonly #remains: KnownRemains;
   readonly #exits = new ContainerExits();
   #engine: Engine | undefined;
@@ -94,7 +94,7 @@ export class Listing {
 
   constructor(private readonly options: ListingOptions) {
     this.marks = new CompletionMarks(options.log);
-    this.#work = new WorkInProgress(options.log);
+    this.work = new WorkInProgress(options.log);
     this.#remains = new KnownRemains(this.marks.making, options.now, (afterMs) => this.soon(afterMs));
   }
 
@@ -193,13 +193,7 @@ export class Listing {
    * @throws Failure
    */
   async settle(topologies: readonly TopologySnapshot[]): Promise<void> {
-    if (this.#engine && (await this.#work.decide(this.#engine, topologies))) await this.containers();
-  }
-
-  /** Finds out which work on a topology has ended. @returns a test for the name of its lease @throws Failure */
-  async endedWork(engine: Engine, topologyId: string): Promise<(lease: string) => boolean> {
-    await this.#work.decideAll(engine, topologyId);
-    return (lease) => this.#work.hasEnded(lease);
+    if (this.#engine && (await this.work.decide(this.#engine, topologies))) await this.containers();
   }
 
   async #once(): Promise<void> {
@@ -225,10 +219,10 @@ export class Listing {
     const changes = [...this.#applied].flatMap(([topology, { unfinished }]) =>
       unfinished?.creator ? [{ topology, creator: unfinished.creator }] : [],
     );
-    if (await this.#work.update(engine, [...this.marks.unfinished(listed), ...changes], this.#restores))
+    if (await this.work.update(engine, [...this.marks.unfinished(listed), ...changes], this.#restores))
       this.marks.retryMissing();
     // Likewise, a change may have finished since its record was read.
-    if (changes.some(({ creator }) => this.#work.hasEnded(creator))) await this.#readVolumes(engine);
+    if (changes.some(({ creator }) => this.work.hasEnded(creator))) await this.#readVolumes(engine);
     await this.marks.read(engine, listed);
     await readExercises(listVolumes, store, listed);
     const gaps = await this.#remains.findGaps(engine, listed);
@@ -246,14 +240,14 @@ export class Listing {
       joined: this.marks.joined,
       adding: this.marks.adding,
       isAbandoned: ({ topology, addition, creator }) =>
-        this.marks.failed.has(addition ?? topology) || this.#work.hasEnded(creator),
+        this.marks.failed.has(addition ?? topology) || this.work.hasEnded(creator),
       engine: engine.id,
       unseenMachines: absentMachines.flatMap(({ name, state }) => (state === 'down' ? [name] : [])),
       now: now(),
       remains: this.#remains.withoutContainers(listed, gaps),
       gaps,
       applied: this.#applied,
-      isAtWork: (creator) => !this.#work.hasEnded(creator),
+      isAtWork: (creator) => !this.work.hasEnded(creator),
       temporary,
     });
     const all = [...topologies, ...discovery.topologies(rows, topologies, previous)];
@@ -261,8 +255,8 @@ export class Listing {
       all.map((topology) => ({
         ...withRestore(
           withPartition(topology, partitions.get(topology.id)),
-          this.#work.interruptedRestoreOf(topology),
-          this.#work.hasLockout(topology.id),
+          this.work.interruptedRestoreOf(topology),
+          this.work.hasLockout(topology.id),
         ),
         ...(absentMachines.length > 0 && { absentMachines }),
       })),
@@ -272,7 +266,7 @@ export class Listing {
     store.setDrills(drillsIn(rows.filter(hasExitedByItself)), drillsIn(running));
     onListed();
     if (this.#exits.pending) this.soon(BEHIND_MS);
-    if (all.some((t) => this.#isElsewhere(t) || this.#work.isPending(t))) this.soon(MAKING_MS);
+    if (all.some((t) => this.#isElsewhere(t) || this.work.isPending(t))) this.soon(MAKING_MS);
     const isAway = rows.some(({ facts }) => facts.machineIsAway);
     if (isLookedAt() && (isAway || temporary.size > 0)) this.soon(RECHECK_MS);
   }

@@ -78,19 +78,20 @@ export class WorkInProgress {
    * @throws Failure
    */
   decide(engine: Engine, topologies: readonly TopologySnapshot[]): Promise<boolean> {
-    return this.#decide(
-      engine,
-      topologies.flatMap((topology) => this.#leasesOn(topology)),
-    );
+    const leases = topologies.flatMap((topology) => this.#leasesOn(topology));
+    return this.#decide(engine, leases);
   }
 
-  /** Like {@link decide}, for all leases of work on a topology, also those that nothing listed depends on. */
-  async decideAll(engine: Engine, topologyId: string): Promise<void> {
+  /**
+   * Finds out which work on a topology has ended, also of the work that nothing listed depends on.
+   * @returns a test for the name of its lease
+   * @throws Failure
+   */
+  async endedWork(engine: Engine, topologyId: string): Promise<(lease: string) => boolean> {
     await this.#read(engine);
-    await this.#decide(
-      engine,
-      this.#leases.names.filter((name) => isWorkOn(topologyId, name)),
-    );
+    const leases = this.#leases.names.filter((name) => isWorkOn(topologyId, name));
+    await this.#decide(engine, leases);
+    return (lease) => this.hasEnded(lease);
   }
 
   async #decide(engine: Engine, leases: readonly string[]): Promise<boolean> {

@@ -1,5 +1,4 @@
 import { Socket } from 'node:net';
-import type { ChainableCommander } from 'ioredis';
 import pLimit from 'p-limit';
 import { timeLimits } from '../time-limits';
 import type { RouteName, Target } from './dial';
@@ -9,8 +8,10 @@ import { type Pieces, pipeCommands } from './pipe';
 import { isQuestion } from './queries/questions';
 import {
   type BytesReply,
+  type Command,
   ConnectionLost,
   isReplyError,
+  isSilence,
   NoReply,
   type Reply,
   ServerError,
@@ -101,10 +102,7 @@ export class NodeConnection {
     timeoutMs = timeLimits.reply,
   ): Promise<(Reply | ServerError)[]> {
     const first = commands.some(setsAuthPass) && (await this.#publishesPassword()) ? [DISMISS_GUESTS] : [];
-    const client = await this.#open(timeoutMs);
-    const pipeline = client.redis.pipeline();
-    for (const [name = '', ...args] of [...first, ...commands]) pipeline.call(name, ...args);
-    return (await this.#answers<Reply>(client, pipeline, commands, timeoutMs)).slice(first.length);
+    return (await this.#pipeline<Reply>('call', [...first, ...commands], timeoutMs)).slice(first.length);
   }
 
   /**
@@ -120,14 +118,11 @@ export class NodeConnection {
    * Like {@link batch}, but with bytes in both directions, for keys that may not be valid text.
    * @throws NoRoute, NoReply
    */
-  async batchBytes(
-    commands: readonly (readonly (string | Buffer)[])[],
+  batchBytes(
+    commands: readonly Command[],
     timeoutMs = timeLimits.reply,
   ): Promise<(BytesReply | ServerError)[]> {
-    const client = await this.#open(timeoutMs);
-    const pipeline = client.redis.pipeline();
-    for (const [name = '', ...args] of commands) pipeline.callBuffer(String(name), ...args);
-    return this.#answers<BytesReply>(client, pipeline, commands, timeoutMs);
+    return this.#pipeline('callBuffer', commands, timeoutMs);
   }
 
   /**
@@ -173,8 +168,7 @@ export class NodeConnection {
     try {
       return await wait(timeoutMs);
     } catch (error) {
-      const isSilent = error instanceof NoReply && !(error instanceof ConnectionLost);
-      if (!isSilent || this.#closed || !(await this.stalls.explains(timeoutMs))) throw error;
+      if (!isSilence(error) || this.#closed || !(await this.stalls.explains(timeoutMs))) throw error;
     }
     return wait(Math.max(timeoutMs, MAX_LOOKUP_MS)).catch((error: unknown) => {
       if (error instanceof NoReply) this.stalls.giveUp();
@@ -182,12 +176,14 @@ export class NodeConnection {
     });
   }
 
-  async #answers<T>(
-    client: Client,
-    pipeline: ChainableCommander,
-    commands: readonly (readonly (string | Buffer)[])[],
+  async #pipeline<T>(
+    method: 'call' | 'callBuffer',
+    commands: readonly Command[],
     timeoutMs: number,
   ): Promise<(T | ServerError)[]> {
+    const client = await this.#open(timeoutMs);
+    const pipeline = client.redis.pipeline();
+    for (const [name = '', ...args] of commands) pipeline[method](String(name), ...args);
     const replies = await this.#inTime(client, pipeline.exec(), timeoutMs, () => commands.every(isQuestion));
     return (replies ?? []).map(([error, value]) => {
       if (!error) return value as T;

@@ -32,13 +32,11 @@ export async function whyUnproven(
   { address: _, ...target }: Target,
   place: Place,
 ): Promise<string | undefined> {
-  const connection = new NodeConnection({ ...target, published: place, proofs: new RouteProofs() });
+  using connection = new NodeConnection({ ...target, published: place, proofs: new RouteProofs() });
   try {
     await connection.run(['PING']);
     return connection.route === 'published' ? undefined : '';
   } catch (error) {
     return errorMessage(error);
-  } finally {
-    connection.close();
   }
 }

@@ -36,6 +36,10 @@ export class NoReply extends Error {
 /** The connection broke before the answer arrived. */
 export class ConnectionLost extends NoReply {}
 
+/** Whether a server has kept its connection open, but not answered. */
+export const isSilence = (error: unknown): boolean =>
+  error instanceof NoReply && !(error instanceof ConnectionLost);
+
 /** Whatever listens on the port does not speak the Redis protocol. */
 export class NotRedis extends Error {
   override readonly name = 'NotRedis';

@@ -1,6 +1,6 @@
 import { scaled, timeLimits } from '../time-limits';
 import type { Target } from './dial';
-import { ConnectionLost, NoReply, within } from './reply';
+import { isSilence, NoReply, within } from './reply';
 
 /** Between two lookups, a sentinel replies at once. ms */
 const BRIEF_MS = 200;
@@ -66,11 +66,7 @@ export class SentinelStalls {
   }
 }
 
-const isSilent = (reply: Promise<unknown>): Promise<boolean> =>
-  reply.then(
-    () => false,
-    (error: unknown) => error instanceof NoReply && !(error instanceof ConnectionLost),
-  );
+const isSilent = (reply: Promise<unknown>): Promise<boolean> => reply.then(() => false, isSilence);
 
 /** Never settles if the question times out, since that silence still has to be explained. */
 const untilAnswered = async (asking: Promise<unknown>): Promise<void> =>

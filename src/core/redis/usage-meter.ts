@@ -9,7 +9,7 @@ import type { ClusterView, ServerFacts } from '../model/snapshot';
 import { itemsIn } from '../model/util/json';
 import { type Reply, ServerError } from './reply';
 
-type Ask = (commands: readonly (readonly string[])[]) => Promise<(Reply | ServerError)[]>;
+export type Ask = (commands: readonly (readonly string[])[]) => Promise<(Reply | ServerError)[]>;
 
 /** What a server has replied in one round of polling. */
 interface Poll {

@@ -135,20 +135,16 @@ export async function areWritesPaused(
   target: Target,
   key: string,
 ): Promise<boolean | 'unknown'> {
-  const own = new NodeConnection(target);
-  try {
-    await own.batch([['PING']]);
-    const reply = own.batch([['PFCOUNT', key]], 10_000);
-    const isLate = (): Promise<boolean> =>
-      Promise.race([reply.then(() => false), sleep(PAUSED_MS, true, { ref: false })]);
-    if (!(await isLate())) {
-      const [said] = await reply;
-      return said instanceof ServerError && /^NOPERM|unknown command/.test(said.message) ? 'unknown' : false;
-    }
-    // A server that is merely slow answers in order.
-    await shared.batch([['PING']]);
-    return await isLate();
-  } finally {
-    own.close();
+  using own = new NodeConnection(target);
+  await own.batch([['PING']]);
+  const reply = own.batch([['PFCOUNT', key]], 10_000);
+  const isLate = (): Promise<boolean> =>
+    Promise.race([reply.then(() => false), sleep(PAUSED_MS, true, { ref: false })]);
+  if (!(await isLate())) {
+    const [said] = await reply;
+    return said instanceof ServerError && /^NOPERM|unknown command/.test(said.message) ? 'unknown' : false;
   }
+  // A server that is merely slow answers in order.
+  await shared.batch([['PING']]);
+  return await isLate();
 }

@@ -48,18 +48,7 @@ async function askAccess(
   };
 }
 
-interface DataEvidence
-  extends AccessEvidence,
-    Pick<
-      NodeEvidence,
-      | 'settings'
-      | 'configFile'
-      | 'loadedModules'
-      | 'searchVersion'
-      | 'timeSeries'
-      | 'changedSinceStart'
-      | 'wrongClients'
-    > {
+interface DataEvidence extends Omit<NodeEvidence, 'at'> {
   /** Undefined if the server refuses CONFIG. */
   readonly config: ConfigEvidence | undefined;
   readonly counters: Counters;

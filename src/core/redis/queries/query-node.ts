@@ -5,9 +5,9 @@ import { fieldsOf, records, sentinelView } from '../../model/parse/sentinel';
 import type { Answer, UnreachableReason } from '../../model/snapshot';
 import type { NodeConnection } from '../connection';
 import { NoRoute } from '../dial';
-import { ConnectionLost, NoReply, type Reply, ServerError } from '../reply';
+import { ConnectionLost, isSilence, NoReply, type Reply, ServerError } from '../reply';
 import { isUntrusted } from '../tls';
-import { UsageMeter } from '../usage-meter';
+import { type Ask, UsageMeter } from '../usage-meter';
 
 /** The kind of server, which determines the commands to send. */
 export type ServerKind =
@@ -43,12 +43,19 @@ export async function queryNode(
   const began = now();
   const unreachable = (reason: UnreachableReason, cause: string) =>
     ({ kind: 'unreachable', since: began, reason, cause }) as const;
+  // A closed connection does not mean that the server is down: sentinels close the connections of a replica they
+  // reconfigure. So try once more over a new connection, which a stopped server refuses.
+  const ask: Ask = (commands) =>
+    connection.batch(commands, timeoutMs).catch((error: unknown) => {
+      if (!(error instanceof ConnectionLost) || isUntrusted(error)) throw error;
+      return connection.batch(commands, timeoutMs);
+    });
   try {
     const kind =
       asked.kind === 'unknown'
-        ? await connection.sentinelStalls.briefly(() => findKind(connection, timeoutMs))
+        ? await connection.sentinelStalls.briefly(() => findKind(connection, ask, timeoutMs))
         : asked;
-    const replies = await askAgainIfCut(connection, commandsFor(kind), timeoutMs);
+    const replies = await ask(commandsFor(kind));
     const info = replies[0];
     if (info instanceof ServerError) throw info;
     const times = { at: now(), tookMs: now() - began };
@@ -56,7 +63,6 @@ export async function queryNode(
     const server = serverFacts(fields);
     const meter = meterOf(connection, server.runId);
     const poll = { at: times.at, info: fields, server };
-    const ask = (commands: readonly (readonly string[])[]) => askAgainIfCut(connection, commands, timeoutMs);
     if (kind.kind === 'sentinel') {
       connection.sentinelStalls.observe(fields.get('sentinel_tilt') === '1');
       return {
@@ -75,7 +81,7 @@ export async function queryNode(
       typeof nodes === 'string' && typeof clusterInfo === 'string'
         ? clusterView(nodes, clusterInfo)
         : undefined;
-    const refusal = server.failedSave === undefined ? {} : await askDiskError(connection, timeoutMs);
+    const refusal = server.failedSave === undefined ? {} : await askDiskError(ask);
     return {
       kind: 'data',
       ...times,
@@ -93,32 +99,15 @@ export async function queryNode(
   }
 }
 
-/**
- * A closed connection does not mean that the server is down: sentinels close the connections of a replica they
- * reconfigure. So try once more over a new connection, which a stopped server refuses.
- */
-async function askAgainIfCut(
-  connection: NodeConnection,
-  commands: readonly (readonly string[])[],
-  timeoutMs: number,
-): Promise<(Reply | ServerError)[]> {
-  try {
-    return await connection.batch(commands, timeoutMs);
-  } catch (error) {
-    if (error instanceof ConnectionLost && !isUntrusted(error)) return connection.batch(commands, timeoutMs);
-    throw error;
-  }
-}
-
 /** A server rejects PING exactly when a failed save makes it reject writes. */
-async function askDiskError(connection: NodeConnection, timeoutMs: number): Promise<{ diskError?: string }> {
-  const [reply] = await askAgainIfCut(connection, [['PING']], timeoutMs);
+async function askDiskError(ask: Ask): Promise<{ diskError?: string }> {
+  const [reply] = await ask([['PING']]);
   return reply instanceof ServerError && reply.code === 'MISCONF' ? { diskError: reply.message } : {};
 }
 
 /** Asks the server for its kind, and a sentinel for the masters it monitors. */
-async function findKind(connection: NodeConnection, timeoutMs: number): Promise<KnownKind> {
-  const [info] = await askAgainIfCut(connection, [['INFO', 'server']], timeoutMs);
+async function findKind(connection: NodeConnection, ask: Ask, timeoutMs: number): Promise<KnownKind> {
+  const [info] = await ask([['INFO', 'server']]);
   if (info instanceof ServerError) throw info;
   const fields = parseInfo(String(info));
   // The name in Valkey since 8.0.
@@ -173,9 +162,7 @@ function loadingCause(fields: ReadonlyMap<string, string>): string {
 }
 
 const isUnanswered = (error: unknown): boolean =>
-  error instanceof NoRoute
-    ? error.how === 'unreachable' && !isUntrusted(error)
-    : error instanceof NoReply && !(error instanceof ConnectionLost);
+  error instanceof NoRoute ? error.how === 'unreachable' && !isUntrusted(error) : isSilence(error);
 
 function reasonFor(error: unknown): UnreachableReason {
   if (isUntrusted(error)) return 'trust';

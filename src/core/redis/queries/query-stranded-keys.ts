@@ -20,6 +20,8 @@ const NODES = ['CLUSTER', 'NODES'];
 
 const KEYSPACE = ['INFO', 'keyspace'];
 
+const PERSISTENCE = ['INFO', 'persistence'];
+
 const SLOT_STATS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', String(SLOT_COUNT - 1)];
 
 /**
@@ -44,11 +46,6 @@ export async function askStrandedKeys(connection: NodeConnection): Promise<Stran
     if (error instanceof ServerError) return { kind: 'unknown' };
     throw error;
   }
-}
-
-/** @throws ServerError for the first command that is refused */
-async function ask(connection: NodeConnection, commands: readonly string[][]): Promise<Reply[]> {
-  return (await connection.batch(commands)).map(accepted);
 }
 
 function accepted(reply: Reply | Error): Reply {
@@ -96,7 +93,7 @@ async function statsAddUp(connection: NodeConnection): Promise<boolean> {
 /** The same without CLUSTER SLOT-STATS. That takes several pipelines, so it is true only if no key changes meanwhile. */
 async function countsAddUp(connection: NodeConnection): Promise<boolean> {
   const look = async () => {
-    const [nodes, keyspace, persistence] = await ask(connection, [NODES, KEYSPACE, ['INFO', 'persistence']]);
+    const [nodes, keyspace, persistence] = await connection.runAll([NODES, KEYSPACE, PERSISTENCE]);
     const changes = parseInfo(String(persistence)).get('rdb_changes_since_last_save');
     return { nodes, keys: totalIn(keyspace), changes };
   };
@@ -115,7 +112,7 @@ async function countForeignSlots(
   let found: SlotKeys[] | undefined;
   // Keys of a slot that is moving are there only between two looks, or are explained by one of them.
   for (let counts = 0; ; counts++) {
-    const [nodes, jobs] = await ask(connection, [
+    const [nodes, jobs] = await connection.runAll([
       NODES,
       ...(hasJobs ? [['CLUSTER', 'GETSLOTMIGRATIONS']] : []),
     ]);
@@ -140,7 +137,7 @@ const BUSY_FIELDS = ['cluster_slot_migration_active_tasks', 'cluster_slot_migrat
 async function countHiddenKeys(connection: NodeConnection): Promise<StrandedKeys> {
   const { importing } = slotsIn(await connection.run(NODES));
   const commands = [NODES, ['CLUSTER', 'INFO'], KEYSPACE, SLOT_STATS, ...importing.map(countCommand)];
-  const replies = (await ask(connection, [['MULTI'], ...commands, ['EXEC']])).at(-1);
+  const replies = (await connection.runAll([['MULTI'], ...commands, ['EXEC']])).at(-1);
   const [nodes, info, keyspace, stats, ...imported] = (Array.isArray(replies) ? replies : []).map(accepted);
   const fields = parseInfo(String(info));
   if (BUSY_FIELDS.some((field) => Number(fields.get(field)) > 0)) return MOVING;

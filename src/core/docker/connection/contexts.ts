@@ -5,6 +5,12 @@ import { text } from '../../model/text';
 import { parseJson } from '../../model/util/json';
 import { ignoring, isMissingFile } from '../engine-errors';
 
+/** What tells where a user's Docker configuration is. */
+export interface Account {
+  readonly env: NodeJS.ProcessEnv;
+  readonly home: string;
+}
+
 /** A context as `docker context ls` shows it. */
 export interface ContextEntry {
   readonly name: string;
@@ -24,10 +30,8 @@ interface StoredContext extends Omit<ContextEntry, 'current'> {
  * metadata are skipped, so that a broken one does not hide the others.
  */
 export async function listContexts(env: NodeJS.ProcessEnv, home: string): Promise<ContextEntry[]> {
-  const current = env.DOCKER_HOST
-    ? undefined
-    : env.DOCKER_CONTEXT || (await readConfiguredContext(env, home));
-  const stored = await readStore(env, home);
+  const current = env.DOCKER_HOST ? undefined : await chosenContext({ env, home });
+  const stored = await readStore(dockerConfigFolder(env, home));
   return stored.map(({ name, host, description }) => ({
     name,
     host,
@@ -39,10 +43,10 @@ export async function listContexts(env: NodeJS.ProcessEnv, home: string): Promis
 /** A context with its TLS files. @throws Failure if it does not exist. */
 export async function findContext(
   name: string,
-  env: NodeJS.ProcessEnv,
-  home: string,
+  { env, home }: Account,
 ): Promise<{ readonly host: string; readonly tls?: TlsFiles }> {
-  const stored = (await readStore(env, home)).find((context) => context.name === name);
+  const folder = dockerConfigFolder(env, home);
+  const stored = (await readStore(folder)).find((context) => context.name === name);
   if (!stored) {
     throw new Failure(text('There is no Docker context "{0}"', name), {
       next: text('Choose one of the contexts that "docker context ls" shows.'),
@@ -51,19 +55,14 @@ export async function findContext(
   }
   const { host, skipVerify } = stored;
   if (!host.startsWith('tcp://')) return { host };
-  const files = await readTlsFolder(
-    join(dockerConfigFolder(env, home), 'contexts', 'tls', stored.id, 'docker'),
-  );
+  const files = await readTlsFolder(join(folder, 'contexts', 'tls', stored.id, 'docker'));
   const tls = { ...files, ...(skipVerify ? { skipVerify } : {}) };
   return Object.keys(tls).length > 0 ? { host, tls } : { host };
 }
 
-/** `currentContext` from config.json, if set. @throws Failure if the file exists but is not valid JSON. */
-export async function readConfiguredContext(
-  env: NodeJS.ProcessEnv,
-  home: string,
-): Promise<string | undefined> {
-  return stringAt(await readDockerConfig(env, home), 'currentContext') || undefined;
+/** DOCKER_CONTEXT, or else `currentContext` from config.json. @throws Failure if the file is not valid JSON. */
+export async function chosenContext({ env, home }: Account): Promise<string | undefined> {
+  return env.DOCKER_CONTEXT || stringAt(await readDockerConfig(env, home), 'currentContext') || undefined;
 }
 
 /** The docker CLI's config.json, if it exists. @throws Failure if it is not valid JSON. */
@@ -83,8 +82,8 @@ export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Pr
   }
 }
 
-async function readStore(env: NodeJS.ProcessEnv, home: string): Promise<StoredContext[]> {
-  const folder = join(dockerConfigFolder(env, home), 'contexts', 'meta');
+async function readStore(configFolder: string): Promise<StoredContext[]> {
+  const folder = join(configFolder, 'contexts', 'meta');
   const ids = (await readdir(folder).catch(ignoring(isMissingFile))) ?? [];
   const contexts = await Promise.all(ids.map((id) => readStored(folder, id)));
   return contexts.filter((c) => c !== undefined).sort((a, b) => a.name.localeCompare(b.name));
@@ -125,10 +124,7 @@ export interface TlsFiles {
 }
 
 /** The TLS options set by DOCKER_TLS_VERIFY, DOCKER_TLS, and DOCKER_CERT_PATH; undefined if TLS is not enabled. */
-export async function readEnvironmentTls(
-  env: NodeJS.ProcessEnv,
-  home: string,
-): Promise<TlsFiles | undefined> {
+export async function readEnvironmentTls({ env, home }: Account): Promise<TlsFiles | undefined> {
   if (!env.DOCKER_TLS_VERIFY && !env.DOCKER_TLS) return undefined;
   const files = await readTlsFolder(env.DOCKER_CERT_PATH || dockerConfigFolder(env, home));
   return { ...files, ...(env.DOCKER_TLS_VERIFY ? {} : { skipVerify: true }) };

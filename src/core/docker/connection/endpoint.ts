@@ -6,9 +6,10 @@ import { text } from '../../model/text';
 import { isMissingFile } from '../engine-errors';
 import { builtInFolder, builtInSocket } from './built-in-engine';
 import {
+  type Account,
+  chosenContext,
   findContext,
   listContexts,
-  readConfiguredContext,
   readEnvironmentTls,
   type TlsFiles,
 } from './contexts';
@@ -40,11 +41,9 @@ export const SWARM = 'swarm:';
 type EndpointSource =
   typeof BUILT_IN | 'setting' | 'DOCKER_HOST' | 'DOCKER_CONTEXT' | 'currentContext' | 'default';
 
-export interface EndpointInput {
+export interface EndpointInput extends Account {
   /** From the extension's setting: a context name, a host URL or {@link BUILT_IN}; empty means unset. */
   readonly setting?: string;
-  readonly env: NodeJS.ProcessEnv;
-  readonly home: string;
   /** For tests only: the socket to try before the well-known ones. */
   readonly defaultSocket?: string;
 }
@@ -66,12 +65,9 @@ export async function resolveEndpoint(input: EndpointInput): Promise<Endpoint> {
   if (env.DOCKER_HOST) return fromHost(env.DOCKER_HOST, 'DOCKER_HOST', input);
   if (setting === 'default') return fromDefault(input);
 
-  if (env.DOCKER_CONTEXT === 'default') return fromDefault(input);
-  if (env.DOCKER_CONTEXT) return fromContext(env.DOCKER_CONTEXT, 'DOCKER_CONTEXT', input);
-
-  const current = await readConfiguredContext(env, home);
-  if (current && current !== 'default') return fromContext(current, 'currentContext', input);
-  return fromDefault(input);
+  const chosen = await chosenContext(input);
+  if (chosen === undefined || chosen === 'default') return fromDefault(input);
+  return fromContext(chosen, env.DOCKER_CONTEXT ? 'DOCKER_CONTEXT' : 'currentContext', input);
 }
 
 async function swarmOf(setting: string, input: EndpointInput): Promise<Endpoint> {
@@ -88,23 +84,15 @@ async function swarmOf(setting: string, input: EndpointInput): Promise<Endpoint>
 const builtInHost = (env: NodeJS.ProcessEnv, home: string): string =>
   `unix://${builtInSocket(builtInFolder(env, home))}`;
 
-async function fromHost(
-  given: string,
-  source: EndpointSource,
-  { env, home }: EndpointInput,
-): Promise<Endpoint> {
+async function fromHost(given: string, source: EndpointSource, { env, home }: Account): Promise<Endpoint> {
   const host = normaliseHost(given);
-  const tls = host.startsWith('tcp://') ? await readEnvironmentTls(env, home) : undefined;
+  const tls = host.startsWith('tcp://') ? await readEnvironmentTls({ env, home }) : undefined;
   const known = wellKnownSockets(env, home).find(({ path }) => host === `unix://${path}`);
   return { id: host, name: known?.name ?? host, host, source, ...(tls ? { tls } : {}) };
 }
 
-async function fromContext(
-  name: string,
-  source: EndpointSource,
-  { env, home }: EndpointInput,
-): Promise<Endpoint> {
-  const context = await findContext(name, env, home);
+async function fromContext(name: string, source: EndpointSource, account: Account): Promise<Endpoint> {
+  const context = await findContext(name, account);
   const host = normaliseHost(context.host);
   return { id: host, name, host, source, ...(context.tls ? { tls: context.tls } : {}) };
 }

@@ -176,15 +176,11 @@ const ownName = ({ Names }: Dockerode.ContainerInfo): string | undefined =>
   Names?.map((name) => name.replace(/^\//, '')).find((name) => /^[a-z0-9][\w.-]*$/i.test(name));
 
 /** The network it was created in. A fault may have disconnected it from that one or connected it to another. */
-function chooseNetwork(
-  info: Dockerode.ContainerInfo,
-): [string | undefined, Dockerode.NetworkInfo | undefined] {
+function chooseNetwork(info: Dockerode.ContainerInfo): [name?: string, network?: Dockerode.NetworkInfo] {
   const networks = info.NetworkSettings?.Networks ?? {};
   const mode = info.HostConfig?.NetworkMode ?? '';
   const made = networks[mode];
-  if (made) return [mode, made];
-  const [first] = Object.entries(networks);
-  return first ?? [undefined, undefined];
+  return made ? [mode, made] : (Object.entries(networks)[0] ?? []);
 }
 
 /** Containers that have no network of their own, and so cannot be disconnected from it. */

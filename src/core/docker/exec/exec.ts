@@ -97,7 +97,8 @@ const WORDS_KEPT = 4000;
 /** A program in a container, with its standard input and output combined into one binary-safe stream. */
 class ExecStream extends SocketLike {
   private readonly demultiplexer: Demultiplexer;
-  private words = '';
+  /** The end of the program's standard error. */
+  stderr = '';
   private plain = '';
   private answered = false;
 
@@ -121,14 +122,9 @@ class ExecStream extends SocketLike {
     });
   }
 
-  /** The end of the program's standard error. */
-  get stderr(): string {
-    return this.words;
-  }
-
   private accept(source: Source, piece: Buffer): void {
     if (source === 'stderr') {
-      this.words = (this.words + piece.toString()).slice(-WORDS_KEPT);
+      this.stderr = (this.stderr + piece.toString()).slice(-WORDS_KEPT);
     } else if (source === 'plain' || this.plain || (!this.answered && saysNotRun(piece))) {
       this.plain = (this.plain + piece.toString()).slice(-WORDS_KEPT);
     } else {
@@ -140,7 +136,7 @@ class ExecStream extends SocketLike {
   private finish(): void {
     if (this.destroyed) return;
     this.demultiplexer.end();
-    const said = (this.plain || (this.answered ? '' : this.words)).trim();
+    const said = (this.plain || (this.answered ? '' : this.stderr)).trim();
     if (said) this.destroy(new ExecError(said));
     else this.push(null);
   }

@@ -21,6 +21,14 @@ import {
 /** Files read from containers are small; anything larger is not what we expected. Bytes. */
 const MAX_BYTES = 64 * 1024 * 1024;
 
+/** A path in a container, and what cancels reading it. */
+interface Source {
+  readonly engine: Engine;
+  readonly containerId: string;
+  readonly path: string;
+  readonly signal?: AbortSignal | undefined;
+}
+
 /**
  * Writes files below an existing folder of a container, including in named volumes. The container need not be running.
  * @throws Failure, Cancelled.
@@ -50,7 +58,7 @@ export async function readFile(
   path: string,
   signal?: AbortSignal,
 ): Promise<Buffer | undefined> {
-  const found = await readPath(engine, containerId, path, signal);
+  const found = await readPath({ engine, containerId, path, signal });
   if (found && !found.file)
     throw new Failure(unreadable(path, containerId), { why: 'it is not a regular file' });
   return found?.file?.content;
@@ -66,7 +74,7 @@ export async function readPlainFile(
   path: string,
   signal?: AbortSignal,
 ): Promise<UnpackedFile | undefined> {
-  return (await readPath(engine, containerId, path, signal))?.file;
+  return (await readPath({ engine, containerId, path, signal }))?.file;
 }
 
 /** What is at a path, without following a link there; undefined if it does not exist. @throws Failure, Cancelled */
@@ -76,7 +84,7 @@ export const readHeader = (
   path: string,
   signal?: AbortSignal,
 ): Promise<TarHeader | undefined> =>
-  readArchive(engine, containerId, path, BEGINNING_BYTES, firstHeader, signal);
+  readArchive({ engine, containerId, path, signal }, BEGINNING_BYTES, firstHeader);
 
 /** When a file was last written, in ms since 1970 but to the second; undefined if it does not exist. @throws Failure */
 export const modifiedAt = async (
@@ -107,14 +115,9 @@ export async function readImageFile(
   return file;
 }
 
-const readPath = (
-  engine: Engine,
-  containerId: string,
-  path: string,
-  signal: AbortSignal | undefined,
-): Promise<{ file: UnpackedFile | undefined } | undefined> =>
-  readArchive(engine, containerId, path, MAX_BYTES + 1, unpackPath, signal).catch(async (error: unknown) => ({
-    file: await readMountedFile(engine, containerId, path, error, signal),
+const readPath = (source: Source): Promise<{ file: UnpackedFile | undefined } | undefined> =>
+  readArchive(source, MAX_BYTES + 1, unpackPath).catch(async (error: unknown) => ({
+    file: await readMountedFile(source, error),
   }));
 
 export const unwritable = (path: string, containerId: string): Text =>
@@ -128,12 +131,9 @@ export const unreadable = (path: string, containerId: string) =>
  * @throws Failure, also for what `unpack` throws; Cancelled
  */
 function readArchive<T>(
-  engine: Engine,
-  containerId: string,
-  path: string,
+  { engine, containerId, path, signal }: Source,
   enough: number,
   unpack: (archive: Buffer) => Promise<T>,
-  signal: AbortSignal | undefined,
 ): Promise<T | undefined> {
   const ask = async (abortSignal: AbortSignal): Promise<T> => {
     const stream = await engine.docker.getContainer(containerId).getArchive({ path, abortSignal });
@@ -171,7 +171,7 @@ export async function readBeginning(
   signal?: AbortSignal,
   archiveBytes = BEGINNING_BYTES,
 ): Promise<Buffer | undefined> {
-  return readArchive(engine, containerId, path, archiveBytes, beginningOfFile, signal);
+  return readArchive({ engine, containerId, path, signal }, archiveBytes, beginningOfFile);
 }
 
 /** Allows for files of several gigabytes, which pass through the engine's connection. ms */
@@ -204,15 +204,15 @@ export const fileSize = async (
   containerId: string,
   path: string,
   signal?: AbortSignal,
-): Promise<number> => (await askStat(engine, containerId, path, signal)).bytes;
+): Promise<number> => (await askStat({ engine, containerId, path, signal })).bytes;
 
 /** Whether there is a folder at a path. The container need not be running. @throws Failure, also if nothing is there */
 export const isFolder = async (engine: Engine, containerId: string, path: string): Promise<boolean> =>
-  (await askStat(engine, containerId, path, undefined)).isFolder;
+  (await askStat({ engine, containerId, path })).isFolder;
 
 /** Undefined if nothing is there. The container need not be running. @throws Failure */
 export const statFile = (engine: Engine, containerId: string, path: string): Promise<FileStat | undefined> =>
-  askStat(engine, containerId, path, undefined).catch(ignoreNotFound);
+  askStat({ engine, containerId, path }).catch(ignoreNotFound);
 
 interface FileStat {
   readonly bytes: number;
@@ -225,12 +225,7 @@ interface FileStat {
 const FOLDER_MODE = 2 ** 31;
 
 /** The engine describes the file in a header, as base64-encoded JSON (Docker's API, ContainerArchiveInfo). */
-function askStat(
-  engine: Engine,
-  containerId: string,
-  path: string,
-  signal: AbortSignal | undefined,
-): Promise<FileStat> {
+function askStat({ engine, containerId, path, signal }: Source): Promise<FileStat> {
   const ask = async (abortSignal: AbortSignal): Promise<FileStat> => {
     const asked = { path, abortSignal };
     const answer: unknown = await engine.docker.getContainer(containerId).infoArchive(asked);
@@ -252,11 +247,8 @@ const MOUNT_IS_NO_FOLDER = /intended-new-root directory .* not a directory/;
  * @throws that error, if it has another cause or this way fails too; Failure, Cancelled
  */
 async function readMountedFile(
-  engine: Engine,
-  containerId: string,
-  path: string,
+  { engine, containerId, path, signal }: Source,
   error: unknown,
-  signal?: AbortSignal,
 ): Promise<UnpackedFile> {
   if (!MOUNT_IS_NO_FOLDER.test(errorMessage(error))) throw error;
   const { Image } = await inspectContainer(engine, containerId, signal);

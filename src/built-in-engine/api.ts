@@ -8,7 +8,7 @@ import { inspectContainer, listedContainer } from './container-views';
 import { type Containers, endpointFor } from './containers';
 import type { Events } from './events';
 import type { Execs, ExecWish } from './execs';
-import { API_VERSION, type Call, type Handler, type Route, readJson } from './http';
+import { API_VERSION, type Call, type Route, readJson, route } from './http';
 import { type Images, inspectImage, listedImage } from './images';
 import { sendLog, startOfTail } from './log-file';
 import { gatewayOf, type Network, type Networks, type NetworkWish } from './networks';
@@ -30,13 +30,6 @@ export interface Parts {
 export function routesOf(parts: Parts): Route[] {
   return [...engineRoutes(parts), ...containerRoutes(parts), ...execRoutes(parts), ...otherRoutes(parts)];
 }
-
-const route = (method: string, path: string, status: number, handler: Handler): Route => ({
-  method,
-  path: new RegExp(`^${path}$`),
-  status,
-  handler,
-});
 
 const engineRoutes = ({ events }: Parts): Route[] => [
   route('GET', '/_ping', 200, () => 'OK'),

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
@@ -16,7 +15,7 @@ import type { Events } from './events';
 import type { Images } from './images';
 import { freeAddress, type Networks } from './networks';
 import { publishedPorts } from './published-ports';
-import { readRecords } from './records';
+import { newId, readRecords } from './records';
 import { conflict, notFound, Refusal, unsupported } from './refusal';
 import { copyRoot, pathIn } from './root-folder';
 import type { Volumes } from './volumes';
@@ -59,11 +58,11 @@ export class Containers implements Surroundings {
   async create(wish: ContainerCreateOptions, wishedName?: string): Promise<Container> {
     refuseUnsupported(wish);
     const image = this.images.find(wish.Image ?? '');
-    const id = randomBytes(32).toString('hex');
+    const id = newId();
     const name = wishedName?.replace(/^\//, '') || id.slice(0, 12);
     const host = { ...wish.HostConfig, NetworkMode: wish.HostConfig?.NetworkMode || 'default' };
     const config = containerConfig(id, wish, image.config);
-    const mounts = mountsOf(config, host, () => randomBytes(32).toString('hex'));
+    const mounts = mountsOf(config, host, newId);
     const ports = publishedPorts(host);
     const endpoints = this.#endpoints(wish, host.NetworkMode);
     const folder = join(this.folder, id);

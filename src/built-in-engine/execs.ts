@@ -1,12 +1,11 @@
-import { randomBytes } from 'node:crypto';
 import { constants } from 'node:os';
 import { finished } from 'node:stream/promises';
 import type { Container } from './container';
-import type { Conversation } from './http';
-import { frame, framing } from './http';
+import { type Conversation, frame, framing } from './http';
 import { launchBeside } from './launch';
 import { terminalBelow } from './processes';
 import { run } from './programs';
+import { newId } from './records';
 import { conflict, notFound, Refusal } from './refusal';
 
 export interface ExecWish {
@@ -37,7 +36,7 @@ export class Execs {
   /** @throws Refusal */
   create(container: Container, wish: ExecWish): string {
     assertRunning(container);
-    const id = randomBytes(32).toString('hex');
+    const id = newId();
     this.#execs.set(id, { id, container, wish, running: false, exitCode: null, pid: 0 });
     return id;
   }

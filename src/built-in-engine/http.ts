@@ -33,6 +33,13 @@ export interface Route {
   readonly handler: Handler;
 }
 
+export const route = (method: string, path: string, status: number, handler: Handler): Route => ({
+  method,
+  path: new RegExp(`^${path}$`),
+  status,
+  handler,
+});
+
 /**
  * An HTTP server for these routes of Docker's API.
  * @param report gets the errors that no client can be told

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,7 +6,7 @@ import { KEEPING_OWNERS, unpack } from './archives';
 import { type ImageConfig, imageConfig } from './image-config';
 import { addLayer } from './layers';
 import { run } from './programs';
-import { readRecords, writeRecord } from './records';
+import { newId, readRecords, writeRecord } from './records';
 import { notFound } from './refusal';
 import { ARCHITECTURE, RemoteImage, type Tell } from './registry';
 import { addDevices } from './root-folder';
@@ -53,7 +52,7 @@ export class Images {
 
   /** Creates an image from an archive of a root folder. @param changes Dockerfile instructions */
   async import(archive: Readable, reference: string, changes: readonly string[]): Promise<Image> {
-    const id = `sha256:${randomBytes(32).toString('hex')}`;
+    const id = `sha256:${newId()}`;
     await this.#make(id, imageConfig(changes), (root) => unpack(archive, root));
     if (reference) this.tag(id, reference);
     return this.find(id);

@@ -20,7 +20,7 @@ import { routesOf } from './api';
 import { Containers } from './containers';
 import { Events } from './events';
 import { Execs } from './execs';
-import { type Route, serve } from './http';
+import { type Route, route, serve } from './http';
 import { Images } from './images';
 import { assertProgramsInstalled } from './launch';
 import { Networks } from './networks';
@@ -55,19 +55,15 @@ async function main(folder: string): Promise<void> {
  * Stops all containers and ends the engine. The next engine finds the containers again, unless `everything` is set:
  * then the folder is deleted.
  */
-const ending = (folder: string, containers: Containers): Route => ({
-  method: 'DELETE',
-  path: /^\/engine$/,
-  status: 204,
-  handler: async ({ query, response }) => {
+const ending = (folder: string, containers: Containers): Route =>
+  route('DELETE', '/engine', 204, async ({ query, response }) => {
     await containers.stopAll();
     rmSync(join(folder, 'engine.sock'));
     if (query.get('everything') === 'true') rmSync(folder, { recursive: true, maxRetries: 5 });
     // Exit only after the client has received the response.
     response.socket?.once('close', () => process.exit());
     response.writeHead(204, { Connection: 'close' }).end();
-  },
-});
+  });
 
 /** The exit status if another engine has the folder: whoever started this one then waits for the other to answer. */
 const ANOTHER = 2;

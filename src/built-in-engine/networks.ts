@@ -1,8 +1,7 @@
-import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readRecords, writeRecord } from './records';
+import { newId, readRecords, writeRecord } from './records';
 import { conflict, notFound, Refusal, unsupported } from './refusal';
 
 export interface Network {
@@ -77,7 +76,7 @@ export class Networks {
     if (range === undefined) throw unsupported(`use ${subnet}: its networks are such as 127.${FIRST}.0.0/16`);
     if (this.list().some((other) => other.subnet && secondNumber(other.subnet) === range))
       throw new Refusal(403, 'Pool overlaps with other one on this address space');
-    const id = randomBytes(32).toString('hex');
+    const id = newId();
     const network = {
       id,
       name: Name,

@@ -1,5 +1,9 @@
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+
+/** An id in Docker's form. */
+export const newId = (): string => randomBytes(32).toString('hex');
 
 /** Saves a value as JSON atomically: readers find either the old or the new one. */
 export function writeRecord(file: string, value: unknown): void {

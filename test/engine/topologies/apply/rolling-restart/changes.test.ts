@@ -96,7 +96,7 @@ test(
 test('restores a node that does not start although the trial passed', { tags: ['core'], ...LONG }, () =>
   withTopology(fixture, 'replication', { replicas: 0, persistence: 'none' }, (topology) =>
     keepingData(fixture, topology, async () => {
-      const passed = { wayBack: undefined, notes: [], settings: {} };
+      const passed = { wayBack: undefined, notes: [], settings: new Map() };
       await expect(
         rollingRestart(fixture.monitor, topology.id, adding('io-threads many'), work(), passed),
       ).rejects.toThrow(/the old one was restored/);

@@ -21,7 +21,7 @@ import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monit
 import type { NodeConnection } from '../../core/redis/connection';
 import { filesLabels, recordLabels } from '../../core/stored/backup-record';
 import { intendedSpec } from '../export/current-spec';
-import { explained, ownConnection } from '../nodes/node-handle';
+import { explained, ownConnection, warnOf } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { LOADED_MS, type TemporaryServer } from '../servers/temporary-server';
 import {
@@ -278,9 +278,7 @@ export async function discardBackup(
   engine: Engine,
   { id, name }: Pick<Backup, 'id' | 'name'>,
 ): Promise<void> {
-  await deleteBackup(engine, id).catch((error: unknown) =>
-    log.warn(`"${name}" was not deleted: ${errorMessage(error)}`),
-  );
+  await deleteBackup(engine, id).catch(warnOf(log, `"${name}" was not deleted`));
 }
 
 /** The server's own checker reads every value and the checksum, without the memory that loading them would take. */

@@ -4,7 +4,7 @@ import { describeMissing } from '../../core/model/health/describe-missing';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { keysOf, ownSlots, topologyStructure } from '../../core/model/topology';
+import { clusterOf, keysOf, ownSlots, topologyStructure } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { runningImage } from '../servers/running-image';
@@ -36,7 +36,7 @@ export async function dataMasters(monitor: TopologyReader, topologyId: string): 
 
 /** A master without slots has keys only while it imports its first ones, or if that has failed. */
 function mayHoldKeys(master: NodeSnapshot): boolean {
-  const { open = [], peers = [] } = (master.answer.kind === 'data' && master.answer.cluster) || {};
+  const { open = [], peers = [] } = clusterOf(master) ?? {};
   return ownSlots(master).length > 0 || open.length > 0 || (keysOf(master) > 0 && peers.length > 1);
 }
 

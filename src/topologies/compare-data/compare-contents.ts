@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { hasSearchModule, hasUnknownModule } from '../../core/model/parse/beside-keys';
 import type { NodeSnapshot } from '../../core/model/snapshot';
+import { clusterOf } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ownConnection } from '../nodes/node-handle';
 import { indexesOf, type Libraries, librariesOf } from './beside-keys';
@@ -94,21 +95,16 @@ export async function reading<T>(
   node: NodeSnapshot,
   read: (server: Server) => Promise<T>,
 ): Promise<T> {
-  const connection = ownConnection(monitor, node);
-  const cluster = node.answer.kind === 'data' ? node.answer.cluster : undefined;
+  using connection = ownConnection(monitor, node);
+  const cluster = clusterOf(node);
   const setting = 'cluster-allow-reads-when-down';
+  if (cluster) await connection.run(['READONLY']);
+  const refusesReads =
+    cluster?.state === 'fail' && String(await connection.run(['CONFIG', 'GET', setting])) === `${setting},no`;
+  if (refusesReads) await connection.run(['CONFIG', 'SET', setting, 'yes']);
   try {
-    if (cluster) await connection.run(['READONLY']);
-    const refusesReads =
-      cluster?.state === 'fail' &&
-      String(await connection.run(['CONFIG', 'GET', setting])) === `${setting},no`;
-    if (refusesReads) await connection.run(['CONFIG', 'SET', setting, 'yes']);
-    try {
-      return await read({ name: node.name, connection });
-    } finally {
-      if (refusesReads) await connection.run(['CONFIG', 'SET', setting, 'no']);
-    }
+    return await read({ name: node.name, connection });
   } finally {
-    connection.close();
+    if (refusesReads) await connection.run(['CONFIG', 'SET', setting, 'no']);
   }
 }

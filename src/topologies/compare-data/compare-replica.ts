@@ -46,15 +46,15 @@ export async function compareReplica(
   replicaNode: NodeName,
   operation: OperationContext,
 ): Promise<Comparison> {
-  const open = (node: NodeName): Server => ({
-    name: node.name,
-    connection: ownConnection(monitor, node),
-  });
-  const pair = { master: open(masterNode), replica: open(replicaNode), operation };
-  const servers = [pair.master, pair.replica];
+  using toMaster = ownConnection(monitor, masterNode);
+  using toReplica = ownConnection(monitor, replicaNode);
+  const master = { name: masterNode.name, connection: toMaster };
+  const replica = { name: replicaNode.name, connection: toReplica };
+  const pair = { master, replica, operation };
   try {
     // Only cluster nodes know the first. Since 7.2, the second keeps our reads from deciding what a cache evicts.
-    for (const server of servers) await tryIn(server, 0, [['READONLY'], ['CLIENT', 'NO-TOUCH', 'ON']]);
+    for (const server of [master, replica])
+      await tryIn(server, 0, [['READONLY'], ['CLIENT', 'NO-TOUCH', 'ON']]);
     const example = (await differingLibrary(pair)) ?? (await differingKey(pair));
     return example === undefined ? { kind: 'same' } : { kind: 'different', example };
   } catch (error) {
@@ -66,8 +66,6 @@ export async function compareReplica(
       masterNode.name,
     );
     return { kind: 'unchecked', note };
-  } finally {
-    for (const { connection } of servers) connection.close();
   }
 }
 

@@ -75,17 +75,9 @@ export async function runIfKnown(server: Server, command: Command): Promise<Byte
   throw reply;
 }
 
-/** Sends commands that must all succeed. @throws the first ServerError; NoRoute, NoReply */
-export async function sendAll(
-  { connection }: Pick<Server, 'connection'>,
-  commands: readonly (readonly string[])[],
-  timeoutMs = timeLimits.stalledReply,
-): Promise<Reply[]> {
-  return (await connection.batch(commands, timeoutMs)).map((reply) => {
-    if (reply instanceof ServerError) throw reply;
-    return reply;
-  });
-}
+/** Sends commands that must all succeed, to a server that may stall. @throws the first ServerError; NoRoute, NoReply */
+export const sendAll = ({ connection }: Server, commands: readonly (readonly string[])[]): Promise<Reply[]> =>
+  connection.runAll(commands, timeLimits.stalledReply);
 
 export const listOf = (reply: BytesReply | ServerError | undefined): BytesReply[] =>
   Array.isArray(reply) ? reply : [];

@@ -5,8 +5,6 @@ import { masterNameOf, type SentinelSpec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import { timeLimits } from '../../core/time-limits';
-import { sendAll } from '../compare-data/keyspace';
 import { isData, type NodeHandle } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { waitForServer } from './configure-replication';
@@ -57,7 +55,7 @@ export async function monitor(
   if (login) commands.push(setLogin(name, login));
   for (const [field, option] of SENTINEL_TIMINGS)
     commands.push(['SENTINEL', 'SET', name, option, String(spec[field])]);
-  await sendAll(s, commands, timeLimits.reply);
+  await s.connection.runAll(commands);
 }
 
 /**

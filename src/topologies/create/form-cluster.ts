@@ -13,7 +13,6 @@ import { text } from '../../core/model/text';
 import { itemsIn } from '../../core/model/util/json';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { sendAll } from '../compare-data/keyspace';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
 import { refreshTimeSeriesOn } from '../nodes/refresh-time-series';
 import { NotYet, waitUntil } from '../nodes/wait';
@@ -50,7 +49,7 @@ export async function formCluster(
     await agreement(nodes, operation.signal);
     await Promise.all(nodes.filter((m) => m.role === 'replica').map((m) => linkUp(m, operation.signal)));
     await announceReplicas(nodes, operation.signal);
-    await Promise.all(nodes.map((m) => sendAll(m, formedCommands(spec), timeLimits.reply)));
+    await Promise.all(nodes.map((m) => m.connection.runAll(formedCommands(spec))));
     await Promise.all(nodes.map((m) => refreshTimeSeriesOn(m.connection)));
   } catch (error) {
     throw withNeighbourAdvice(error, nodes.length);

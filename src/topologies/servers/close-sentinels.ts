@@ -3,7 +3,7 @@ import { readFile } from '../../core/docker/files/files';
 import { sentinelPasswordLines, sentinelsKnowUsers } from '../../core/model/config/acl';
 import { directivesIn } from '../../core/model/config/directives';
 import { SENTINEL_CONF } from '../../core/model/config/node-paths';
-import { errorMessage, existing, Failure } from '../../core/model/failure';
+import { errorMessage, existing } from '../../core/model/failure';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import { NEVER } from '../../core/model/operation-context';
 import { addressOf, OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
@@ -13,9 +13,7 @@ import { hasContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { admitsEveryone } from '../../core/stored/node-files';
-import { timeLimits } from '../../core/time-limits';
-import { sendAll } from '../compare-data/keyspace';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isForeseen } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { serverVersionOf } from './inspect-image';
 import { asBytes } from './node-config';
@@ -46,7 +44,7 @@ export async function closeSentinels(monitor: NodeControl, topologyId: string): 
     const results = await settleAll(
       all.map((one) =>
         act(one).catch((error: unknown) => {
-          if (!isServerTrouble(error) && !(error instanceof Failure)) throw error;
+          if (!isForeseen(error)) throw error;
           monitor.log.warn(`${one.node.name} may still need no login: ${errorMessage(error)}`);
           return false;
         }),
@@ -82,7 +80,7 @@ class Sentinel {
   /** Makes it accept and send the login, but takes nothing away yet. */
   async prepare(): Promise<void> {
     const [, admin = [], ...peerLogin] = await this.#commands();
-    await sendAll({ connection: await this.#connection() }, [admin, ...peerLogin], timeLimits.reply);
+    await (await this.#connection()).runAll([admin, ...peerLogin]);
   }
 
   /**
@@ -99,7 +97,7 @@ class Sentinel {
     const [guest = []] = await this.#commands();
     const kills = stale.map((client) => ['CLIENT', 'KILL', 'ADDR', addressOf(client)]);
     const commands = [guest, ...kills, ['SENTINEL', 'FLUSHCONFIG']];
-    await sendAll({ connection: await this.#connection() }, commands, timeLimits.reply);
+    await (await this.#connection()).runAll(commands);
   }
 
   /** For a stopped sentinel, so that it is closed and can ask for votes whoever starts it. */

@@ -3,8 +3,6 @@ import { parseInfo } from '../../core/model/parse/info';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import { itemsIn } from '../../core/model/util/json';
 import type { Reply } from '../../core/redis/reply';
-import { timeLimits } from '../../core/time-limits';
-import { sendAll } from '../compare-data/keyspace';
 import { isData, type NodeHandle } from '../nodes/node-handle';
 
 /** How a server is set up: all that should be the same for every run. */
@@ -25,7 +23,7 @@ export function runAll(
   commands: readonly (string | readonly string[])[],
 ): Promise<Reply[]> {
   const words = commands.map((one) => (typeof one === 'string' ? one.split(' ') : one));
-  return sendAll(node, words, timeLimits.reply);
+  return node.connection.runAll(words);
 }
 
 const LASTING_INFO = [

@@ -17,7 +17,7 @@ import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
 import type { Command } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
 import { infoOf, listOf, runIn, type Server, settingOf } from '../../compare-data/keyspace';
-import { isServerTrouble, ownConnection } from '../../nodes/node-handle';
+import { isForeseen, ownConnection } from '../../nodes/node-handle';
 import { admissionCommands, type Users } from './lockout';
 
 /** Sends batches one after another. @throws Failure at the first with a rejected command; NoRoute, NoReply */
@@ -94,7 +94,7 @@ export async function admitClients(
       // Only once: the record has no creator after the first attempt.
       if (node.container?.state === 'paused' && record.creator !== undefined) report(text('paused'));
     } catch (error) {
-      if (!isServerTrouble(error) && !(error instanceof Failure)) throw error;
+      if (!isForeseen(error)) throw error;
       report(errorMessage(error));
     }
     remaining.push(locked);
@@ -112,17 +112,14 @@ async function admitTo(
   loader: string,
   compression: string | undefined,
 ): Promise<boolean> {
-  const server = { name: node.name, connection: ownConnection(monitor, node) };
-  try {
-    const [restore, remove] = admissionCommands(await usersOf(server), loader);
-    const isLocked = remove.length > 0;
-    const compress = isLocked && compression ? [['CONFIG', 'SET', 'rdbcompression', compression]] : [];
-    await runBatches(server, [[...restore, ...compress], remove]);
-    await runBatches(server, [await savingCommands(monitor, node, server, loader)]);
-    return isLocked;
-  } finally {
-    server.connection.close();
-  }
+  using connection = ownConnection(monitor, node);
+  const server = { name: node.name, connection };
+  const [restore, remove] = admissionCommands(await usersOf(server), loader);
+  const isLocked = remove.length > 0;
+  const compress = isLocked && compression ? [['CONFIG', 'SET', 'rdbcompression', compression]] : [];
+  await runBatches(server, [[...restore, ...compress], remove]);
+  await runBatches(server, [await savingCommands(monitor, node, server, loader)]);
+  return isLocked;
 }
 
 /**

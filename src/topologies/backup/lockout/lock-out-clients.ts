@@ -4,17 +4,16 @@ import { beginLockout, type RestoreRecord } from '../../../core/docker/records/r
 import { LOCKOUT_PREFIX } from '../../../core/model/config/acl-rules';
 import { parseUsers, rolesIn } from '../../../core/model/config/server-settings';
 import { errorMessage } from '../../../core/model/failure';
-import type { OperationContext } from '../../../core/model/operation-context';
 import { addressOf, parseClientList } from '../../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
+import type { ServerAccess } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
 import { infoOf, listOf, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
-import { ownConnection } from '../../nodes/node-handle';
+import { ownConnection, warnOf } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
-import type { RestoreTarget } from '../restore/restore-target';
+import type { Restore } from '../restore/restore-target';
 import { admitClients, runBatches, usersOf } from './admit-clients';
 import {
   admissionCommands,
@@ -67,22 +66,20 @@ async function obstacleOn(monitor: ServerAccess, { id, name }: NodeSnapshot): Pr
   ];
 }
 
+interface Lockout extends Pick<RestoreRecord, 'source' | 'creator'>, Pick<LockoutPlan, 'nodes'> {
+  /** Whether rdbcompression may be turned off meanwhile, which then has to be set back as well. */
+  readonly pausesCompression: boolean;
+}
+
 /**
  * Runs `act` while only the connections of `to` can read or write. If this process dies, a record lets the next
  * operation end that.
- * @param pausesCompression whether `act` may turn rdbcompression off, which then has to be set back as well
  * @returns its result, and a sentence for each node that may still refuse clients
  * @throws what `act` throws; Failure, NoRoute, NoReply
  */
 export async function withLockout<T>(
-  monitor: NodeControl,
-  to: RestoreTarget,
-  {
-    nodes,
-    pausesCompression,
-    ...what
-  }: Pick<RestoreRecord, 'source' | 'creator'> & Pick<LockoutPlan, 'nodes'> & { pausesCompression: boolean },
-  operation: OperationContext,
+  { monitor, to, operation }: Restore,
+  { nodes, pausesCompression, ...what }: Lockout,
   act: () => Promise<T>,
 ): Promise<{ result: T; problems: readonly Text[] }> {
   if (nodes.length === 0) return { result: await act(), problems: [] };
@@ -110,11 +107,10 @@ export async function withLockout<T>(
       return act();
     };
     const result = await run().catch(async (error: unknown) => {
-      const problems = await admit().catch((second: unknown) => {
-        monitor.log.warn(`the lockout of ${topology.name} is still recorded: ${errorMessage(second)}`);
-        return [];
-      });
-      for (const problem of problems) (operation.onRemark ?? operation.step)(problem);
+      const problems = await admit().catch(
+        warnOf(monitor.log, `the lockout of ${topology.name} is still recorded`),
+      );
+      for (const problem of problems ?? []) (operation.onRemark ?? operation.step)(problem);
       throw error;
     });
     return { result, problems: await admit() };

@@ -9,7 +9,7 @@ import { containerOf } from '../../../core/model/topology';
 import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
 import { runIn, settingOf } from '../../compare-data/keyspace';
 import { StartOver } from '../../create/create-topology';
-import { explained } from '../../nodes/node-handle';
+import { isForeseen } from '../../nodes/node-handle';
 import { DUMP_FILE } from '../backup-layout';
 import { checkBeginnings } from '../check-beginning';
 import { measure } from '../data-file';
@@ -20,7 +20,7 @@ import { dumpFileOf, written } from '../snapshots/consistent-save';
 import { loadSnapshot, unconfirmedReplicas } from './load-snapshot';
 import { unfitNodes, unfitServers } from './prepare-loading';
 import type { Restored } from './restore-backup';
-import { type Master, openTarget } from './restore-target';
+import { type Master, openTarget, type Restore } from './restore-target';
 
 /**
  * @returns undefined if the data has to be imported instead; nothing was changed then
@@ -45,10 +45,9 @@ export async function loadSeed(
     if (topology.shape === 'cluster') return decline('keys have to be distributed');
     const [master] = to.masters;
     assertCanDecompress([master.node], sources);
-    const what = text('{0} was not restored', source.name);
     const causeOf = (error: unknown): string => {
       throwIfCancelled(operation.signal);
-      if (error instanceof LockLost || !(explained(what, error) instanceof Failure)) throw error;
+      if (error instanceof LockLost || !isForeseen(error)) throw error;
       return errorMessage(error);
     };
     const obstacle =
@@ -61,8 +60,8 @@ export async function loadSeed(
     const { bytes, isSnapshot, hasChecksum } = await measure(file, operation.signal);
     if (!isSnapshot || !hasChecksum) return decline('it is not a snapshot with a checksum');
 
-    const counts = await load(monitor, master, source, bytes, operation).catch((error: unknown) => {
-      throw new StartOver(what, { why: causeOf(error), cause: error });
+    const counts = await load({ monitor, to, operation }, source, bytes).catch((error: unknown) => {
+      throw new StartOver(text('{0} was not restored', source.name), { why: causeOf(error), cause: error });
     });
     await monitor.askAll(topologyId);
     return { ...counts, ...(remarks.length > 0 && { remarks }) };
@@ -79,12 +78,11 @@ async function unfitSettings(monitor: EngineAccess, master: Master): Promise<str
 }
 
 async function load(
-  monitor: NodeControl,
-  master: Master,
+  { monitor, to, operation }: Restore,
   source: DataSource,
   bytes: number,
-  operation: OperationContext,
 ): Promise<Restored> {
+  const [master] = to.masters;
   const { signal } = operation;
   const engine = await monitor.connect();
   const container = containerOf(master.node).id;

@@ -11,7 +11,7 @@ import { NodeConnection } from '../../../core/redis/connection';
 import { NoRoute } from '../../../core/redis/dial';
 import { rest } from '../../../core/wait';
 import { infoOf, keysIn, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
-import { ownConnection, targetOf } from '../../nodes/node-handle';
+import { ownConnection, targetOf, warnOf } from '../../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 import { LOADED_MS } from '../../servers/temporary-server';
 import { type DumpFile, idle, isSaving, tidy } from '../snapshots/consistent-save';
@@ -31,7 +31,6 @@ export interface StagedSnapshot {
 
 export interface LoadedShard extends Pick<Reloaded, 'counts'> {
   readonly master: Master;
-
   /** The number of its replicas, and of those that have loaded and stored the data. */
   readonly replicas: number;
   readonly synchronized: number;
@@ -101,11 +100,7 @@ async function pauseCompression(
     connection.run(['CONFIG', 'SET', 'rdbcompression', value], REPLICAS_MS);
   const onEach = (all: readonly Server[], act: (server: Server) => Promise<unknown>): Promise<unknown> =>
     Promise.all(
-      all.map((server) =>
-        act(server).catch((error: unknown) =>
-          log.warn(`${server.name}: rdbcompression was not set: ${errorMessage(error)}`),
-        ),
-      ),
+      all.map((server) => act(server).catch(warnOf(log, `${server.name}: rdbcompression was not set`))),
     );
   await onEach(servers, async (server) => {
     const compression = (await settingOf(server, 'rdbcompression')) ?? 'no';
@@ -158,12 +153,8 @@ async function locally<T>(
   act: (server: Server) => Promise<T>,
 ): Promise<T> {
   const target = targetOf(monitor, node);
-  const connection = new NodeConnection({ ...target, address: undefined, published: undefined });
-  try {
-    return await act({ name, connection });
-  } finally {
-    connection.close();
-  }
+  using connection = new NodeConnection({ ...target, address: undefined, published: undefined });
+  return await act({ name, connection });
 }
 
 export async function allowsDebug(monitor: ServerAccess, master: Master): Promise<boolean> {

@@ -12,14 +12,14 @@ import type { OperationContext } from '../../../core/model/operation-context';
 import { isKnownModule } from '../../../core/model/parse/beside-keys';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
-import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
+import type { NodeControl } from '../../../core/monitor/roles';
 import { indexesOf } from '../../compare-data/beside-keys';
 import { deleteKeys, fieldOf, runIfKnown, runOnEach, type Server } from '../../compare-data/keyspace';
 import { dumpFileOf } from '../snapshots/consistent-save';
 import { allowsDebug, reload, rewritten } from './load-snapshot';
 import type { LoadedServer } from './loaded-server';
 import type { Module } from './modules';
-import type { Master, RestoreTarget } from './restore-target';
+import type { Master, Restore } from './restore-target';
 
 export type ModuleDataPlan =
   | { readonly kind: 'flush' }
@@ -29,9 +29,8 @@ export type ModuleDataPlan =
 
 /** Decides how the masters get the backup's module data, and names what they cannot get. Changes nothing. */
 export async function planModuleData(
-  monitor: ServerAccess,
+  { monitor, to }: Restore,
   from: readonly LoadedServer[],
-  to: RestoreTarget,
   modules: readonly Module[],
 ): Promise<{ plan: ModuleDataPlan; losses: Text[] }> {
   const hasUnknown = modules.some(({ name }) => !isKnownModule(name));

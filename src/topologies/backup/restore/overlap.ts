@@ -11,7 +11,7 @@ import {
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { ownSlots } from '../../../core/model/topology';
+import { clusterOf, ownSlots } from '../../../core/model/topology';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { askStrandedKeys } from '../../../core/redis/queries/query-stranded-keys';
 import { infoOf, keyCounts, runOnEach, scanKeys, sum } from '../../compare-data/keyspace';
@@ -103,7 +103,7 @@ function describe(first: LoadedServer, second: LoadedServer, { keys, different }
 
 /** The slots of other masters in which a cluster master may have keys. @throws NoRoute, NoReply */
 export async function foreignSlotsOf(monitor: ServerAccess, master: NodeSnapshot): Promise<SlotRange[]> {
-  const open = (master.answer.kind === 'data' && master.answer.cluster?.open) || [];
+  const open = clusterOf(master)?.open ?? [];
   const stranded = await askStrandedKeys(await monitor.connectionTo(master.id));
   const known = stranded.kind === 'none' ? [] : stranded.kind === 'found' && stranded.slots;
   const slots: SlotRange[] = known

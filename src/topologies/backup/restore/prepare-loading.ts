@@ -5,7 +5,7 @@ import { exec } from '../../../core/docker/exec/exec';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerOf } from '../../../core/model/topology';
-import type { EngineAccess, NodeControl, ServerAccess } from '../../../core/monitor/roles';
+import type { ServerAccess } from '../../../core/monitor/roles';
 import {
   fieldOf,
   infoOf,
@@ -19,8 +19,7 @@ import {
 import { settleAll } from '../../nodes/wait';
 import { allowsDebug } from './load-snapshot';
 import type { LoadedServer } from './loaded-server';
-import type { RestorePlan } from './prepare-restore';
-import { hasRoomToSpare } from './restore-room';
+import { type RestorePlan, roomCheck } from './prepare-restore';
 import type { Master, RestoreTarget } from './restore-target';
 
 /** A master that gets all keys of one temporary server, and no others. */
@@ -59,12 +58,11 @@ const COMMANDS = [
  * @throws Failure, Cancelled, NoRoute, NoReply
  */
 export async function planLoading(
-  monitor: NodeControl,
   plan: RestorePlan,
   leastBytes: number,
   signal: AbortSignal,
 ): Promise<ShardLoad[] | string> {
-  const { from, to } = plan;
+  const { monitor, from, to } = plan;
   const { topology } = to;
   if (plan.keys === 0 || sum(from.map(({ bytes }) => bytes)) < leastBytes) return 'there is little data';
   if (topology.origin !== 'created') return 'its files belong to somebody else';
@@ -82,7 +80,7 @@ export async function planLoading(
     loads.map(async (load) => {
       const found = await settleAll([
         unfitServers(monitor, load.master),
-        lackOfRoom(monitor, plan, load, loads, signal),
+        lackOfRoom(plan, load, loads, signal),
       ]);
       return found.flatMap((why) => (why ? [`${load.master.name}: ${why}`] : []));
     }),
@@ -162,15 +160,18 @@ async function canReconnect(replica: Server, master: Server): Promise<boolean> {
 /** On each node, a snapshot, its successor and an append-only file can exist at once. */
 const FILES_PER_NODE = 3;
 
+/** A server that loads a snapshot ignores its maxmemory, and forks afterwards. */
+const SPARE_FACTOR = 1.5;
+
 async function lackOfRoom(
-  monitor: EngineAccess,
   plan: RestorePlan,
   { source, master }: ShardLoad,
   all: readonly ShardLoad[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const engine = await monitor.connect();
-  if (!(await hasRoomToSpare(engine, plan, master, source.bytes))) return 'memory is short';
+  const engine = await plan.monitor.connect();
+  const problemWith = await roomCheck(engine, plan, master);
+  if (problemWith(source.bytes * SPARE_FACTOR)) return 'memory is short';
   // All nodes and temporary servers may share one disk.
   const needed = sum(
     all.map((load) => load.source.bytes * (1 + FILES_PER_NODE * (1 + load.master.replicas.length))),

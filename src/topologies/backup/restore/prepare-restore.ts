@@ -1,20 +1,23 @@
+import { inspectContainer } from '../../../core/docker/containers/containers';
+import type { Engine } from '../../../core/docker/engine';
 import type { BackupShard } from '../../../core/model/backup';
 import { Failure } from '../../../core/model/failure';
+import { containerRoomProblem, type Memory, roomProblem } from '../../../core/model/memory-limits';
 import { type Text, text } from '../../../core/model/text';
-import type { ServerAccess } from '../../../core/monitor/roles';
+import { hasContainer } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
 import { type Libraries, librariesOf } from '../../compare-data/beside-keys';
-import { type Server, sum, tryIn } from '../../compare-data/keyspace';
+import { runIn, type Server, scanKeys, sum, tryIn } from '../../compare-data/keyspace';
+import { readMemory } from '../../nodes/read-memory';
 import type { LoadedServer } from './loaded-server';
 import { type ModuleDataPlan, planModuleData } from './module-data';
 import type { Module } from './modules';
 import { proveReadable } from './restore-keys';
-import type { RestoreTarget } from './restore-target';
+import type { Master, Restore, RestoreTarget } from './restore-target';
 import { dropUnrestorableRules } from './time-series';
 
-export interface RestorePlan {
+export interface RestorePlan extends Restore {
   readonly from: readonly LoadedServer[];
-  readonly to: RestoreTarget;
   /** The number of keys to restore. */
   readonly keys: number;
   readonly libraries: Libraries;
@@ -27,21 +30,19 @@ export interface RestorePlan {
 
 /** Finds out what can be restored, and how. Changes nothing in the target. @throws Failure, Cancelled */
 export async function planRestore(
-  monitor: ServerAccess,
+  restore: Restore,
   from: readonly LoadedServer[],
-  to: RestoreTarget,
   modules: readonly Module[],
   shards: readonly BackupShard[],
-  signal: AbortSignal,
 ): Promise<RestorePlan> {
-  await refuseDatabases(from, to);
-  for (const server of from) await proveReadable(server, signal);
+  await refuseDatabases(from, restore.to);
+  for (const server of from) await proveReadable(server, restore.operation.signal);
   const functions = await planFunctions(from);
-  const moduleData = await planModuleData(monitor, from, to, modules);
-  const rules = await dropUnrestorableRules(from, to, modules, signal);
+  const moduleData = await planModuleData(restore, from, modules);
+  const rules = await dropUnrestorableRules(restore, from, modules);
   return {
+    ...restore,
     from,
-    to,
     keys: sum(from.map(({ keys }) => sum(keys.values()))),
     libraries: functions.libraries,
     moduleData: moduleData.plan,
@@ -80,4 +81,66 @@ async function planFunctions(from: readonly Server[]): Promise<{ libraries: Libr
     ),
   );
   return { libraries, losses };
+}
+
+/** A sentence for each shard that has too little memory for its share of the data. @throws Failure, Cancelled */
+export async function roomProblems(plan: RestorePlan): Promise<Text[]> {
+  const { monitor, from, to } = plan;
+  const engine = await monitor.connect();
+  const total = sum(from.map(({ bytes }) => bytes));
+  const shards = await Promise.all(
+    to.masters.map(async (master) => ({ master, check: await roomCheck(engine, plan, master) })),
+  );
+  const withAllData = shards.flatMap(({ check }) => check(total) ?? []);
+  if (withAllData.length === 0 || shards.length === 1) return withAllData;
+  const usage = await usageByOwner(plan);
+  const scale = total / Math.max(1, sum(usage.values()));
+  return shards.flatMap(({ master, check }) => check(scale * (usage.get(master) ?? 0)) ?? []);
+}
+
+/**
+ * Whether a master evicts keys, and has at least the limit under which the data was saved. A full cache has no room to
+ * spare, and drops a few keys for any client's buffers: that is its normal state, not a loss. Where the limit was not
+ * recorded, a master counts that is evicting already.
+ */
+export const isSameCache = ({ savedLimit }: RestorePlan, { policy, limit, evictedKeys }: Memory): boolean =>
+  policy !== 'noeviction' &&
+  (savedLimit === undefined ? evictedKeys > 0 : savedLimit > 0 && limit >= savedLimit);
+
+/** Tells why a shard cannot take some bytes. Replicas ignore maxmemory, but not the limits of their containers. */
+export async function roomCheck(
+  engine: Engine,
+  plan: RestorePlan,
+  master: Master,
+): Promise<(bytes: number) => Text | undefined> {
+  const memory = await readMemory(master.connection);
+  const flushed = { ...memory, used: Math.max(0, memory.used - memory.data) };
+  const containers = await Promise.all(
+    [master.node, ...master.replicas].filter(hasContainer).map(async ({ name, container }) => ({
+      name,
+      limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
+    })),
+  );
+  return (bytes) =>
+    (bytes <= memory.limit && isSameCache(plan, memory)
+      ? undefined
+      : roomProblem(master.name, flushed, bytes)) ??
+    containers.flatMap(({ name, limit }) => containerRoomProblem(name, flushed, bytes, limit) ?? [])[0];
+}
+
+/** Measures every key: with hash tags or a few large values, a master's number of slots says little. */
+async function usageByOwner({ from, to, operation }: RestorePlan): Promise<Map<Master, number>> {
+  const usage = new Map<Master, number>();
+  for (const server of from) {
+    for await (const { db, keys } of scanKeys(server, operation.signal)) {
+      const sizes = await runIn(
+        server,
+        db,
+        keys.map((key) => ['MEMORY', 'USAGE', key, 'SAMPLES', '0']),
+      );
+      for (const [i, master] of keys.map(to.ownerOf).entries())
+        usage.set(master, (usage.get(master) ?? 0) + Number(sizes[i]));
+    }
+  }
+  return usage;
 }

@@ -3,10 +3,8 @@ import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
 import { refuseLoss } from '../../../core/model/loss';
 import { evictedBetween, evictionReport, fullReport, type Memory } from '../../../core/model/memory-limits';
-import type { OperationContext } from '../../../core/model/operation-context';
 import { commandCounts } from '../../../core/model/parse/client-list';
 import { type Text, text } from '../../../core/model/text';
-import type { NodeControl, TopologyReader } from '../../../core/monitor/roles';
 import { type Libraries, librariesOf } from '../../compare-data/beside-keys';
 import { infoOf, keysIn, listOf, runIfKnown, runIn, type Server, sum } from '../../compare-data/keyspace';
 import { memoryAfterEviction, readMemory } from '../../nodes/read-memory';
@@ -21,11 +19,10 @@ import {
   unconfirmedReplicas,
 } from './load-snapshot';
 import { resetMaster } from './module-data';
-import type { RestorePlan } from './prepare-restore';
+import { isSameCache, type RestorePlan } from './prepare-restore';
 import { progressCounter } from './progress';
 import { restoreKeys } from './restore-keys';
-import { isSameCache } from './restore-room';
-import type { Master, RestoreTarget } from './restore-target';
+import type { Master, Restore } from './restore-target';
 import type { StagedShard } from './stage-snapshots';
 
 export interface Replaced {
@@ -51,13 +48,8 @@ interface Baseline {
  * @param staged the snapshots that the masters load; without any, keys are copied
  * @throws Failure, Cancelled; LossRefused if memory ran out after all
  */
-export async function replaceData(
-  monitor: NodeControl,
-  plan: RestorePlan,
-  operation: OperationContext,
-  staged: readonly StagedShard[] = [],
-): Promise<Replaced> {
-  const { to, moduleData } = plan;
+export async function replaceData(plan: RestorePlan, staged: readonly StagedShard[] = []): Promise<Replaced> {
+  const { monitor, to, operation, moduleData } = plan;
   const total = formatCount(plan.keys);
   const baselines = await Promise.all(
     to.masters.map(async (master) => ({ master, before: await infoOf(master, 'all') })),
@@ -70,10 +62,10 @@ export async function replaceData(
     to.masters.map(async (master) => ({ master, before: await readMemory(master.connection) })),
   );
   const { rejected, lagging, unprotected, differences } = await (staged.length > 0
-    ? loadSnapshots(monitor, plan, staged, baselines, operation)
-    : copyKeys(plan, baselines, operation));
+    ? loadSnapshots(plan, staged, baselines)
+    : copyKeys(plan, baselines));
   const { missing, different, extra, unchecked } = differences;
-  await refuseOtherMasters(monitor, to);
+  await refuseOtherMasters(plan);
   const { shortage, evictions, evicted, areMany } = await memoryLosses(plan, emptied, rejected);
   refuseLoss(operation, shortage, text('Raise the memory limit.'));
   await refuseDifferences(
@@ -118,22 +110,18 @@ interface Filled {
   readonly differences: Differences;
 }
 
-async function copyKeys(
-  plan: RestorePlan,
-  baselines: readonly Baseline[],
-  operation: OperationContext,
-): Promise<Filled> {
-  const { from, to } = plan;
+async function copyKeys(plan: RestorePlan, baselines: readonly Baseline[]): Promise<Filled> {
+  const { from, to, operation } = plan;
   await operation.proveLock?.();
   await settleAll(to.masters.map((master) => restoreFunctions(master, plan.libraries)));
   const copied = progressCounter(operation, (count) =>
     text('Restoring keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
   );
-  const restored = await settleAll(from.map((server) => restoreKeys(server, to, copied, operation)));
+  const restored = await settleAll(from.map((server) => restoreKeys(plan, server, copied)));
   const rejected = sum(restored.map((one) => one.rejected));
   const unprotected = restored.flatMap((one) => one.unprotected ?? []).slice(0, 1);
   const lagging = (await settleAll(baselines.map((baseline) => waitForReplicas(baseline)))).flat();
-  const differences = await differencesOf(plan, baselines, operation, async () => {
+  const differences = await differencesOf(plan, baselines, async () => {
     // RESTORE verifies the checksum of each value. What a module makes of its value, only a comparison shows.
     const present = await keysByDatabase(to);
     return (
@@ -146,12 +134,11 @@ async function copyKeys(
 }
 
 async function loadSnapshots(
-  monitor: NodeControl,
   plan: RestorePlan,
   staged: readonly StagedShard[],
   baselines: readonly Baseline[],
-  operation: OperationContext,
 ): Promise<Filled> {
+  const { monitor, operation } = plan;
   const loaded = await settleAll(staged.map((shard) => loadSnapshot(monitor, shard, operation)));
   const loadedOn = (master: Master): LoadedShard | undefined => loaded.find((one) => one.master === master);
   await operation.proveLock?.();
@@ -177,7 +164,7 @@ async function loadSnapshots(
       keys + expiredSince >= counts.keys
     );
   };
-  const differences = await differencesOf(plan, baselines, operation, async () =>
+  const differences = await differencesOf(plan, baselines, async () =>
     (await Promise.all(baselines.map(isWhole))).every(Boolean),
   );
   return { rejected: 0, lagging: lagging.flat(), unprotected: [], differences };
@@ -190,9 +177,9 @@ async function loadSnapshots(
 async function differencesOf(
   plan: RestorePlan,
   baselines: readonly Baseline[],
-  operation: OperationContext,
   isWhole: () => Promise<boolean>,
 ): Promise<Differences> {
+  const { from, to, operation } = plan;
   const compared = progressCounter(operation, (count) =>
     text('Checking keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
   );
@@ -201,7 +188,7 @@ async function differencesOf(
   if ((await isWhole()) && !(await Promise.all(baselines.map(hasOtherWrites))).includes(true))
     return { missing: 0, different: 0, extra: 0, unchecked: 0 };
   operation.step(text('The checksums do not prove that the data is complete, so each key is compared'));
-  return compareKeys(plan.from, plan.to, compared, operation.signal);
+  return compareKeys(from, to, compared, operation.signal);
 }
 
 /** Waits until a master's replicas have received what was written. @returns a remark if some have not */
@@ -215,12 +202,9 @@ async function waitForReplicas({ master, before }: Baseline, loaded?: LoadedShar
 }
 
 /** After a failover, what was compared is about to be replaced by the data of the new master. */
-async function refuseOtherMasters(
-  monitor: TopologyReader,
-  { topology, masters }: RestoreTarget,
-): Promise<void> {
-  const now = await dataMasters(monitor, topology.id);
-  const former = masters.find(({ node }) => !now.masters.some(({ id }) => id === node.id));
+async function refuseOtherMasters({ monitor, to }: Restore): Promise<void> {
+  const now = await dataMasters(monitor, to.topology.id);
+  const former = to.masters.find(({ node }) => !now.masters.some(({ id }) => id === node.id));
   if (former) throw noLongerMaster(former.name);
 }
 

@@ -20,7 +20,7 @@ import { infoOf, keyCounts, type Server, sum } from '../../compare-data/keyspace
 import { choosePorts } from '../../create/choose-ports';
 import { createTopology } from '../../create/create-topology';
 import { generatePassword } from '../../create/new-secrets';
-import { explained } from '../../nodes/node-handle';
+import { explained, warnOf } from '../../nodes/node-handle';
 import { removeByLabel } from '../../removal/remove-topology';
 import { stopTrafficForRestore } from '../../traffic/restore-exclusion';
 import { nameBeforeRestore, type Snapshots, totalKeys } from '../backup-layout';
@@ -31,10 +31,9 @@ import { withLoaded } from './loaded-server';
 import { loadedModules } from './modules';
 import { type Overlap, removeHiddenDuplicates, removeOverlap } from './overlap';
 import { LOAD_FROM_BYTES } from './prepare-loading';
-import { planRestore, type RestorePlan } from './prepare-restore';
+import { planRestore, type RestorePlan, roomProblems } from './prepare-restore';
 import { type Replaced, replaceData } from './replace-data';
-import { roomProblems } from './restore-room';
-import { openTarget, type RestoreTarget } from './restore-target';
+import { openTarget, type Restore } from './restore-target';
 import { type StagedShard, type Staging, withStagedSnapshots } from './stage-snapshots';
 
 export interface Restored {
@@ -64,20 +63,10 @@ export function restoreBackup(
     await stopTrafficForRestore(plan.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
     const { creator, release } = await beginWork(await monitor.connect(), topologyId, monitor.log);
     const what = { source: backup.name, creator };
-    const { result: replaced, problems } = await withStagedSnapshots(
-      monitor,
-      plan,
-      loadFromBytes,
-      operation,
-      (staging) =>
-        withLockout(
-          monitor,
-          plan.to,
-          { ...what, nodes, pausesCompression: staging.isPlanned },
-          operation,
-          () => replaceSafely(monitor, what, plan, staging, operation),
-        ),
-    ).finally(release);
+    const { result: replaced, problems } = await withStagedSnapshots(plan, loadFromBytes, (staging) => {
+      const lockout = { ...what, nodes, pausesCompression: staging.isPlanned };
+      return withLockout(plan, lockout, () => replaceSafely(plan, what, staging));
+    }).finally(release);
     const remarks = [...notes, ...replaced.remarks, ...problems];
     // Imported files come without a number of keys.
     const before = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
@@ -109,29 +98,23 @@ async function withCheckedPlan<T>(
   const to = openTarget(monitor, await dataMasters(monitor, topologyId));
   try {
     operation.step(text('Loading {0}', backup.name));
-    return await withPlan(monitor, backup, to, operation.signal, async (plan, overlaps) => {
+    return await withPlan({ monitor, to, operation }, backup, async (plan, overlaps) => {
       // If the user names a.rdb and b.rdb, they may be meant to be merged.
       // If we found them in a folder, one is more likely an older copy, which would bring back deleted keys.
       const isDoubtful = ({ differs, isComplete }: Overlap) =>
         differs || (backup.imported === 'found' && !isComplete);
       const doubts = overlaps.filter(isDoubtful).map(({ what }) => what);
-      const tooFull = await roomProblems(await monitor.connect(), plan, operation.signal);
+      const tooFull = await roomProblems(plan);
       const otherwise =
         doubts.length > 0
           ? text('Nothing was changed. Choose only the file that you want.')
           : text('Nothing was changed.');
+      const advice = tooFull.length > 0 ? text('Raise the memory limit.') : otherwise;
       const lockout = await planLockout(monitor, to.topology);
       const losses = [...doubts, ...plan.losses, ...lockout.losses];
-      refuseLoss(
-        operation,
-        [...losses, ...tooFull],
-        tooFull.length > 0 ? text('Raise the memory limit.') : otherwise,
-      );
-      return act(
-        { ...plan, losses },
-        overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what),
-        lockout,
-      );
+      refuseLoss(operation, [...losses, ...tooFull], advice);
+      const notes = overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what);
+      return act({ ...plan, losses }, notes, lockout);
     });
   } catch (error) {
     throw explained(text('{0} was not restored', backup.name), error);
@@ -144,26 +127,22 @@ async function withCheckedPlan<T>(
 
 /** Keeps a backup loaded while `act` runs. Without a backup, the plan leaves the target empty. */
 async function withPlan<T>(
-  monitor: NodeControl,
+  restore: Restore,
   backup: Snapshots | undefined,
-  to: RestoreTarget,
-  signal: AbortSignal,
   act: (plan: RestorePlan, overlaps: readonly Overlap[]) => Promise<T>,
 ): Promise<T> {
-  const [first] = to.masters;
-  const modules = await loadedModules(first);
-  if (!backup) return act(await planRestore(monitor, [], to, modules, [], signal), []);
-  const engine = await monitor.connect();
-  const image = await imageOf(
-    engine,
-    to.masters.map(({ node }) => node),
-    'oldest',
-  );
+  const { masters } = restore.to;
+  const { signal } = restore.operation;
+  const modules = await loadedModules(masters[0]);
+  if (!backup) return act(await planRestore(restore, [], modules, []), []);
+  const engine = await restore.monitor.connect();
+  const nodes = masters.map(({ node }) => node);
+  const image = await imageOf(engine, nodes, 'oldest');
   return withLoaded(engine, { image, modules }, backup, signal, async (loaded) => {
     const { from, overlaps } = backup.imported
       ? await removeOverlap(loaded, signal)
       : await removeHiddenDuplicates(loaded, backup.shards, signal);
-    return act(await planRestore(monitor, from, to, modules, backup.shards, signal), overlaps);
+    return act(await planRestore(restore, from, modules, backup.shards), overlaps);
   });
 }
 
@@ -209,12 +188,11 @@ export async function restoreAnew(
  * @throws what {@link replaceData} throws, once the data is restored; Failure naming the backup if that was not possible
  */
 async function replaceSafely(
-  monitor: NodeControl,
-  what: Pick<RestoreRecord, 'source' | 'creator'>,
   plan: RestorePlan,
+  what: Pick<RestoreRecord, 'source' | 'creator'>,
   staging: Staging,
-  operation: OperationContext,
 ): Promise<Replaced> {
+  const { monitor, operation } = plan;
   const { topology, masters, connect } = plan.to;
   const engine = await monitor.connect();
   const { saved } = await listBackups(engine, operation.signal);
@@ -229,8 +207,7 @@ async function replaceSafely(
     : undefined;
   const getReady = async (): Promise<readonly StagedShard[]> => {
     // What the newer masters have saved may be unreadable for the others, and then could not be put back.
-    if (before && areMixed(masters.map(({ node }) => node)))
-      await withPlan(monitor, before, plan.to, operation.signal, async () => {});
+    if (before && areMixed(masters.map(({ node }) => node))) await withPlan(plan, before, async () => {});
     return staging.shards;
   };
   const staged = await getReady().catch(async (error: unknown) => {
@@ -242,19 +219,15 @@ async function replaceSafely(
     (one) => one.topology === topology.id && !one.lockout,
   );
   const record = await beginRestore(engine, topology, { ...what, backup: before?.name, at: monitor.now() });
-  const replaced = await replaceData(monitor, plan, operation, staged).catch(async (error: unknown) => {
+  const replaced = await replaceData(plan, staged).catch(async (error: unknown) => {
     // Their memory may be needed to load the previous data.
     await Promise.allSettled(plan.from.map((server) => server.end()));
-    const { isComplete } = await undo(monitor, plan.to, before, operation, error).catch(
-      async (both: unknown) => {
-        await abandonRestore(engine, topology, record).catch((third: unknown) =>
-          monitor.log.warn(
-            `the restore into ${topology.name} was not marked as abandoned: ${errorMessage(third)}`,
-          ),
-        );
-        throw both;
-      },
-    );
+    const { isComplete } = await undo(plan, before, error).catch(async (both: unknown) => {
+      await abandonRestore(engine, topology, record).catch(
+        warnOf(monitor.log, `the restore into ${topology.name} was not marked as abandoned`),
+      );
+      throw both;
+    });
     await removeVolume(engine, record.volume);
     if (before && isComplete) await discardBackup(monitor, engine, before);
     throw error;
@@ -273,18 +246,13 @@ const hasData = async (master: Server): Promise<boolean> =>
   (await indexesOf(master)).length > 0;
 
 /** Restores the previous data. @throws Failure with both causes and the name of the backup when that fails too */
-async function undo(
-  monitor: NodeControl,
-  to: RestoreTarget,
-  before: Backup | undefined,
-  operation: OperationContext,
-  first: unknown,
-): Promise<Replaced> {
+async function undo(failed: Restore, before: Backup | undefined, first: unknown): Promise<Replaced> {
+  const { monitor, to, operation } = failed;
   operation.step(text('Restoring the previous data'));
   const undoing: OperationContext = { ...operation, signal: NEVER, step: () => {}, acceptLoss: false };
   try {
-    return await withPlan(monitor, before, to, NEVER, async (plan) => {
-      const replaced = await replaceData(monitor, plan, undoing);
+    return await withPlan({ monitor, to, operation: undoing }, before, async (plan) => {
+      const replaced = await replaceData(plan);
       // As much as possible is put back before the rest is reported.
       const [loss] = plan.losses;
       if (loss) throw new Failure(loss);

@@ -1,5 +1,4 @@
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
-import type { OperationContext } from '../../../core/model/operation-context';
 import { type Text, text } from '../../../core/model/text';
 import type { Command } from '../../../core/redis/reply';
 import { KeyBatch, RECORD } from '../../compare-data/key-batch';
@@ -19,7 +18,7 @@ import {
 import { settleAll } from '../../nodes/wait';
 import { copyWithProtection, hasProtectedKeys, lostProtection, type Send } from './eviction-protection';
 import { DATABASES, type LoadedServer } from './loaded-server';
-import type { RestoreTarget } from './restore-target';
+import type { Restore } from './restore-target';
 
 /** A batch ends with the value that reaches this size, and a larger value is read in pieces. That bounds our memory. */
 const BATCH_BYTES = 1024 * 1024;
@@ -41,10 +40,9 @@ interface CopiedKeys {
  * @throws Failure naming the server that failed to return or accept them; LockLost and Cancelled between two batches
  */
 export async function restoreKeys(
+  { to, operation: { signal, proveLock } }: Restore,
   from: LoadedServer,
-  to: RestoreTarget,
   copied: (keys: number) => void,
-  { signal, proveLock }: OperationContext,
 ): Promise<CopiedKeys> {
   let keys = 0;
   let hasModuleValues = false;

@@ -1,4 +1,5 @@
 import { Failure } from '../../../core/model/failure';
+import type { OperationContext } from '../../../core/model/operation-context';
 import { RESTORE_CLIENT } from '../../../core/model/sample-traffic';
 import type { Login } from '../../../core/model/secrets';
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
@@ -6,7 +7,7 @@ import { slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import type { ServerAccess } from '../../../core/monitor/roles';
+import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { runIn, type Server } from '../../compare-data/keyspace';
 import { targetOf } from '../../nodes/node-handle';
@@ -28,6 +29,13 @@ export interface RestoreTarget {
   /** A further connection as the same user, which the caller closes. @throws Failure if the node is gone */
   connect(node: NodeSnapshot): NodeConnection;
   close(): void;
+}
+
+/** What every step of a restore works with. */
+export interface Restore {
+  readonly monitor: NodeControl;
+  readonly to: RestoreTarget;
+  readonly operation: OperationContext;
 }
 
 /**

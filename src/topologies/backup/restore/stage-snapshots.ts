@@ -1,13 +1,13 @@
 import { copyFile } from '../../../core/docker/files/files';
 import { stageFile } from '../../../core/docker/files/staged-file';
-import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
-import { LockLost, type OperationContext } from '../../../core/model/operation-context';
+import { errorMessage, throwIfCancelled } from '../../../core/model/failure';
+import { LockLost } from '../../../core/model/operation-context';
 import { parseInfo } from '../../../core/model/parse/info';
 import { text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
-import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
+import type { EngineAccess } from '../../../core/monitor/roles';
 import { keysIn, runIn, settingOf } from '../../compare-data/keyspace';
-import { explained } from '../../nodes/node-handle';
+import { isForeseen } from '../../nodes/node-handle';
 import { readMemory } from '../../nodes/read-memory';
 import { settleAll } from '../../nodes/wait';
 import { DUMP_FILE } from '../backup-layout';
@@ -41,12 +41,11 @@ export interface Staging {
  * @throws what `act` throws; Failure, Cancelled
  */
 export async function withStagedSnapshots<T>(
-  monitor: NodeControl,
   plan: RestorePlan,
   leastBytes: number,
-  operation: OperationContext,
   act: (staging: Staging) => Promise<T>,
 ): Promise<T> {
+  const { monitor, operation } = plan;
   const over = new AbortController();
   const signal = AbortSignal.any([operation.signal, over.signal]);
   const shards: StagedShard[] = [];
@@ -58,8 +57,7 @@ export async function withStagedSnapshots<T>(
   const giveUp = async (error: unknown): Promise<[]> => {
     throwIfCancelled(signal);
     release();
-    const isExpected = explained(text('Nothing was changed.'), error) instanceof Failure;
-    if (!isExpected || error instanceof LockLost) throw error;
+    if (!isForeseen(error) || error instanceof LockLost) throw error;
     monitor.log.warn(`${copying}: ${errorMessage(error)}`);
     // This also fails the restore, before anything is deleted, if a temporary server was the cause.
     await settleAll(
@@ -68,7 +66,7 @@ export async function withStagedSnapshots<T>(
     return [];
   };
   const prepare = async (): Promise<PreparedLoad[]> => {
-    const loads = await planLoading(monitor, plan, leastBytes, signal);
+    const loads = await planLoading(plan, leastBytes, signal);
     if (typeof loads === 'string') {
       monitor.log.info(`${copying}: ${loads}`);
       return [];

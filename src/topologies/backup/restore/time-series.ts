@@ -5,7 +5,7 @@ import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import { type Text, text } from '../../../core/model/text';
 import { fieldOf, listOf, runIn, runOnEach, type Server, scanKeys } from '../../compare-data/keyspace';
 import type { Module } from './modules';
-import type { RestoreTarget } from './restore-target';
+import type { Restore } from './restore-target';
 
 const MODULE = 'timeseries';
 export const SERIES_TYPE = 'TSDB-TYPE';
@@ -40,19 +40,18 @@ async function dumpsRules(server: Server): Promise<boolean> {
  * @returns that loss, if there is one
  */
 export async function dropUnrestorableRules(
+  { to, operation }: Restore,
   from: readonly Server[],
-  { topology }: RestoreTarget,
   modules: readonly Module[],
-  signal: AbortSignal,
 ): Promise<Text[]> {
   const [first] = from;
   if (!first || !modules.some(({ name }) => name === MODULE)) return [];
   const canCopy = await dumpsRules(first);
-  if (canCopy && topology.shape !== 'cluster') return [];
+  if (canCopy && to.topology.shape !== 'cluster') return [];
   let count = 0;
   let example = '';
   for (const server of from) {
-    for await (const { db, source, destination } of rulesOf(server, signal)) {
+    for await (const { db, source, destination } of rulesOf(server, operation.signal)) {
       if (canCopy && keySlotOfBytes(source) === keySlotOfBytes(destination)) continue;
       await runIn(server, db, [['TS.DELETERULE', source, destination]]);
       count++;

@@ -7,8 +7,7 @@ import { NEVER } from '../../../core/model/operation-context';
 import { parseInfo } from '../../../core/model/parse/info';
 import { text } from '../../../core/model/text';
 import { ServerError } from '../../../core/redis/reply';
-import type { Server } from '../../compare-data/keyspace';
-import { keyCounts, sum } from '../../compare-data/keyspace';
+import { keyCounts, type Server, sum } from '../../compare-data/keyspace';
 import { pauseWrites, type WritePause } from '../../nodes/pause-writes';
 import { NotYet, waitUntil } from '../../nodes/wait';
 

@@ -58,7 +58,7 @@ function refusal(role: 'master' | 'replica', ...commands: string[]): Promise<str
   };
   const connection = {
     run: async ([command]: string[]) => (command === 'INFO' ? stats : ''),
-    batch: async (batch: string[][]) => batch.map((words) => words.slice(2).map(entry)),
+    runAll: async (batch: string[][]) => batch.map((words) => words.slice(2).map(entry)),
   };
   return assertUnused({ name: 'n', role, connection } as unknown as NodeHandle, NEVER).then(
     () => undefined,

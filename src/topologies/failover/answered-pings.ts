@@ -20,7 +20,8 @@ export function provePingsAnswered(
   // Once for each link is enough: in a large cluster, some ping is always under way.
   const answered = new Set<string>();
   let ids: unknown[] | undefined;
-  return checkUntil(text('The nodes answer each other on the cluster bus'), patienceMs, signal, async () => {
+  const what = text('The nodes answer each other on the cluster bus');
+  return checkUntil(what, { timeoutMs: patienceMs, signal }, async () => {
     ids ??= await Promise.all(receivers.map(({ connection }) => connection.run(['CLUSTER', 'MYID'])));
     const evidence: string[] = [];
     for (const { name, connection } of senders)

@@ -1,21 +1,21 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assertChecks, type Check } from '../../core/model/checks';
 import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import { NEVER } from '../../core/model/operation-context';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import { nothingChanged } from '../../core/model/partly-done';
 import { majorityOf } from '../../core/model/sizes';
 import type { ClusterView } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
+import { text } from '../../core/model/text';
 import { isReached } from '../../core/model/topology';
+import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
-import { type FailoverNode, isServerTrouble, readClusterView, roleOf } from '../nodes/node-handle';
+import { type FailoverNode, ignoring, readClusterView, roleOf } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { provePingsAnswered } from './answered-pings';
 import { pauseUntilSynced, waitUntilNear } from './catch-up';
 import { RELEASE } from './failover-plan';
-import { type FailoverContext, SETTLE_MS, type StepLog, type Switched } from './switch-roles';
+import { type FailoverContext, SETTLING, type StepLog, type Switched } from './switch-roles';
 
 /** The server aborts a manual failover after 5 s and resumes writes (cluster_legacy.c, CLUSTER_MF_TIMEOUT). */
 const SERVER_MS = 6000;
@@ -31,15 +31,14 @@ const VETTED_WITHIN_MS = 250;
  * @throws Failure, Cancelled
  */
 export async function failOverCluster(
-  { master, to, others, steps, signal, isWritable, vet }: FailoverContext,
+  context: FailoverContext,
   everyone: readonly FailoverNode[],
   voters: readonly FailoverNode[],
 ): Promise<Switched> {
+  const { master, to, others, steps, signal, isWritable, vet } = context;
   const { log } = steps;
-  const next = nothingChanged(text('{0} is still the master.', master.name));
-  const until: Until = (what, look) => waitUntil(what, look, { signal, timeoutMs: GOSSIP_MS, next });
-  await untilBusConnected(to, master, until);
-  await untilKnownAsReplica(to, master, voters, until);
+  await untilBusConnected(context);
+  await untilKnownAsReplica(context, voters);
   // A broken link to a bystander must not prevent a failover.
   const { evidence } = await provePingsAnswered([to, master], everyone, GOSSIP_MS, signal);
   for (const line of evidence) log.warn(line);
@@ -78,10 +77,7 @@ async function clusterFailover(
 ): Promise<number> {
   const began = performance.now();
   // A command whose reply is late may still be executed, so the roles decide.
-  const [reply] = await to.order([command], 1000).catch((error: unknown) => {
-    if (!(error instanceof NoReply)) throw error;
-    return [];
-  });
+  const [reply] = (await to.order([command], 1000).catch(ignoring(NoReply))) ?? [];
   if (reply instanceof ServerError)
     throw new Failure(text('{0} refuses to become master', to.name), { why: reply.message });
   let now = 'no reply';
@@ -107,24 +103,30 @@ async function clusterFailover(
   });
 }
 
+/** An election takes two rounds of messages, and votes may be delayed. In ms. */
+const ELECTED_MS = 15_000;
+
 /**
  * Promotes the replica of a master that is gone. If it was elected a moment ago, it wins with its old epoch (see
  * until-electable.ts), and the lost master would get its slots back. So it takes a new one then.
  * @throws Failure, and connection errors
  */
-export async function replaceLostMaster(
-  to: FailoverNode,
+export async function electReplica(
+  { to, others, steps, isWritable }: Pick<FailoverContext, 'to' | 'others' | 'steps' | 'isWritable'>,
+  everyone: readonly FailoverNode[],
   method: 'force' | 'takeover',
-  withinMs: number,
-  steps: StepLog,
-): Promise<void> {
+): Promise<Check[]> {
   const selfIn = ({ peers, myId }: ClusterView) => peers.find(({ id }) => id === myId);
   const before = await readClusterView(to);
   const old = before.peers.find(({ id }) => id === selfIn(before)?.masterId);
-  await clusterFailover(to, undefined, ['CLUSTER', 'FAILOVER', method.toUpperCase()], withinMs, steps);
+  await clusterFailover(to, undefined, ['CLUSTER', 'FAILOVER', method.toUpperCase()], ELECTED_MS, steps);
   const now = selfIn(await readClusterView(to));
   if (old && now?.flags.includes('master') && now.configEpoch <= old.configEpoch)
     await to.connection.run(['CLUSTER', 'BUMPEPOCH']);
+  const checks = await proveClusterAgrees(to, others, everyone, isWritable, method === 'force');
+  assertChecks(checks);
+  steps.note(text('Every responding node knows {0} as master', to.name));
+  return checks;
 }
 
 const saysItIs = (node: FailoverNode) => roleOf(node, 500).catch((error: unknown) => errorMessage(error));
@@ -134,7 +136,7 @@ const saysItIs = (node: FailoverNode) => roleOf(node, 500).catch((error: unknown
  * writes.
  * @param whole whether the cluster as a whole works; without most of its masters it cannot
  */
-export async function proveClusterAgrees(
+async function proveClusterAgrees(
   master: FailoverNode,
   replicas: readonly FailoverNode[],
   everyone: readonly FailoverNode[],
@@ -143,31 +145,26 @@ export async function proveClusterAgrees(
 ): Promise<Check[]> {
   let own: ClusterView | undefined;
   let announceAt = performance.now() + GOSSIP_MS;
-  const agree = checkUntil(
-    text('Every node knows {0} as master', master.name),
-    SETTLE_MS,
-    NEVER,
-    async () => {
-      const at = await readClusterView(master);
-      own = at;
-      const followers = await Promise.all(replicas.map((r) => readClusterView(r)));
-      const shard = followers.map((v) => v.myId);
-      const views = await Promise.all(everyone.map((n) => readClusterView(n)));
-      const doubts = views.map((v) => doubt(v, at, shard, whole));
-      if (performance.now() > announceAt) {
-        announceAt = performance.now() + GOSSIP_MS;
-        await Promise.all(replicas.map((replica) => announceRole(replica, views)));
-      }
-      return {
-        passed: doubts.every((d) => d === undefined),
-        evidence: everyone.map((n, i) => `${n.name}: ${doubts[i] ?? 'agrees'}`),
-      };
-    },
-  );
-  const checks = await Promise.all([agree, proveLinks(master, replicas, SETTLE_MS, NEVER)]);
+  const agree = checkUntil(text('Every node knows {0} as master', master.name), SETTLING, async () => {
+    const at = await readClusterView(master);
+    own = at;
+    const followers = await Promise.all(replicas.map((r) => readClusterView(r)));
+    const shard = followers.map((v) => v.myId);
+    const views = await Promise.all(everyone.map((n) => readClusterView(n)));
+    const doubts = views.map((v) => doubt(v, at, shard, whole));
+    if (performance.now() > announceAt) {
+      announceAt = performance.now() + GOSSIP_MS;
+      await Promise.all(replicas.map((replica) => announceRole(replica, views)));
+    }
+    return {
+      passed: doubts.every((d) => d === undefined),
+      evidence: everyone.map((n, i) => `${n.name}: ${doubts[i] ?? 'agrees'}`),
+    };
+  });
+  const checks = await Promise.all([agree, proveLinks(master, replicas, SETTLING)]);
   const slots = own?.peers.find((p) => p.id === own?.myId)?.slots[0];
   return slots && whole && isWritable
-    ? [...checks, await proveWrite(master, replicas, slots, SETTLE_MS, NEVER)]
+    ? [...checks, await proveWrite(master, replicas, slots, SETTLING)]
     : checks;
 }
 
@@ -204,20 +201,27 @@ function doubt(
   return view.state === 'ok' || !whole ? undefined : 'cluster_state fail';
 }
 
-type Until = (what: Text, look: () => Promise<true | NotYet>) => Promise<unknown>;
+/** The options of a wait for the nodes to hear of each other, before anything has changed. */
+const gossipWait = ({ master, signal }: FailoverContext) => ({
+  signal,
+  timeoutMs: GOSSIP_MS,
+  next: nothingChanged(text('{0} is still the master.', master.name)),
+});
 
 /**
  * A replica refuses CLUSTER FAILOVER without a cluster bus link to its master. For one that has just joined, that can
  * come later than its replication link.
  * @throws Failure, Cancelled, and connection errors
  */
-async function untilBusConnected(replica: FailoverNode, master: FailoverNode, until: Until): Promise<void> {
+async function untilBusConnected(context: FailoverContext): Promise<void> {
+  const { master, to: replica } = context;
   const { myId } = await readClusterView(master);
-  await until(
+  await waitUntil(
     text('{0}: waiting for the link to its master', replica.name),
     async () =>
       (await readClusterView(replica)).peers.some((peer) => peer.id === myId && isReached(peer)) ||
       new NotYet(`it does not reach ${master.name} on the cluster bus`),
+    gossipWait(context),
   );
 }
 
@@ -226,19 +230,12 @@ async function untilBusConnected(replica: FailoverNode, master: FailoverNode, un
  * (cluster_legacy.c, CLUSTERMSG_TYPE_MFSTART). That is so for some seconds after the node was master itself.
  * @throws Failure, Cancelled, and connection errors
  */
-async function untilKnownAsReplica(
-  replica: FailoverNode,
-  master: FailoverNode,
-  voters: readonly FailoverNode[],
-  until: Until,
-): Promise<void> {
+async function untilKnownAsReplica(context: FailoverContext, voters: readonly FailoverNode[]): Promise<void> {
+  const { master, to: replica } = context;
   const { myId } = await readClusterView(replica);
   // A broken bystander must not prevent a failover.
   const viewOf = (voter: FailoverNode): Promise<ClusterView | undefined> =>
-    readClusterView(voter).catch((error: unknown) => {
-      if (!isServerTrouble(error)) throw error;
-      return undefined;
-    });
+    readClusterView(voter).catch(ignoring(NoRoute, NoReply, ServerError));
   let isAnnounced = false;
   const look = async (): Promise<true | NotYet> => {
     const [own, ...others] = await Promise.all([
@@ -258,5 +255,6 @@ async function untilKnownAsReplica(
       `${unaware.length} of ${views.length} masters do not know it as a replica of ${master.name}`,
     );
   };
-  await until(text('{0}: waiting until the masters know it as a replica', replica.name), look);
+  const what = text('{0}: waiting until the masters know it as a replica', replica.name);
+  await waitUntil(what, look, gossipWait(context));
 }

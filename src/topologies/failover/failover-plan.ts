@@ -6,6 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { deepEqual } from '../../core/model/util/deep-equal';
+import { groupBy } from '../../core/model/util/group-by';
 
 /**
  * How a master hands over.
@@ -55,14 +56,9 @@ export const settingQuorum = (sentinel: NodeSnapshot, masterName: string, quorum
 
 /** Renders a plan's steps for confirmation. Nodes that are sent the same commands share a line. */
 export function stepLines(steps: readonly FailoverStep[]): Text[] {
-  const alike = new Map<string, [FailoverStep, ...FailoverStep[]]>();
-  for (const step of steps) {
-    const key = [step.what.key, ...step.commands].join('\n');
-    const group = alike.get(key);
-    if (!group) alike.set(key, [step]);
-    else if (!group.some((known) => deepEqual(known, step))) group.push(step);
-  }
-  return [...alike.values()].map(([{ what, commands }, ...others]) => {
+  const distinct = steps.filter((step, i) => steps.findIndex((known) => deepEqual(known, step)) === i);
+  const alike = groupBy(distinct, ({ what, commands }) => [what.key, ...commands].join('\n'));
+  return alike.map(([{ what, commands }, ...others]) => {
     const names = others.map((step) => step.node).join(', ');
     const whole = names === '' ? what : text('{0} (same for {1})', what, names);
     return commands.length === 0 ? whole : text('{0}: {1}', whole, commands.join('; '));

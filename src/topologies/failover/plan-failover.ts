@@ -17,6 +17,7 @@ import { isMajority, majorityOf } from '../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
+  clusterOf,
   isLocked,
   keysOf,
   lagBytes,
@@ -165,8 +166,7 @@ export function planForShard(snapshot: TopologySnapshot, shard: Shard, nodeId?: 
 }
 
 /** Whether slots are being migrated from or to this master. */
-export const hasOpenSlots = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'data' && (answer.cluster?.open.length ?? 0) > 0;
+const hasOpenSlots = (master: NodeSnapshot): boolean => (clusterOf(master)?.open.length ?? 0) > 0;
 
 /** @throws Failure if slots are being migrated from or to this master */
 export function assertNoOpenSlots(master: NodeSnapshot, topology: TopologySnapshot): void {

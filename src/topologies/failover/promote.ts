@@ -15,8 +15,8 @@ import { connectNodes, explained, type FailoverNode, failWith, roleOf } from '..
 import { settleAll } from '../nodes/wait';
 import { recordConsent } from '../start-stop/newest-copy/record-stop';
 import { releaseHolds } from '../start-stop/release-holds';
-import { checkReadiness, type Readiness, readConsequences, replicaOfRefusal } from './check-readiness';
-import { proveClusterAgrees, replaceLostMaster } from './cluster-failover';
+import { checkReadiness, readConsequences, replicaOfRefusal } from './check-readiness';
+import { electReplica } from './cluster-failover';
 import {
   type FailoverOutcome,
   nodeByRef,
@@ -31,9 +31,6 @@ import { prepareSavingRoles } from './save-roles';
 import { prepareSentinels, proveSentinelsReport, readDeployment } from './sentinel-failover';
 import { type FailoverContext, makeMaster, proveRoles, redirect, StepLog } from './switch-roles';
 import { untilElectable } from './until-electable';
-
-/** An election takes two rounds of messages, and votes may be delayed. In ms. */
-const ELECTED_MS = 15_000;
 
 interface PromoteOptions {
   /** The old master is started right afterwards. */
@@ -128,7 +125,8 @@ async function carryOut(
   const promoting = {
     to,
     others: others.filter((node) => !readiness.stranded.includes(node)),
-    readiness,
+    isWritable: readiness.isWritable,
+    isEveryReplica: readiness.stranded.length === 0,
     steps,
     saveRoles,
   };
@@ -238,20 +236,9 @@ function planned(topology: TopologySnapshot, nodeId: string, method: PromoteMeth
 const answering = (topology: TopologySnapshot) =>
   topology.nodes.filter((n) => n.answer.kind === 'data').map(nodeRef);
 
-interface Promoting extends Pick<FailoverContext, 'to' | 'others' | 'steps' | 'saveRoles'> {
-  readonly readiness: Readiness;
-}
-
-async function electReplica(
-  { to, others, readiness, steps }: Promoting,
-  everyone: readonly FailoverNode[],
-  method: 'force' | 'takeover',
-): Promise<FailoverOutcome['checks']> {
-  await replaceLostMaster(to, method, ELECTED_MS, steps);
-  const checks = await proveClusterAgrees(to, others, everyone, readiness.isWritable, method === 'force');
-  assertChecks(checks);
-  steps.note(text('Every responding node knows {0} as master', to.name));
-  return checks;
+interface Promoting extends Pick<FailoverContext, 'to' | 'others' | 'steps' | 'saveRoles' | 'isWritable'> {
+  /** False if `others` leaves out replicas that cannot follow the new master. */
+  readonly isEveryReplica: boolean;
 }
 
 /**
@@ -262,7 +249,7 @@ async function electReplica(
 async function promoteReplica(
   monitor: NodeControl,
   topology: TopologySnapshot,
-  { to, others, readiness, steps, saveRoles }: Promoting,
+  { to, others, steps, saveRoles, isWritable, isEveryReplica }: Promoting,
   sentinels: readonly FailoverNode[],
 ): Promise<Check[]> {
   // Without a majority the sentinels cannot be informed. That must not prevent the promotion, and is reported below.
@@ -271,7 +258,7 @@ async function promoteReplica(
     sentinels.length === 0
       ? undefined
       : await readDeployment(monitor, topology, sentinels)
-          .then((deployment) => prepareSentinels(sentinels, deployment, steps))
+          .then((deployment) => prepareSentinels(deployment, steps))
           .catch(warn);
   await makeMaster(to);
   steps.note(text('{0} is master', to.name));
@@ -283,7 +270,8 @@ async function promoteReplica(
     steps.remarks.push(...(await saveRoles(to, others)));
   }
   if (sentinels.length > 0) {
-    const { what, outcome, evidence } = await proveSentinelsReport(to, sentinels, monitoredName(topology));
+    const name = monitoredName(topology);
+    const { what, outcome, evidence } = await proveSentinelsReport(to, { sentinels, name });
     if (outcome === 'passed') steps.note(what);
     else
       steps.remarks.push(
@@ -295,8 +283,8 @@ async function promoteReplica(
         ),
       );
   }
-  const checks = await proveRoles(to, others, readiness.isWritable);
+  const checks = await proveRoles(to, others, isWritable);
   assertChecks(checks);
-  if (readiness.stranded.length === 0) steps.note(text('Every replica follows {0}', to.name));
+  if (isEveryReplica) steps.note(text('Every replica follows {0}', to.name));
   return checks;
 }

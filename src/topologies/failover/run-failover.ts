@@ -135,7 +135,7 @@ export async function execute(
         return failOverReplication(context);
       case 'announce':
       case 'monitor':
-        return failOverSentinel(context, sentinels, await readDeployment(monitor, topology, sentinels));
+        return failOverSentinel(context, await readDeployment(monitor, topology, sentinels));
       case 'clusterFailover': {
         await untilElectable(monitor, topology, plan, operation);
         const there = topology.nodes.filter((n) => n.answer.kind === 'data');

@@ -13,6 +13,13 @@ import { announce, type HelloSender, type RedisCommand, voteFor } from './failov
  */
 const TRIES = 12;
 
+/** The sentinels that take part in a failover. */
+export interface Watching {
+  readonly sentinels: readonly FailoverNode[];
+  /** The name under which they monitor the master. */
+  readonly name: string;
+}
+
 /** The new epoch that the sentinels granted, for one new master. */
 interface EpochGrant {
   readonly epoch: number;
@@ -27,7 +34,7 @@ interface EpochGrant {
  * failover at any time, with votes in a later epoch.
  * @throws Failure when there is no majority
  */
-export async function requestEpoch(sentinels: readonly FailoverNode[], name: string): Promise<EpochGrant> {
+export async function requestEpoch({ sentinels, name }: Watching): Promise<EpochGrant> {
   const known = await Promise.all(sentinels.map((s) => s.connection.run(['SENTINEL', 'MASTER', name])));
   const masters = known.map(fieldsOf);
   const count = 1 + Math.max(...masters.map((m) => Number(m?.get('num-other-sentinels') ?? 0)));
@@ -73,17 +80,15 @@ async function voteOf(
  */
 const HEAR_MS = 250;
 
+type HelloSenders = ReadonlyMap<FailoverNode, HelloSender>;
+
 /**
  * Chooses, for each sentinel, the peer in whose name it is told about the new master: the elected one or, for the
  * elected one itself, another. Its address and run id are those the sentinel knows, or it would treat the sender as a
  * stranger.
  * @throws NoRoute, NoReply, ServerError
  */
-export async function helloSenders(
-  sentinels: readonly FailoverNode[],
-  name: string,
-  leader: string,
-): Promise<ReadonlyMap<FailoverNode, HelloSender>> {
+export async function helloSenders({ sentinels, name }: Watching, leader: string): Promise<HelloSenders> {
   const found = await Promise.all(
     sentinels.map(async (s) => {
       const reply = await s.connection.run(['SENTINEL', 'SENTINELS', name]);
@@ -105,7 +110,7 @@ export async function helloSenders(
  * not be told is logged and learns it from the others.
  */
 export async function announceMaster(
-  senders: ReadonlyMap<FailoverNode, HelloSender>,
+  senders: HelloSenders,
   name: string,
   master: FailoverNode,
   { epoch }: EpochGrant,

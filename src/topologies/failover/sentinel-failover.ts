@@ -15,11 +15,11 @@ import { monitorCommands } from '../create/configure-sentinels';
 import { type FailoverNode, isAt } from '../nodes/node-handle';
 import { readSettings, savedMonitorOptions } from '../nodes/server-settings';
 import { checkEach, checkUntil } from '../verify/checks';
-import { announceMaster, helloSenders, requestEpoch } from './sentinel-election';
+import { announceMaster, helloSenders, requestEpoch, type Watching } from './sentinel-election';
 import {
   type FailoverContext,
   proveRoles,
-  SETTLE_MS,
+  SETTLING,
   StepLog,
   type Switched,
   switchRoles,
@@ -28,9 +28,7 @@ import {
 /** How much of the 500 ms that writers may wait is available for the replica to catch up. */
 const EQUAL_WITHIN_MS = 150;
 
-export interface Deployment {
-  /** The name under which the sentinels monitor the master. */
-  readonly name: string;
+interface Deployment extends Watching {
   /** How the sentinels log in to the master. */
   readonly login: Login | undefined;
   /** For sentinels that know no other: the commands that restore the options in their files. */
@@ -49,11 +47,8 @@ export async function readDeployment(
     for (const s of sentinels) lone.set(s, await savedMonitorOptions(await monitor.connect(), s, name));
   const needsLogin =
     topology.origin === 'created' || (lone.size > 0 && !(await hasOpenDataNodes(monitor, topology)));
-  return {
-    name,
-    login: needsLogin ? await monitor.credentials.loginOf(topology.id, 'sentinel') : undefined,
-    lone,
-  };
+  const login = needsLogin ? await monitor.credentials.loginOf(topology.id, 'sentinel') : undefined;
+  return { sentinels, name, login, lone };
 }
 
 /** A sentinel saves the login that it gets, so it must not get ours if it has worked without one. */
@@ -74,18 +69,14 @@ async function hasOpenDataNodes(monitor: ServerAccess, { nodes }: TopologySnapsh
  * with the same epoch, and start no failover of their own.
  * @throws Failure, Cancelled
  */
-export async function failOverSentinel(
-  context: FailoverContext,
-  sentinels: readonly FailoverNode[],
-  deployment: Deployment,
-): Promise<Switched> {
-  const { to, master, others, steps, signal } = context;
-  await assertReachable(to, sentinels, deployment.name, signal);
+export async function failOverSentinel(context: FailoverContext, deployment: Deployment): Promise<Switched> {
+  const { to, master, others, steps } = context;
+  await assertReachable(context, deployment);
   let settings = Promise.resolve();
   // Sentinels that have voted start no failover of their own for twice failover-timeout. So votes are only requested
   // when they will be used and the operation can no longer be cancelled.
   const switched = await switchRoles(context, EQUAL_WITHIN_MS, async () => {
-    const update = await prepareSentinels(sentinels, deployment, steps);
+    const update = await prepareSentinels(deployment, steps);
     return async () => {
       const warn = (error: unknown) => steps.log.warn(errorMessage(error));
       await update.master(to).then(() => steps.note(text('The sentinels report {0}', to.name)), warn);
@@ -98,7 +89,7 @@ export async function failOverSentinel(
   const replicas = [master, ...others];
   const [roles, agreed] = await Promise.all([
     proveRoles(to, replicas, context.isWritable),
-    proveSentinelsAgree(deployment.name, to, replicas, sentinels),
+    proveSentinelsAgree(deployment, to, replicas),
   ]);
   assertChecks([...roles, agreed]);
   steps.note(text('Every replica follows {0}, and every sentinel agrees', to.name));
@@ -110,13 +101,11 @@ const NOTICED_MS = 5000;
 
 /** Sentinels that cannot reach the new master, or log in to it, would replace it at once. @throws Failure, Cancelled */
 async function assertReachable(
-  to: FailoverNode,
-  sentinels: readonly FailoverNode[],
-  name: string,
-  signal: AbortSignal,
+  { to, signal }: FailoverContext,
+  { sentinels, name }: Watching,
 ): Promise<void> {
   const what = text('The sentinels consider {0} down, so it would not stay master', to.name);
-  const { outcome, evidence } = await checkUntil(what, NOTICED_MS, signal, async () => {
+  const { outcome, evidence } = await checkUntil(what, { timeoutMs: NOTICED_MS, signal }, async () => {
     const views = await Promise.all(sentinels.map((s) => viewOf(s, name)));
     const down = views.flatMap((view, i) => {
       const entries = entriesOf(view, to);
@@ -136,12 +125,9 @@ async function assertReachable(
 }
 
 /** Checks that the sentinels send clients to this master. */
-export function proveSentinelsReport(
-  master: FailoverNode,
-  sentinels: readonly FailoverNode[],
-  name: string,
-): Promise<Check> {
-  return checkEach(text('The sentinels report {0}', master.name), sentinels, NOTICED_MS, NEVER, async (s) => {
+export function proveSentinelsReport(master: FailoverNode, { sentinels, name }: Watching): Promise<Check> {
+  const patience = { timeoutMs: NOTICED_MS, signal: NEVER };
+  return checkEach(text('The sentinels report {0}', master.name), sentinels, patience, async (s) => {
     const { masterIp, masterPort } = await viewOf(s, name);
     const line = `${masterIp}:${masterPort}`;
     return { ok: isAt(master, line), line };
@@ -152,23 +138,18 @@ export function proveSentinelsReport(
  * @returns functions that inform the sentinels.
  * @throws Failure when they do not vote
  */
-export async function prepareSentinels(
-  sentinels: readonly FailoverNode[],
-  { name, login, lone }: Deployment,
-  steps: StepLog,
-): Promise<SentinelUpdate> {
+export async function prepareSentinels(deployment: Deployment, steps: StepLog): Promise<SentinelUpdate> {
+  const { name, lone } = deployment;
   if (lone.size > 0) {
-    const tellings = await Promise.all(
-      [...lone].map(([s, saved]) => replaceMonitor(s, name, login, saved, steps)),
-    );
+    const tellings = await Promise.all([...lone.keys()].map((s) => replaceMonitor(s, deployment, steps)));
     return {
       master: async (at) => void (await Promise.all(tellings.map((update) => update.master(at)))),
       settings: async () => void (await Promise.all(tellings.map((update) => update.settings()))),
     };
   }
-  const grant = await requestEpoch(sentinels, name);
+  const grant = await requestEpoch(deployment);
   steps.note(text('The sentinels voted for the failover (epoch {0})', grant.epoch));
-  const senders = await helloSenders(sentinels, name, grant.leader);
+  const senders = await helloSenders(deployment, grant.leader);
   return { master: (at) => announceMaster(senders, name, at, grant, steps.log), settings: async () => {} };
 }
 
@@ -181,10 +162,10 @@ export async function tellSentinels(
   operation: OperationContext,
 ): Promise<Check> {
   const deployment = await readDeployment(monitor, topology, sentinels);
-  const update = await prepareSentinels(sentinels, deployment, new StepLog(operation, monitor.log));
+  const update = await prepareSentinels(deployment, new StepLog(operation, monitor.log));
   await update.master(master);
   await update.settings();
-  return proveSentinelsReport(master, sentinels, deployment.name);
+  return proveSentinelsReport(master, deployment);
 }
 
 /** How long writers wait for a lone sentinel to accept the new master, in ms. */
@@ -208,11 +189,10 @@ interface SentinelUpdate {
  */
 async function replaceMonitor(
   sentinel: FailoverNode,
-  name: string,
-  login: Login | undefined,
-  saved: readonly string[][],
+  { name, login, lone }: Deployment,
   steps: StepLog,
 ): Promise<SentinelUpdate> {
+  const saved = lone.get(sentinel) ?? [];
   const hasOwnLogin = saved.some((command) => command.includes('auth-pass'));
   const again = await monitorCommands(sentinel.connection, name, hasOwnLogin ? undefined : login);
   const errorsOf = async (commands: readonly (readonly string[])[], withinMs: number): Promise<string[]> =>
@@ -243,12 +223,11 @@ async function replaceMonitor(
  * in progress, and that all have the same config epoch.
  */
 function proveSentinelsAgree(
-  name: string,
+  { sentinels, name }: Watching,
   master: FailoverNode,
   replicas: readonly FailoverNode[],
-  sentinels: readonly FailoverNode[],
 ): Promise<Check> {
-  return checkUntil(text('Every sentinel agrees on {0}', master.name), SETTLE_MS, NEVER, async () => {
+  return checkUntil(text('Every sentinel agrees on {0}', master.name), SETTLING, async () => {
     const views = await Promise.all(sentinels.map((s) => viewOf(s, name)));
     const epochs = new Set(views.map((v) => v.configEpoch));
     const doubts = views.map((v) => doubt(v, master, replicas));

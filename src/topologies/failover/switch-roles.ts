@@ -12,7 +12,7 @@ import { isLoading, NoReply, ServerError } from '../../core/redis/reply';
 import { poll, retry } from '../../core/wait';
 import { type FailoverNode, roleOf } from '../nodes/node-handle';
 import type { WritePause } from '../nodes/pause-writes';
-import { checkEach, proveLinks, proveWrite } from '../verify/checks';
+import { checkEach, type Patience, proveLinks, proveWrite } from '../verify/checks';
 import { pauseUntilSynced, stillMaster } from './catch-up';
 import {
   DROP_CLIENTS,
@@ -306,9 +306,9 @@ export async function failOverReplication(context: FailoverContext): Promise<Swi
 }
 
 /**
- * How long replicas may take to follow, and sentinels and nodes to agree, in ms. A full synchronization may be needed.
+ * How long replicas may take to follow, and sentinels and nodes to agree. A full synchronization may be needed.
  */
-export const SETTLE_MS = 20_000;
+export const SETTLING: Patience = { timeoutMs: 20_000, signal: NEVER };
 
 /**
  * Checks that there is exactly one master, that every participating replica follows it, and that writes reach the
@@ -320,13 +320,13 @@ export async function proveRoles(
   isWritable: boolean,
 ): Promise<Check[]> {
   const what = text('{0} is the only master', master.name);
-  const one = checkEach(what, [master, ...replicas], SETTLE_MS, NEVER, async (node) => {
+  const one = checkEach(what, [master, ...replicas], SETTLING, async (node) => {
     const role = await roleOf(node, 1000);
     return { ok: (role === 'master') === (node.place.id === master.place.id), line: role };
   });
-  const links = await Promise.all([one, proveLinks(master, replicas, SETTLE_MS, NEVER)]);
+  const links = await Promise.all([one, proveLinks(master, replicas, SETTLING)]);
   if (!isWritable) return links;
-  return [...links, await proveWrite(master, replicas, undefined, SETTLE_MS, NEVER)];
+  return [...links, await proveWrite(master, replicas, undefined, SETTLING)];
 }
 
 /** Reports each step as it happens and logs it with its time. */

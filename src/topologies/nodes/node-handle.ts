@@ -84,6 +84,13 @@ export const warnOf =
     log.warn(`${subject}: ${errorMessage(error)}`);
   };
 
+/** The argument of `catch` for errors that only mean that there is no result. Any other is thrown on. */
+export const ignoring =
+  (...kinds: (new (...args: never[]) => Error)[]) =>
+  (error: unknown): undefined => {
+    if (!kinds.some((kind) => error instanceof kind)) throw error;
+  };
+
 /**
  * Wraps a connection or server error in a Failure that names the interrupted operation: such errors say what went
  * wrong, but not what was being attempted. Failures, cancellations and defects are returned unchanged.

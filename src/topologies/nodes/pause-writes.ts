@@ -52,11 +52,8 @@ export async function pauseWrites(
   const since = performance.now();
   const release = () => surely(master, undo, log);
   try {
-    const replies = await master.connection.batch(
-      [...pauseCommands(how, ms), ['INFO', 'replication']],
-      replyMs,
-    );
-    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    const commands = [...pauseCommands(how, ms), ['INFO', 'replication']];
+    const replies = await master.connection.runAll(commands, replyMs);
     const info = parseInfo(String(replies.at(-1)));
     // The snapshot behind the plan may be a second old.
     if (info.get('role') !== 'master') throw new Failure(text('{0} is no longer the master', master.name));

@@ -10,7 +10,7 @@ import { keyInSlots } from '../../core/model/slots/key-slot';
 import type { ClusterView } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { type Reply, ServerError } from '../../core/redis/reply';
-import { poll } from '../../core/wait';
+import { type Pace, poll } from '../../core/wait';
 import { addressForPeers, isAt, type NodeHandle, viewIn } from '../nodes/node-handle';
 
 /** The result of a check: its evidence, and whether it passed. */
@@ -19,15 +19,16 @@ interface CheckResult {
   readonly evidence: readonly string[];
 }
 
+/** How long a check that fails is repeated. */
+export type Patience = Required<Pick<Pace, 'timeoutMs' | 'signal'>>;
+
 /**
  * Repeats a check until it passes or time runs out, and returns the last result. An error counts as a failed check.
- * @param patienceMs how long to retry, in ms
  * @throws Cancelled
  */
 export async function checkUntil(
   what: Text,
-  patienceMs: number,
-  signal: AbortSignal,
+  { timeoutMs, signal }: Patience,
   find: (transcript: Transcript) => Promise<CheckResult>,
 ): Promise<Check> {
   const look = async () => {
@@ -38,7 +39,7 @@ export async function checkUntil(
     );
     return { ...found, exchanges: transcript.exchanges };
   };
-  const pace = { timeoutMs: patienceMs, everyMs: 25 };
+  const pace = { timeoutMs, everyMs: 25 };
   const { passed, evidence, exchanges } = await poll(look, (found) => found.passed, pace);
   return { what, outcome: passed ? 'passed' : 'failed', evidence, exchanges };
 }
@@ -52,11 +53,10 @@ type NodeTest<Node = NodeHandle> = (
 export function checkEach<Node extends NodeHandle>(
   what: Text,
   nodes: readonly Node[],
-  patienceMs: number,
-  signal: AbortSignal,
+  patience: Patience,
   test: NodeTest<Node>,
 ): Promise<Check> {
-  return checkUntil(what, patienceMs, signal, async (transcript) => {
+  return checkUntil(what, patience, async (transcript) => {
     const found = await Promise.all(nodes.map(async (node) => ({ node, ...(await test(node, transcript)) })));
     return { passed: found.every((f) => f.ok), evidence: found.map((f) => `${f.node.name}: ${f.line}`) };
   });
@@ -65,19 +65,18 @@ export function checkEach<Node extends NodeHandle>(
 /** Checks that all nodes report a working cluster, agree, and cover all slots, and that writes reach the replicas. */
 export async function proveCluster(
   nodes: readonly NodeHandle[],
-  patienceMs: number,
-  signal: AbortSignal,
+  patience: Patience,
   writes = true,
 ): Promise<Check[]> {
   const whole = await Promise.all([
-    checkUntil(text('Every node reports cluster_state:ok'), patienceMs, signal, async (transcript) => {
+    checkUntil(text('Every node reports cluster_state:ok'), patience, async (transcript) => {
       const all = await readViews(nodes, transcript, CLUSTER_INFO);
       return {
         passed: all.every((v) => v.view.state === 'ok'),
         evidence: all.map((v) => `${v.m.name}: ${v.view.state}`),
       };
     }),
-    checkUntil(text('All nodes agree about slot ownership'), patienceMs, signal, async (transcript) => {
+    checkUntil(text('All nodes agree about slot ownership'), patience, async (transcript) => {
       const all = await readViews(nodes, transcript, CLUSTER_NODES);
       const signatures = new Set(all.map((v) => configSignature(v.view)));
       return {
@@ -91,8 +90,7 @@ export async function proveCluster(
     }),
     checkUntil(
       text('All 16384 slots are covered, and all config epochs differ'),
-      patienceMs,
-      signal,
+      patience,
       async (transcript) => {
         const [first] = await readViews(nodes.slice(0, 1), transcript, CLUSTER_NODES);
         const owners = (first?.view.peers ?? []).filter((p) => p.slots.length > 0);
@@ -112,12 +110,13 @@ export async function proveCluster(
     ),
   ]);
   let views: readonly Viewed[] = [];
-  const asked = await checkUntil(text('All running nodes respond'), 0, signal, async (transcript) => {
+  const once = { ...patience, timeoutMs: 0 };
+  const asked = await checkUntil(text('All running nodes respond'), once, async (transcript) => {
     views = await readViews(nodes, transcript, CLUSTER_NODES);
     return { passed: true, evidence: [] };
   });
   if (asked.outcome === 'failed') return [...whole, asked];
-  return [...whole, ...(await proveShards(views, patienceMs, signal, writes))];
+  return [...whole, ...(await proveShards(views, patience, writes))];
 }
 
 type Viewed = { readonly m: NodeHandle; readonly view: ClusterView };
@@ -139,12 +138,7 @@ function readViews(
   );
 }
 
-async function proveShards(
-  views: readonly Viewed[],
-  patienceMs: number,
-  signal: AbortSignal,
-  writes: boolean,
-): Promise<Check[]> {
+async function proveShards(views: readonly Viewed[], patience: Patience, writes: boolean): Promise<Check[]> {
   const byClusterId = new Map(views.map((v) => [v.view.myId, v.m]));
   const peers = views[0]?.view.peers ?? [];
   const shards = peers.flatMap((p) => {
@@ -155,8 +149,8 @@ async function proveShards(
   });
   const checks = await Promise.all(
     shards.map(async ({ master, slots, replicas }) => [
-      ...(replicas.length > 0 ? [await proveLinks(master, replicas, patienceMs, signal)] : []),
-      ...(writes ? [await proveWrite(master, replicas, slots, patienceMs, signal)] : []),
+      ...(replicas.length > 0 ? [await proveLinks(master, replicas, patience)] : []),
+      ...(writes ? [await proveWrite(master, replicas, slots, patience)] : []),
     ]),
   );
   return checks.flat();
@@ -169,11 +163,10 @@ const PROBE_LIVES_S = 60;
 export function proveLinks(
   master: NodeHandle,
   replicas: readonly NodeHandle[],
-  patienceMs: number,
-  signal: AbortSignal,
+  patience: Patience,
 ): Promise<Check> {
   const what = text('Every replica is connected to {0}', master.name);
-  return checkEach(what, replicas, patienceMs, signal, async (replica, transcript) => {
+  return checkEach(what, replicas, patience, async (replica, transcript) => {
     const info = parseInfo(String(await transcript.run(replica, ['INFO', 'replication'])));
     const of = `${info.get('master_host')}:${info.get('master_port')}`;
     const link = info.get('master_link_status') ?? '-';
@@ -189,35 +182,29 @@ export async function proveWrite(
   master: NodeHandle,
   replicas: readonly NodeHandle[],
   slots: SlotRange | undefined,
-  patienceMs: number,
-  signal: AbortSignal,
+  patience: Patience,
 ): Promise<Check> {
   const value = randomUUID();
   const name = `redis-topology-lab:probe:${value}:`;
   const key = slots ? keyInSlots(name, slots) : name;
   let written: Exchange | undefined;
-  const check = await checkUntil(
-    readWhere(master, replicas.length),
-    patienceMs,
-    signal,
-    async (transcript) => {
-      if (!written) {
-        const command = ['SET', key, value, 'EX', String(PROBE_LIVES_S)];
-        written = { node: master.name, command, reply: await master.connection.run(command) };
-      }
-      const found = await Promise.all(
-        replicas.map(async (r) => ({
-          name: r.name,
-          got: await readOn(transcript, r, key, slots !== undefined),
-        })),
-      );
-      const lines = found.map((f) => `GET on ${f.name}: ${f.got === value ? 'the value written' : f.got}`);
-      return {
-        passed: found.every((f) => f.got === value),
-        evidence: [`SET on ${master.name}: OK`, ...lines],
-      };
-    },
-  );
+  const check = await checkUntil(readWhere(master, replicas.length), patience, async (transcript) => {
+    if (!written) {
+      const command = ['SET', key, value, 'EX', String(PROBE_LIVES_S)];
+      written = { node: master.name, command, reply: await master.connection.run(command) };
+    }
+    const found = await Promise.all(
+      replicas.map(async (r) => ({
+        name: r.name,
+        got: await readOn(transcript, r, key, slots !== undefined),
+      })),
+    );
+    const lines = found.map((f) => `GET on ${f.name}: ${f.got === value ? 'the value written' : f.got}`);
+    return {
+      passed: found.every((f) => f.got === value),
+      evidence: [`SET on ${master.name}: OK`, ...lines],
+    };
+  });
   if (!written) return check;
   const exchanges = [written, ...(check.exchanges ?? [])];
   return master.connection.run(['DEL', key]).then(
@@ -266,15 +253,14 @@ interface Watched {
 export function proveSentinels(
   { name, master, replicas, sentinels: count, isExact }: Watched,
   sentinels: readonly NodeHandle[],
-  patienceMs: number,
-  signal: AbortSignal,
+  patience: Patience,
   writes = true,
 ): Promise<Check[]> {
   const onEach = (what: Text, test: NodeTest): Promise<Check> =>
     sentinels.length > 0
-      ? checkEach(what, sentinels, patienceMs, signal, test)
+      ? checkEach(what, sentinels, patience, test)
       : // Without any sentinels the check fails.
-        checkUntil(what, patienceMs, signal, async () => ({ passed: false, evidence: [] }));
+        checkUntil(what, patience, async () => ({ passed: false, evidence: [] }));
   const others = count - 1;
   const monitors = (expected: NodeHandle): Promise<Check> =>
     onEach(

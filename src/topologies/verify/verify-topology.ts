@@ -9,7 +9,15 @@ import { render, type Text, text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { isData, type NodeHandle, nodeHandles } from '../nodes/node-handle';
 import { searchFaults } from '../nodes/search-faults';
-import { checkEach, checkUntil, proveCluster, proveLinks, proveSentinels, proveWrite } from './checks';
+import {
+  checkEach,
+  checkUntil,
+  type Patience,
+  proveCluster,
+  proveLinks,
+  proveSentinels,
+  proveWrite,
+} from './checks';
 
 /** A healthy topology passes at once; after this time a failed check counts. In ms. */
 const PATIENCE_MS = 3000;
@@ -132,7 +140,7 @@ async function proveAnswering(
 ): Promise<{ readonly check: Check; readonly answering: readonly NodeHandle[] }> {
   const silent = new Set<NodeHandle>();
   const what = text('All running nodes respond');
-  const check = await checkEach(what, nodes, PATIENCE_MS, signal, async (node) => {
+  const check = await checkEach(what, nodes, { timeoutMs: PATIENCE_MS, signal }, async (node) => {
     try {
       const line = String(await node.connection.run(['PING']));
       silent.delete(node);
@@ -177,10 +185,11 @@ export async function checkTopology(
   writes = true,
 ): Promise<Check[]> {
   if (nodes.length === 0) return [NO_NODES];
-  if (topology.shape === 'cluster') return proveCluster(nodes, patienceMs, signal, writes);
+  const patience = { timeoutMs: patienceMs, signal };
+  if (topology.shape === 'cluster') return proveCluster(nodes, patience, writes);
   const data = nodes.filter(isData);
   let master: NodeHandle | undefined;
-  const one = await checkUntil(text('Exactly one node is master'), patienceMs, signal, async (transcript) => {
+  const one = await checkUntil(text('Exactly one node is master'), patience, async (transcript) => {
     const roles = await Promise.all(
       data.map(async (m) => {
         const reply = await transcript.run(m, ['ROLE']);
@@ -201,10 +210,10 @@ export async function checkTopology(
     isExact: topology.isExact ?? false,
   };
   // Without a master, waiting does not help.
-  const patience = master ? patienceMs : 0;
+  const further = master ? patience : { timeoutMs: 0, signal };
   const checks = await Promise.all([
-    master ? proveCopies(master, data, patience, signal, writes) : [],
-    topology.shape === 'sentinel' ? proveSentinels(watched, sentinels, patience, signal, writes) : [],
+    master ? proveCopies(master, data, further, writes) : [],
+    topology.shape === 'sentinel' ? proveSentinels(watched, sentinels, further, writes) : [],
   ]);
   return [one, ...checks.flat()];
 }
@@ -213,13 +222,12 @@ export async function checkTopology(
 async function proveCopies(
   master: NodeHandle,
   data: readonly NodeHandle[],
-  patienceMs: number,
-  signal: AbortSignal,
+  patience: Patience,
   writes: boolean,
 ): Promise<Check[]> {
   const replicas = data.filter((m) => m !== master);
   return Promise.all([
-    ...(replicas.length > 0 ? [proveLinks(master, replicas, patienceMs, signal)] : []),
-    ...(writes ? [proveWrite(master, replicas, undefined, patienceMs, signal)] : []),
+    ...(replicas.length > 0 ? [proveLinks(master, replicas, patience)] : []),
+    ...(writes ? [proveWrite(master, replicas, undefined, patience)] : []),
   ]);
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
-import type { NodeConnection } from '../../../../src/core/redis/connection';
+import { NodeConnection } from '../../../../src/core/redis/connection';
 import type { Reply } from '../../../../src/core/redis/reply';
 import { pauseUntilSynced } from '../../../../src/topologies/failover/catch-up';
 import type { FailoverNode } from '../../../../src/topologies/nodes/node-handle';
@@ -12,7 +12,8 @@ function actor(
   answer: (command: string) => string,
 ): FailoverNode & { readonly sent: string[] } {
   const sent: string[] = [];
-  const connection: Pick<NodeConnection, 'run' | 'batch'> = {
+  const connection: Pick<NodeConnection, 'run' | 'runAll' | 'batch'> = {
+    runAll: NodeConnection.prototype.runAll,
     async run(args): Promise<Reply> {
       sent.push(args.join(' '));
       return answer(args.join(' '));

@@ -1,4 +1,5 @@
 // A real server cannot be made to die between two particular commands.
+
 import { expect, test } from 'vitest';
 import { NEVER } from '../../../../src/core/model/operation-context';
 import { NoReply } from '../../../../src/core/redis/reply';
@@ -12,12 +13,12 @@ const dying = {
 } as unknown as NodeHandle;
 
 test('a cluster node that has died fails the checks instead of ending them', async () => {
-  const checks = await proveCluster([dying], 0, NEVER);
+  const checks = await proveCluster([dying], { timeoutMs: 0, signal: NEVER });
   expect(checks.map(({ outcome }) => outcome)).toEqual(['failed', 'failed', 'failed', 'failed']);
 });
 
 test('a master that dies before its test key is deleted fails the check', async () => {
-  expect(await proveWrite(dying, [], undefined, 0, NEVER)).toMatchObject({
+  expect(await proveWrite(dying, [], undefined, { timeoutMs: 0, signal: NEVER })).toMatchObject({
     outcome: 'failed',
     evidence: ['SET on a: OK', 'DEL on a: the connection was closed'],
   });

@@ -7,10 +7,11 @@ import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/group-by';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ConnectionLost, isLoading, ServerError } from '../../core/redis/reply';
+import { ignoring } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
 import { carryAgain } from './carry-beside-keys';
-import { HandoverGuard, listJobs } from './handover-guard';
+import { HandoverGuard, listJobs, PauseRefused, withWritesPaused } from './handover-guard';
 import { KeysMissing, readRemovals } from './key-ledger';
 import type { MigrationContext } from './migrate';
 import {
@@ -23,7 +24,6 @@ import {
   ownsAny,
 } from './migration-node';
 import { atomicBatchesOf, dropsRejectedKeys, migrationTasks } from './plans/migration-method';
-import { PauseRefused, withWritesPaused } from './write-pause';
 
 /** How often servers are asked for the progress, in ms. */
 const LOOK_MS = 20;
@@ -386,10 +386,8 @@ export function valkeyJobs(nodes: MigrationNodes, moves: readonly CountedMove[])
           );
           return slotJobs(jobs, 'EXPORT');
         };
-        await guard.interrupt(cancel).catch((error: unknown) => {
-          // Canceling without a pause can lose writes, so the batch is completed instead.
-          if (!(error instanceof PauseRefused)) throw error;
-        });
+        // Canceling without a pause can lose writes, so the batch is completed instead.
+        await guard.interrupt(cancel).catch(ignoring(PauseRefused));
       },
     };
   });

@@ -5,7 +5,6 @@ import { refuseLoss } from '../../core/model/loss';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { MoveMethod } from '../../core/model/slots/migration-progress';
-import type { Move } from '../../core/model/slots/move';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { mastersOf, ownSlots } from '../../core/model/topology';
@@ -18,6 +17,7 @@ import { tryIn } from '../compare-data/keyspace';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import type { MigrationContext } from './migrate';
 import { MigrationNodes, serverOf } from './migration-node';
+import type { Way } from './plans/migration-method';
 import {
   AVOID_CARRYING_LOSS,
   type BesideKeys,
@@ -28,8 +28,6 @@ import {
 } from './plans/plan-carrying';
 
 type Nodes = Pick<MigrationNodes, 'of'>;
-
-type Way = Pick<Move, 'from' | 'to'>;
 
 type Operation = Pick<OperationContext, 'signal' | 'step' | 'proveLock' | 'acceptLoss'>;
 

@@ -23,7 +23,7 @@ export async function checkMoves(
 ): Promise<void> {
   await checkOnNodes(monitor, topology, async (nodes) => {
     const counted = await countMoves(moves, async (id) => nodes.of(id));
-    const { method } = await safeMethod(monitor, topology, moves, counted);
+    const { method } = await safeMethod(monitor, topology, counted);
     const room = new MigrationRoom(monitor, topology, nodes, operation);
     const { losses } = await planForMoves(nodes, moves, method);
     await refuseLosses({ nodes, room }, counted, losses, operation);

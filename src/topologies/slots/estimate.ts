@@ -40,7 +40,7 @@ export async function estimateMigration(
   );
   const bytes = sizes.reduce((sum, size) => sum + size, 0);
   const keys = keysIn(counted);
-  const { method, why } = await safeMethod(monitor, topology, moves, counted);
+  const { method, why } = await safeMethod(monitor, topology, counted);
   return { keys, bytes: Math.round(bytes), method, why };
 }
 

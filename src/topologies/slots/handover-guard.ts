@@ -6,12 +6,11 @@ import { type SlotJob, slotJobs } from '../../core/model/parse/slot-jobs';
 import { type Text, text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
-import { NoReply } from '../../core/redis/reply';
-import { failWith } from '../nodes/node-handle';
+import { NoReply, ServerError } from '../../core/redis/reply';
+import { explained, failWith, ignoring } from '../nodes/node-handle';
 import type { HoldRecords } from '../start-stop/holds';
 import { type CountedMove, type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
 import { migrationTasks } from './plans/migration-method';
-import { withWritesPaused } from './write-pause';
 
 const ANSWER_MS = 5000;
 
@@ -236,9 +235,56 @@ interface HeldReplica {
   readonly target: MigrationNode;
 }
 
-function unlessSilent<T>(reply: Promise<T>): Promise<T | undefined> {
-  return reply.catch((error: unknown) => {
-    if (error instanceof NoReply || error instanceof NoRoute) return undefined;
-    throw error;
+const unlessSilent = <T>(reply: Promise<T>): Promise<T | undefined> =>
+  reply.catch(ignoring(NoReply, NoRoute));
+
+/** If this process dies, clients wait for this long at most. In ms. */
+const PAUSE_MS = 8000;
+
+const RENEW_MS = 1000;
+
+type PausedNode = Pick<MigrationNode, 'name' | 'control'>;
+
+/** How many callers need the pause of each node, which has only one. */
+const holders = new WeakMap<PausedNode, number>();
+
+/** A server does not let us pause its clients. */
+export class PauseRefused extends Failure {}
+
+/**
+ * Runs `act` while a master holds back the writes of its clients.
+ * @param act gets a function that says whether the pause has lasted without a gap
+ * @throws PauseRefused; Failure if the master does not respond; whatever `act` throws
+ */
+export async function withWritesPaused<T>(
+  node: PausedNode,
+  act: (isUnbroken: () => boolean) => Promise<T>,
+): Promise<T> {
+  const { name, control } = node;
+  let endsAt = Number.POSITIVE_INFINITY;
+  let hasLapsed = false;
+  const isUnbroken = (): boolean => !hasLapsed && performance.now() < endsAt;
+  const pause = async (): Promise<void> => {
+    const sentAt = performance.now();
+    await control.run(['CLIENT', 'PAUSE', String(PAUSE_MS), 'WRITE'], ANSWER_MS);
+    hasLapsed = !isUnbroken();
+    endsAt = sentAt + PAUSE_MS;
+  };
+  await pause().catch((error: unknown) => {
+    const what = text('Writes could not be paused on {0}', name);
+    throw error instanceof ServerError
+      ? new PauseRefused(what, { why: error.message })
+      : explained(what, error);
   });
+  holders.set(node, (holders.get(node) ?? 0) + 1);
+  // A renewal that fails shows in `isUnbroken`.
+  const renewing = setInterval(() => void Promise.allSettled([pause()]), RENEW_MS);
+  try {
+    return await act(isUnbroken);
+  } finally {
+    clearInterval(renewing);
+    holders.set(node, (holders.get(node) ?? 1) - 1);
+    // If this fails, the pause ends by itself.
+    if (holders.get(node) === 0) await Promise.allSettled([control.run(['CLIENT', 'UNPAUSE'], ANSWER_MS)]);
+  }
 }

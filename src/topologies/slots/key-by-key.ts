@@ -91,7 +91,7 @@ export async function moveKeyByKey(
       const move = async ({ transfer, batch }: (typeof batches)[number], byGossip = false) => {
         await control.pass();
         if (failed || control.signal.aborted) return;
-        await moveBatch(transfer, batch, { ...shared, byGossip }).catch((error: unknown) => {
+        await moveBatch({ ...transfer, ...shared, byGossip }, batch).catch((error: unknown) => {
           failed = true;
           throw error;
         });
@@ -169,8 +169,8 @@ export const LISTED = 1000;
 /** If a slot still has keys after this many lists, it will not become empty. */
 const MAX_LISTS = 10_000;
 
-/** What moving a batch needs besides source and target. */
-interface BatchContext extends MigrationContext {
+/** What moving a batch of a transfer's slots needs. */
+interface BatchContext extends MigrationContext, SlotTransfer {
   readonly connections: MigrateConnections;
   readonly size: CallSize;
   /** See {@link mustEndByGossip}. */
@@ -200,31 +200,26 @@ interface SlotTransfer {
  * target informs the other masters by itself.
  * @throws Failure; the slots may then be open, which the counter records
  */
-async function moveBatch(
-  transfer: SlotTransfer,
-  batch: readonly CountedSlot[],
-  context: BatchContext,
-): Promise<void> {
-  const { source, target } = transfer;
-  const { counter, ledger } = context;
+async function moveBatch(context: BatchContext, batch: readonly CountedSlot[]): Promise<void> {
+  const { source, target, kind, takeover, counter, ledger } = context;
   const slots = batch.map(({ slot }) => slot);
   const since = await ledger.read([source, target]);
-  const movable = await listMovable(transfer, batch, context);
+  const movable = await listMovable(context, batch);
   const wait = ({ name }: MigrationNode) =>
     counter.remark(text('The migration had to wait for a replica of {0}', name));
   counter.begin(source.id, target.id, slots);
   await setSlots(target, slots, { state: 'importing', peer: source.clusterId }, wait);
-  if (transfer.kind === 'new') await refuseStrays(transfer, slots, context);
+  if (kind === 'new') await refuseStrays(context, slots);
   for (const slot of slots) await context.doubts.settle(slot, source, target);
-  const keys = await keysToArrive(transfer, slots, movable);
+  const keys = await keysToArrive(context, slots, movable);
   await setSlots(source, slots, { state: 'migrating', peer: target.clusterId }, wait);
   // A key that both nodes had was counted twice.
   const onReplaced = (slot: number): void => {
     const i = slots.indexOf(slot);
-    if (transfer.kind !== 'new') keys[i] = (keys[i] ?? 0) - 1;
+    if (kind !== 'new') keys[i] = (keys[i] ?? 0) - 1;
   };
-  await empty(transfer, batch, { ...context, onReplaced }, movable);
-  await transfer.takeover.run(slots, wait);
+  await empty({ ...context, onReplaced }, batch, movable);
+  await takeover.run(slots, wait);
   if (context.byGossip) await waitForGossip(source, slots);
   await setSlots(source, slots, { state: 'node', peer: target.clusterId }, wait);
   counter.end(source.id, target.id, slots, true);
@@ -244,52 +239,44 @@ async function keysToArrive(
 }
 
 /** Lists the first keys of slots, before anything is changed. @throws Failure when the target would reject some */
-async function listMovable(
-  transfer: SlotTransfer,
-  slots: readonly CountedSlot[],
-  { size, mayExpire }: BatchContext,
-): Promise<Listed[]> {
-  const { limit } = transfer;
+async function listMovable(context: BatchContext, slots: readonly CountedSlot[]): Promise<Listed[]> {
+  const { source, limit, size, mayExpire } = context;
   const numbers = slots.map(({ slot }) => slot);
   const bigBytes = Math.min(size.bigBytes, limit?.valueBytes ?? size.bigBytes);
-  const lists = await listKeys(transfer.source, numbers, LISTED, bigBytes, mayExpire);
-  if (limit) await refuseUnmovable(transfer, limit, slots, lists);
+  const lists = await listKeys(source, numbers, LISTED, bigBytes, mayExpire);
+  if (limit) await refuseUnmovable(context, limit, slots, lists);
   return lists;
 }
 
 /** @param first the first keys of each slot; keys added since are moved in the next round */
 async function empty(
-  transfer: SlotTransfer,
+  context: BatchContext & Pick<KeyTransfer, 'onReplaced'>,
   slots: readonly CountedSlot[],
-  batch: BatchContext & Pick<KeyTransfer, 'onReplaced'>,
   first: readonly Listed[],
 ): Promise<void> {
+  const { source, control } = context;
   let left = slots;
   let lists = first;
   for (let round = 0; ; round++) {
-    await settleAll(left.map(({ slot }, i) => carryListed({ ...transfer, ...batch, slot }, lists[i], batch)));
+    await settleAll(left.map(({ slot }, i) => carryListed({ ...context, slot }, lists[i])));
     const counts = await countKeys(
-      transfer.source,
+      source,
       left.map(({ slot }) => slot),
     );
     left = left.flatMap(({ slot }, i) => (counts[i] ? [{ slot, keys: counts[i] }] : []));
     const [next] = left;
     if (!next) return;
     if (round === MAX_LISTS)
-      throw new Failure(text('{0} still has keys of slot {1}', transfer.source.name, next.slot));
+      throw new Failure(text('{0} still has keys of slot {1}', source.name, next.slot));
     // Slots with many keys can be paused between two lists; the others are done in a moment.
-    if (round > 0) await batch.control.pass();
-    lists = await listMovable(transfer, left, batch);
+    if (round > 0) await control.pass();
+    lists = await listMovable(context, left);
   }
 }
 
-async function carryListed(
-  transfer: KeyTransfer,
-  listed: Listed | undefined,
-  { size, counter, protects }: BatchContext,
-): Promise<void> {
+async function carryListed(transfer: BatchContext & KeyTransfer, listed: Listed | undefined): Promise<void> {
   if (!listed) return;
-  const { source, target } = transfer;
+  const { source, target, size, counter, protects } = transfer;
   const move = (some: readonly Buffer[], areBig = false): Promise<void> => {
     const copy = () => migrateKeys(transfer, some, areBig);
     if (!protects) return copy();
@@ -337,30 +324,22 @@ export const askingOf =
  * owner.
  * @throws Failure naming the key and both nodes
  */
-async function refuseStrays(
-  transfer: SlotTransfer,
-  slots: readonly number[],
-  batch: BatchContext,
-): Promise<void> {
-  const { source, target } = transfer;
+async function refuseStrays(context: BatchContext, slots: readonly number[]): Promise<void> {
+  const { source, target, counter } = context;
   const counts = await countKeys(target, slots);
   for (const [i, slot] of slots.entries()) {
     if (counts[i] === 0) continue;
     try {
-      await compareStrays(transfer, slot, batch);
+      await compareStrays(context, slot);
     } catch (error) {
       await setSlots(target, slots, { state: 'stable' });
-      batch.counter.end(source.id, target.id, slots, false);
+      counter.end(source.id, target.id, slots, false);
       throw error;
     }
   }
 }
 
-async function compareStrays(
-  { source, target }: SlotTransfer,
-  slot: number,
-  { size, counter }: BatchContext,
-): Promise<void> {
+async function compareStrays({ source, target, size, counter }: BatchContext, slot: number): Promise<void> {
   for (const key of (await listKeys(target, [slot], LISTED, size.bigBytes)).flatMap(allKeysIn)) {
     const [here] = await source.control.batchBytes([['EXISTS', key]]);
     if (here === 0) {

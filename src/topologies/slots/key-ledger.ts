@@ -3,7 +3,6 @@ import { formatCount } from '../../core/model/format';
 import { parseInfo } from '../../core/model/parse/info';
 import { formatSlots, rangesOf } from '../../core/model/slot-ranges';
 import { text } from '../../core/model/text';
-import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { explained } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
@@ -93,8 +92,7 @@ const MAX_NAMED = 20;
 /** @throws Failure naming the node */
 export async function readRemovals({ name, control }: MigrationNode): Promise<Removals> {
   try {
-    const replies = await control.batch([['INFO'], ['INFO', 'commandstats']], timeLimits.slowReply);
-    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    const replies = await control.runAll([['INFO'], ['INFO', 'commandstats']], timeLimits.slowReply);
     return removalsOf(parseInfo(replies.join('\n')));
   } catch (error) {
     throw explained(text('{0} did not return key counts', name), error);

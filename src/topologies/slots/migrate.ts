@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MigrationControl, Migrations } from '../../core/activity/running-migrations';
-import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { Cancelled, errorMessage, Failure, onFailure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
@@ -18,7 +18,7 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { isUp, mastersOf, observedRole } from '../../core/model/topology';
 import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
-import { explained, failWith } from '../nodes/node-handle';
+import { explained, failWith, ignoring } from '../nodes/node-handle';
 import { clusterHoldRecords, type HoldRecords } from '../start-stop/holds';
 import { WritesAtRisk } from './handover-guard';
 import { KeyLedger, KeysMissing } from './key-ledger';
@@ -26,6 +26,7 @@ import { KeysInDoubt } from './keys-in-doubt';
 import { printableKey } from './migrate-keys';
 import { MigrationNodes } from './migration-node';
 import { MigrationRoom } from './migration-room';
+import type { Way } from './plans/migration-method';
 import { movesOfSlots, unconfirmedMove } from './plans/moves';
 
 /** How often progress is reported, in ms. */
@@ -121,9 +122,7 @@ export function migrate(
 }
 
 /** A canceled migration returns what it has done. */
-export function ignoreCancelled(error: unknown): undefined {
-  if (!(error instanceof Cancelled)) throw error;
-}
+export const ignoreCancelled = ignoring(Cancelled);
 
 /** Nothing can stop a frozen target from reading what was sent to it, and only this migration knows which keys. */
 function lateKeys({ keys }: KeysInDoubt): Text[] {
@@ -216,14 +215,14 @@ const WINDOW_MS = 3000;
 const MAX_REMARKS = 20;
 
 /** Progress of a migration: what is done, which slots are in progress, and remarks for the user. */
-export class MigrationCounter {
+class MigrationCounter {
   slotsDone = 0;
   keysDone = 0;
   readonly #startedAt: number;
   readonly #remarks: Text[] = [];
   readonly #open = new Map<string, { from: string; to: string; slots: Set<number> }>();
   /** The last move of each slot that has changed its owner. */
-  readonly #moved = new Map<number, Pick<Move, 'from' | 'to'>>();
+  readonly #moved = new Map<number, Way>();
   readonly #samples: { at: number; keys: number }[] = [];
 
   constructor(
@@ -268,8 +267,9 @@ export class MigrationCounter {
 
   progress(throttle: Pick<MigrationControl, 'paused' | 'signal'>): MigrationProgress {
     const state = throttle.signal.aborted ? 'cancelling' : throttle.paused ? 'paused' : 'running';
-    const keysPerSecond = this.#rate(state === 'paused');
+    const { keys, ms } = this.#sample();
     this.keysTotal = Math.max(this.keysTotal, this.keysDone);
+    const keysLeft = this.keysTotal - this.keysDone;
     return {
       state,
       method: this.method,
@@ -277,8 +277,9 @@ export class MigrationCounter {
       slotsTotal: this.slotsTotal,
       keysDone: this.keysDone,
       keysTotal: this.keysTotal,
-      keysPerSecond,
-      remainingMs: this.#remaining(),
+      keysPerSecond: state === 'paused' || ms === 0 ? 0 : Math.round((keys * 1000) / ms),
+      // Estimated from the rate of keys; undefined while that is unknown or no keys are moving.
+      remainingMs: ms < 500 || keys <= 0 ? undefined : Math.round((keysLeft * ms) / keys),
       startedAt: this.#startedAt,
       current: this.#current(),
       remarks: [...this.#remarks],
@@ -303,23 +304,13 @@ export class MigrationCounter {
       .map(({ from, to, slots }) => ({ from, to, slots: rangesOf(slots) }));
   }
 
-  #rate(paused: boolean): number {
-    const at = this.now();
-    this.#samples.push({ at, keys: this.keysDone });
-    while ((this.#samples[0]?.at ?? at) < at - WINDOW_MS) this.#samples.shift();
-    const [first] = this.#samples;
-    if (paused || !first || at === first.at) return 0;
-    return Math.round(((this.keysDone - first.keys) * 1000) / (at - first.at));
-  }
-
-  /** Estimated from the rate of keys, in ms; undefined while it is unknown or no keys are moving. */
-  #remaining(): number | undefined {
-    const [first] = this.#samples;
-    const last = this.#samples.at(-1);
-    const passed = first && last ? last.at - first.at : 0;
-    const keys = last && first ? last.keys - first.keys : 0;
-    if (passed < 500 || keys <= 0) return undefined;
-    return Math.round(((this.keysTotal - this.keysDone) * passed) / keys);
+  /** Notes the keys done by now. @returns how many have moved since the oldest note in the window, and in what time */
+  #sample(): { keys: number; ms: number } {
+    const last = { at: this.now(), keys: this.keysDone };
+    this.#samples.push(last);
+    while ((this.#samples[0] ?? last).at < last.at - WINDOW_MS) this.#samples.shift();
+    const [first = last] = this.#samples;
+    return { keys: last.keys - first.keys, ms: last.at - first.at };
   }
 }
 
@@ -341,16 +332,15 @@ async function lostLock(
 }
 
 /** Adds warnings, and how many slots the servers now report as open: the operation that took over may have closed or opened any. */
-export async function withOpenSlots(
+async function withOpenSlots(
   lost: LockLost,
   monitor: TopologyReader,
   topologyId: string,
   warnings: readonly Text[],
 ): Promise<LockLost> {
-  const now = await openNow(monitor, topologyId).catch((error: unknown) => {
-    if (!(error instanceof Failure)) throw error;
-    return text('Whether slots are open could not be checked ({0}).', errorMessage(error));
-  });
+  const now = await openNow(monitor, topologyId).catch(
+    onFailure((error) => text('Whether slots are open could not be checked ({0}).', errorMessage(error))),
+  );
   return new LockLost(lost.what, {
     next: joinTexts([...warnings, now, ...(lost.next ? [lost.next] : [])], ' '),
     remedies: lost.remedies,

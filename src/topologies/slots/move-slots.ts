@@ -50,7 +50,7 @@ export async function moveSlots(
       next: text('Nothing was changed.'),
     });
   const counted = await countMoves(moves, monitoredOwners(monitor, topology));
-  const { method, why, isForced } = await safeMethod(monitor, topology, moves, counted, options.method);
+  const { method, why, isForced } = await safeMethod(monitor, topology, counted, options.method);
   const slots = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
   const budgetMs = options.budgetMs ?? DEFAULT_BUDGET_MS;
   operation.step(text('Moving {0} slots of {1}', slots, topology.name));

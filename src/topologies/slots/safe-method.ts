@@ -1,5 +1,4 @@
 import type { MoveMethod } from '../../core/model/slots/migration-progress';
-import type { Move } from '../../core/model/slots/move';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
@@ -19,8 +18,7 @@ import { type ChosenMethod, chooseMethod, dropsRejectedKeys } from './plans/migr
 export async function safeMethod(
   monitor: ServerAccess,
   topology: TopologySnapshot,
-  moves: readonly Move[],
-  counted: readonly CountedMove[],
+  moves: readonly CountedMove[],
   wanted?: MoveMethod,
 ): Promise<ChosenMethod & { readonly isForced?: true }> {
   const supported = chooseMethod(topology, moves);
@@ -32,7 +30,7 @@ export async function safeMethod(
       if (!moves.some(({ to }) => to === id)) continue;
       const info = await (await monitor.connectionTo(id)).run(['INFO', 'replication'], timeLimits.slowReply);
       if (!/^min_slaves_good_slaves:/m.test(String(info))) continue;
-      if (await needsAtomic(nodes, counted)) return chosen;
+      if (await needsAtomic(nodes, moves)) return chosen;
       const why = text(
         '{0} has min-replicas-to-write, with which an atomic migration can lose keys before Redis 8.12, so slots move key by key',
         name,

@@ -51,11 +51,10 @@ export async function readLimits(
     ),
     readMemory(target.control),
   ]);
-  const setting = (reply: unknown, name: string) => fieldsOf(reply)?.get(name);
   const limit = (bytes: string | number | undefined) => Number(bytes) || Number.POSITIVE_INFINITY;
   const present = moduleNames(its);
   return {
-    valueBytes: limit(setting(value, 'proto-max-bulk-len')),
+    valueBytes: limit(fieldsOf(value)?.get('proto-max-bulk-len')),
     memoryBytes: limit(mayEvict && memory.policy !== 'noeviction' ? undefined : memory.limit),
     lackingModules: moduleNames(theirs).filter((name) => !present.includes(name)),
   };

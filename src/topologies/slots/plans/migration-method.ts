@@ -6,6 +6,9 @@ import type { NodeSnapshot, ServerFacts, TopologySnapshot } from '../../../core/
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 
+/** The masters between which slots move. */
+export type Way = Pick<Move, 'from' | 'to'>;
+
 export interface ChosenMethod {
   readonly method: MoveMethod;
   readonly why: Text;
@@ -32,7 +35,7 @@ export function dropsRejectedKeys({ product, version }: ServerFacts): boolean {
  * Chooses atomic migration if all nodes involved support it. That includes the masters' replicas, which receive the
  * keys in the same form. Redis and Valkey use incompatible protocols.
  */
-export function chooseMethod(snapshot: TopologySnapshot, moves: readonly Move[]): ChosenMethod {
+export function chooseMethod(snapshot: TopologySnapshot, moves: readonly Way[]): ChosenMethod {
   const masters = new Set(moves.flatMap((m) => [m.from, m.to]));
   const involved = snapshot.nodes.filter(
     (n) => masters.has(n.id) || masters.has(masterOf(n, snapshot)?.id ?? ''),

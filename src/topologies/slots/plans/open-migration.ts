@@ -1,7 +1,8 @@
 import { slotsInBoth } from '../../../core/model/slot-ranges';
-import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import {
+  clusterOf,
   epochOf,
   hostOf,
   masterOf,
@@ -45,15 +46,15 @@ export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
   const endsOf = (slot: number) =>
     getOrCreate(found, slot, () => ({ migrating: [], importing: [], echoes: [] }));
   for (const master of masters) {
-    for (const { slot, kind, peerId } of viewOf(master)?.open ?? [])
+    for (const { slot, kind, peerId } of clusterOf(master)?.open ?? [])
       endsOf(slot)[kind].push({ node: master.id, peer: masterById(snapshot, peerId)?.id, peerId });
   }
   for (const replica of snapshot.nodes.filter((n) => observedRole(n) === 'replica')) {
     const master = masterOf(replica, snapshot);
-    const view = master && viewOf(master);
+    const view = master && clusterOf(master);
     if (!view) continue;
     const known = new Set(view.open.map(({ slot }) => slot));
-    for (const { slot } of viewOf(replica)?.open ?? [])
+    for (const { slot } of clusterOf(replica)?.open ?? [])
       if (!known.has(slot)) endsOf(slot).echoes.push(master.id);
   }
   return [...found]
@@ -71,22 +72,22 @@ export function replacedImporters(snapshot: TopologySnapshot): NodeSnapshot[] {
   const replaces = (other: NodeSnapshot, node: NodeSnapshot) =>
     epochOf(other) > epochOf(node) && slotsInBoth(ownSlots(other), ownSlots(node)).length > 0;
   return masters
-    .filter((node) => viewOf(node)?.open.some(({ kind }) => kind === 'importing'))
+    .filter((node) => clusterOf(node)?.open.some(({ kind }) => kind === 'importing'))
     .filter((node) => masters.some((other) => replaces(other, node)));
 }
 
 /** The master behind a cluster id: the node itself or, after a failover, the master that it now follows. */
 function masterById(snapshot: TopologySnapshot, clusterId: string): NodeSnapshot | undefined {
-  const itself = snapshot.nodes.find((n) => viewOf(n)?.myId === clusterId);
+  const itself = snapshot.nodes.find((n) => clusterOf(n)?.myId === clusterId);
   if (itself && observedRole(itself) === 'master') return itself;
   const masterId = itself ? selfPeer(itself)?.masterId : successorOf(snapshot, clusterId);
-  return snapshot.nodes.find((n) => viewOf(n)?.myId === masterId && observedRole(n) === 'master');
+  return snapshot.nodes.find((n) => clusterOf(n)?.myId === masterId && observedRole(n) === 'master');
 }
 
 /** For a node that does not answer: the master that others say it follows, or the one that took over its shard. */
 function successorOf(snapshot: TopologySnapshot, clusterId: string): string | undefined {
   for (const node of snapshot.nodes) {
-    const masterId = viewOf(node)?.peers.find((p) => p.id === clusterId)?.masterId;
+    const masterId = clusterOf(node)?.peers.find((p) => p.id === clusterId)?.masterId;
     if (masterId !== undefined) return masterId;
   }
   // Until the lost master returns, no node lists it as a replica of its successor. The shard they were created for
@@ -95,22 +96,18 @@ function successorOf(snapshot: TopologySnapshot, clusterId: string): string | un
   const heir = snapshot.nodes.find(
     (n) => lost && n.shard === lost.shard && n !== lost && observedRole(n) === 'master',
   );
-  return heir && viewOf(heir)?.myId;
+  return heir && clusterOf(heir)?.myId;
 }
 
 function wasAt(snapshot: TopologySnapshot, node: NodeSnapshot, clusterId: string): boolean {
-  return snapshot.nodes.some((n) =>
-    viewOf(n)?.peers.some((p) => p.id === clusterId && p.port === node.port && p.ip === hostOf(node)),
-  );
+  const peers = snapshot.nodes.flatMap(peersOf);
+  return peers.some((p) => p.id === clusterId && p.port === node.port && p.ip === hostOf(node));
 }
 
 function ownerOf(slot: number, masters: readonly NodeSnapshot[]): NodeSnapshot | undefined {
   const claims = (n: NodeSnapshot) => selfPeer(n)?.slots.some(([a, b]) => a <= slot && slot <= b);
   return masters.filter(claims).sort((a, b) => epochOf(b) - epochOf(a))[0];
 }
-
-const viewOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
-  answer.kind === 'data' ? answer.cluster : undefined;
 
 /**
  * How an open slot gets closed.

@@ -25,6 +25,7 @@ import {
   nodeAt,
   observedRole,
   serversBeside,
+  viewsOf,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
@@ -44,11 +45,8 @@ const runningSentinels = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
 
 const misledAbout = (master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot[] =>
   runningSentinels(topology).filter(
-    ({ answer }) =>
-      answer.kind !== 'sentinel' ||
-      !answer.views.some(
-        ({ masterIp, masterPort }) => nodeAt(topology, masterIp, masterPort)?.id === master.id,
-      ),
+    (node) =>
+      !viewsOf(node).some((view) => nodeAt(topology, view.masterIp, view.masterPort)?.id === master.id),
   );
 
 /**
@@ -122,7 +120,7 @@ const stillPaused = (failure: Failure, rivals: readonly NodeSnapshot[]): Failure
   });
 
 /** The nodes that have started since the pause began, and are not known to be replicas. @throws Failure */
-export async function returnedMasters(
+async function returnedMasters(
   engine: Engine,
   { nodes }: TopologySnapshot,
   { stopped }: SentinelPause,

@@ -4,7 +4,7 @@ import type { Capability } from '../../core/model/capabilities';
 import { restarting, starting, stopping } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
 import { afterChanges } from '../../core/model/partly-done';
-import type { Effects, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { Remark } from '../nodes/remark';
@@ -17,6 +17,7 @@ import {
   confirmStopped,
   confirmUnpaused,
 } from '../verify/node-states';
+import type { Server } from './assert-stoppable';
 import { resumeLeftSentinels } from './left-behind';
 import {
   killNodes,
@@ -29,9 +30,7 @@ import {
   unpauseNodes,
 } from './lifecycle';
 
-export interface ChosenNode {
-  readonly node: NodeSnapshot;
-  readonly topology: TopologySnapshot;
+export interface ChosenNode extends Server {
   /** Its container runs, but its server has not answered, so a start only waits for it. */
   readonly isOnlyAwaited?: boolean;
 }

@@ -12,36 +12,26 @@ export interface Consequences extends StopOptions {
   readonly warnings: readonly Text[];
 }
 
+const ON_SHARED_CONTAINER: Partial<Record<NodeActionName, DescribeShared>> = {
+  stop: (...names) => text('Stopping {0} stops all servers in it: {1}', ...names),
+  restart: (...names) => text('Restarting {0} restarts all servers in it: {1}', ...names),
+  kill: (...names) => text('Killing {0} kills all servers in it: {1}', ...names),
+  pause: (...names) => text('Pausing {0} pauses all servers in it: {1}', ...names),
+};
+
 /** Finds out whether an action would delete data, or affect servers that were not chosen. @throws Failure */
 export async function consequencesOf(
   monitor: EngineMonitor,
   action: NodeActionName,
   nodes: readonly NodeSnapshot[],
 ): Promise<Consequences> {
-  const shared = (describe: DescribeShared): Text[] => sharedContainerWarnings(monitor, nodes, describe);
-  switch (action) {
-    case 'stop': {
-      const others = shared((...names) => text('Stopping {0} stops all servers in it: {1}', ...names));
-      const deleted = await deletedByStopping(monitor, nodes);
-      const { warnings, nodeIds } = await lossByStopping(monitor, nodes);
-      return { warnings: [...deleted, ...warnings, ...others], mayLoseData: nodeIds };
-    }
-    case 'restart': {
-      const others = shared((...names) => text('Restarting {0} restarts all servers in it: {1}', ...names));
-      const { warnings, nodeIds } = await lossByRestarting(monitor, nodes);
-      return { warnings: [...warnings, ...others], mayLoseData: nodeIds };
-    }
-    case 'kill': {
-      // That their memory is lost is what the user wants.
-      const others = shared((...names) => text('Killing {0} kills all servers in it: {1}', ...names));
-      return { warnings: [...(await deletedByStopping(monitor, nodes)), ...others] };
-    }
-    case 'pause':
-      return { warnings: shared((...names) => text('Pausing {0} pauses all servers in it: {1}', ...names)) };
-    case 'start':
-    case 'unpause':
-      return { warnings: [] };
-  }
+  const describe = ON_SHARED_CONTAINER[action];
+  const others = describe ? sharedContainerWarnings(monitor, nodes, describe) : [];
+  const deleted = action === 'stop' || action === 'kill' ? await deletedByStopping(monitor, nodes) : [];
+  // That a killed node's memory is lost is what the user wants.
+  if (action !== 'stop' && action !== 'restart') return { warnings: [...deleted, ...others] };
+  const { warnings, nodeIds } = await (action === 'stop' ? lossByStopping : lossByRestarting)(monitor, nodes);
+  return { warnings: [...deleted, ...warnings, ...others], mayLoseData: nodeIds };
 }
 
 /** Describes the effect on all servers of a container, which are listed. */

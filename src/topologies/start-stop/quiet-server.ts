@@ -69,8 +69,7 @@ export class QuietServer {
   /** Renews the pause too. @throws NoRoute, NoReply, ServerError */
   async info(): Promise<Info> {
     const sentAt = performance.now();
-    const replies = await this.#connection.batch([...this.#pauseCommands, ['INFO']]);
-    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    const replies = await this.#connection.runAll([...this.#pauseCommands, ['INFO']]);
     this.#until = Math.max(this.#until, sentAt + this.#pauseMs);
     this.#hasLapsed = false;
     return parseInfo(String(replies.at(-1)));

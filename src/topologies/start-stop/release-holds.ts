@@ -15,7 +15,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { isPaused, isUp, masterOf, observedRole, sentinelsMaster } from '../../core/model/topology';
+import { isPaused, isUp, masterOf, observedRole, sentinelsMaster, viewsOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
@@ -139,9 +139,8 @@ async function release(
 }
 
 /** Until its failover ends, such a sentinel watches the old master, which may never answer. */
-const hasPromoted = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'sentinel' &&
-  (answer.views[0]?.replicas.some(({ flags }) => flags.includes('promoted')) ?? false);
+const hasPromoted = (sentinel: NodeSnapshot): boolean =>
+  viewsOf(sentinel)[0]?.replicas.some(({ flags }) => flags.includes('promoted')) ?? false;
 
 function staysHeld(replica: NodeSnapshot, setting: string, topology: TopologySnapshot): Text {
   const master = masterOf(replica, topology);

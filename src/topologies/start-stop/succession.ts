@@ -4,7 +4,7 @@ import { sentinelViews } from '../../core/model/health/node-health';
 import { HELD, type Hold } from '../../core/model/observed/hold';
 import { chosenByMost } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { nodeAt, peersOf, selfPeer } from '../../core/model/topology';
+import { clusterOf, nodeAt, peersOf, selfPeer } from '../../core/model/topology';
 import { failingOver, shardFor } from '../failover/plan-failover';
 
 /** The master of a node's shard, if it responds and nobody is about to replace it. */
@@ -33,8 +33,8 @@ export function knowsOpenSlots(replica: NodeSnapshot, master: NodeSnapshot): boo
   return openSlotsOf(master).every((slot) => known.has(slot));
 }
 
-const openSlotsOf = ({ answer }: NodeSnapshot): string[] =>
-  (answer.kind === 'data' ? (answer.cluster?.open ?? []) : []).map(({ slot, kind }) => `${slot} ${kind}`);
+const openSlotsOf = (node: NodeSnapshot): string[] =>
+  (clusterOf(node)?.open ?? []).map(({ slot, kind }) => `${slot} ${kind}`);
 
 /** How long sentinels or a cluster need to notice that a master is down, in ms; undefined if a snapshot does not tell. */
 export function detectionMs(topology: TopologySnapshot): number | undefined {

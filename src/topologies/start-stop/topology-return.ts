@@ -172,9 +172,7 @@ export class Return {
         stepsOf(steps, 'follow').some((step) => step.node === node);
       this.#backUpLater.push(...steps.filter(canWait).map(({ node }) => node));
       const atOnce = steps.filter((step) => !canWait(step));
-      this.#remarks.push(
-        ...(await backUpDoubtful(monitor, reader, atOnce, operation).finally(() => reader.close())),
-      );
+      this.#remarks.push(...(await backUpDoubtful(reader, atOnce).finally(() => reader.close())));
       for (const { node } of stepsOf(steps, 'giveUp'))
         await recordConsent(monitor, topology, reader.node(node));
       for (const replica of stepsOf(steps, 'hold').map(({ node }) => reader.node(node))) {

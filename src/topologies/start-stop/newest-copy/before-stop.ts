@@ -1,21 +1,24 @@
 /** What is settled before the first of some nodes stops. master-guard.ts decides again when writes are paused. */
 
-import { Failure } from '../../../core/model/failure';
+import { Migrations } from '../../../core/activity/running-migrations';
+import { Cancelled, errorMessage, Failure } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
 import { refuseLoss } from '../../../core/model/loss';
 import { namesOf } from '../../../core/model/node-names';
-import { NEVER, type OperationContext } from '../../../core/model/operation-context';
+import { LockLost, NEVER, type OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { isUp, keysOf, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
-import { assertNoOpenSlots } from '../../failover/plan-failover';
+import { assertNoOpenSlots, shardFor } from '../../failover/plan-failover';
 import { runFailover } from '../../failover/run-failover';
 import type { Remark } from '../../nodes/remark';
 import { settleAll } from '../../nodes/wait';
+import { finishMigration } from '../../slots/close-migration';
 import { holdReplica, NOTICED_MS } from '../holds';
+import { knowsOpenSlots } from '../succession';
 import { type Plan, stepsOf } from './decision';
 import { describeLoss } from './describe-loss';
 import { type ShardNodes, shardsOf, topologiesOf, withNeighbors } from './find-shards';
@@ -26,11 +29,8 @@ import { ShardReader } from './shard-reader';
 /** How long a replica that has just started may take to copy the data, in ms. */
 const COPIED_MS = 20_000;
 
-async function previewStop(
-  reader: ShardReader,
-  nodes: readonly string[],
-  acceptsLoss: boolean,
-): Promise<Plan> {
+async function previewStop(reader: ShardReader, nodes: readonly string[]): Promise<Plan> {
+  const acceptsLoss = reader.operation.acceptLoss === true;
   const action = { kind: 'stop', nodes, acceptsLoss, isPreview: true } as const;
   const masters = reader.shard.nodes.filter(
     (node) => nodes.includes(node.id) && observedRole(node) === 'master',
@@ -72,7 +72,7 @@ async function lossInShards(
     if (!topology) continue;
     const preview = async (shard: ShardNodes) => {
       const reader = new ShardReader(monitor, topology, shard, { signal: NEVER, step() {} });
-      return { reader, ...(await previewStop(reader, ids, false).finally(() => reader.close())) };
+      return { reader, ...(await previewStop(reader, ids).finally(() => reader.close())) };
     };
     for (const { reader, losses } of await settleAll(shardsOf(topology, ids).filter(counts).map(preview))) {
       byShard.push(losses.map(({ node }) => reader.node(node)));
@@ -117,10 +117,7 @@ export async function beforeStop(
   );
   try {
     const plans = await settleAll(
-      readers.map(async (reader) => ({
-        reader,
-        ...(await previewStop(reader, nodeIds, operation.acceptLoss === true)),
-      })),
+      readers.map(async (reader) => ({ reader, ...(await previewStop(reader, nodeIds)) })),
     );
     const dropped = plans.map(({ reader, losses }) =>
       losses.flatMap(({ node }) => (mayLoseData.includes(node) ? [] : reader.node(node))),
@@ -128,8 +125,8 @@ export async function beforeStop(
     refuseLoss(operation, warningsAbout(dropped), text('Nothing was changed.'));
     const remarks: Remark[] = [];
     for (const { reader, steps } of plans) {
-      remarks.push(...(await backUpDoubtful(monitor, reader, steps, operation)));
-      if (!hasMaster(reader.shard)) await guardElection(monitor, reader, steps, operation);
+      remarks.push(...(await backUpDoubtful(reader, steps)));
+      if (!hasMaster(reader.shard)) await guardElection(reader, steps);
     }
     return remarks;
   } finally {
@@ -140,18 +137,13 @@ export async function beforeStop(
 const hasMaster = ({ nodes }: ShardNodes): boolean => nodes.some((node) => observedRole(node) === 'master');
 
 /** For a shard whose master is down already. */
-async function guardElection(
-  monitor: NodeControl,
-  reader: ShardReader,
-  steps: Plan['steps'],
-  operation: OperationContext,
-): Promise<void> {
+async function guardElection(reader: ShardReader, steps: Plan['steps']): Promise<void> {
+  const { monitor, topology, operation } = reader;
   const holds = stepsOf(steps, 'hold');
-  for (const { node } of stepsOf(steps, 'giveUp'))
-    await recordConsent(monitor, reader.topology, reader.node(node));
+  for (const { node } of stepsOf(steps, 'giveUp')) await recordConsent(monitor, topology, reader.node(node));
   if (holds.length === 0) return;
   await operation.proveLock?.();
-  await settleAll(holds.map(({ node }) => holdReplica(monitor, reader.topology, reader.node(node))));
+  await settleAll(holds.map(({ node }) => holdReplica(monitor, topology, reader.node(node))));
   await rest(NOTICED_MS, operation.signal);
 }
 
@@ -183,15 +175,12 @@ export async function beforeRestart(
         operation.step(text('Waiting for a replica of {0} to catch up', node.name));
         continue;
       }
-      if (!mayLoseData) refuseRestart(reader, node, plan, operation);
-      const remarks = operation.acceptLoss
-        ? []
-        : await backUpDoubtful(monitor, reader, plan.steps, operation);
-      if (stepsOf(plan.steps, 'handOver').length > 0)
-        return [await handOver(monitor, topology, node, operation)];
+      if (!mayLoseData) refuseRestart(reader, node, plan);
+      const remarks = operation.acceptLoss ? [] : await backUpDoubtful(reader, plan.steps);
+      if (stepsOf(plan.steps, 'handOver').length > 0) return [await handOver(reader, node)];
       if (!hasMaster(shard)) {
         const stop = await reader.plan({ kind: 'stop', nodes: [nodeId], acceptsLoss: true, comesBack: true });
-        await guardElection(monitor, reader, stop.steps, operation);
+        await guardElection(reader, stop.steps);
       }
       return remarks;
     } finally {
@@ -200,18 +189,13 @@ export async function beforeRestart(
   }
 }
 
-function refuseRestart(
-  reader: ShardReader,
-  node: NodeSnapshot,
-  { losses: [loss] }: Plan,
-  operation: OperationContext,
-): void {
+function refuseRestart(reader: ShardReader, node: NodeSnapshot, { losses: [loss] }: Plan): void {
   if (!loss) return;
   const { what, next } = describeLoss(loss, (id) => reader.node(id).name);
   const others = reader.shard.nodes.filter((one) => one !== node);
   // Whatever the user accepts, a restart is not meant to empty a shard that has replicas.
   if (loss.kind === 'overwritten' || others.some((one) => isUp(one) && keysOf(one) > 0))
-    refuseLoss(operation, [what], next);
+    refuseLoss(reader.operation, [what], next);
   else if (node.container?.state === 'paused')
     throw new Failure(what, { next: text('The container is paused. Unpause it first.') });
   else if (others.length > 0) throw new Failure(what, { next });
@@ -221,14 +205,51 @@ function refuseRestart(
     });
 }
 
-async function handOver(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-  operation: OperationContext,
-): Promise<Remark> {
+async function handOver({ monitor, topology, operation }: ShardReader, node: NodeSnapshot): Promise<Remark> {
   assertNoOpenSlots(node, topology);
   operation.step(text('{0} keeps no data on disk, so a replica is promoted to master first', node.name));
   const { to } = await runFailover(monitor, topology.id, node.id, operation);
   return { node: node.id, what: text('{1} became master, because {0} keeps no data on disk', node.name, to) };
+}
+
+/**
+ * Runs before masters stop. One with open slots could only be replaced by a replica that loses track of their keys, so
+ * the move of these slots is finished first. If that fails, take-down.ts holds its replicas back instead.
+ * @param stopping ids of the nodes that are going to stop
+ * @throws LockLost, Cancelled
+ */
+export async function finishOpenSlots(
+  monitor: NodeControl,
+  topology: TopologySnapshot,
+  stopping: readonly string[],
+  operation: OperationContext,
+): Promise<Remark[]> {
+  const master = topology.nodes.find(
+    (node) =>
+      stopping.includes(node.id) &&
+      observedRole(node) === 'master' &&
+      shardFor(topology, node.id)?.replicas.some(
+        (one) => observedRole(one) === 'replica' && !stopping.includes(one.id) && !knowsOpenSlots(one, node),
+      ),
+  );
+  if (!master) return [];
+  const { id, name } = master;
+  try {
+    const safely = { ...operation, acceptLoss: false };
+    const { outcome } = await finishMigration(monitor, new Migrations(), topology.id, safely);
+    if (outcome === 'cancelled') throw new Cancelled();
+    const what = text(
+      'The interrupted slot move of {0} was finished first, because its replicas did not know about it',
+      name,
+    );
+    return [{ node: id, what }];
+  } catch (error) {
+    if (!(error instanceof Failure) || error instanceof LockLost) throw error;
+    const what = text(
+      'The interrupted slot move of {0} could not be finished: {1}',
+      name,
+      errorMessage(error),
+    );
+    return [{ node: id, what }];
+  }
 }

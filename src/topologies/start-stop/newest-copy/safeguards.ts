@@ -25,12 +25,8 @@ import { withReply } from './read-member';
 import { ShardReader } from './shard-reader';
 
 /** @throws LossRefused if a backup fails; Failure, Cancelled */
-export async function backUpDoubtful(
-  monitor: NodeControl,
-  reader: ShardReader,
-  steps: readonly Step[],
-  operation: OperationContext,
-): Promise<Remark[]> {
+export async function backUpDoubtful(reader: ShardReader, steps: readonly Step[]): Promise<Remark[]> {
+  const { monitor, topology, operation } = reader;
   const remarks: Remark[] = [];
   for (const step of stepsOf(steps, 'backUp')) {
     const node = reader.node(step.node);
@@ -55,7 +51,7 @@ export async function backUpDoubtful(
         await operation.proveLock?.();
         const judged = reader.judged(node.id);
         const source = judged && !loaded ? withReply(node, judged) : node;
-        const { name } = await backUpNode(monitor, reader.topology, source, operation, { standIn: loaded });
+        const { name } = await backUpNode(monitor, topology, source, operation, { standIn: loaded });
         say(text('The previous data of {0} is in the backup “{1}”.', node.name, name));
       }
     } catch (error) {

@@ -90,10 +90,10 @@ export class ShardReader {
   #stopRecords: Promise<StopRecord[]> | undefined;
 
   constructor(
-    private readonly monitor: NodeControl,
+    readonly monitor: NodeControl,
     readonly topology: TopologySnapshot,
     readonly shard: ShardNodes,
-    private readonly operation: OperationContext,
+    readonly operation: OperationContext,
   ) {
     this.contents = new ContentReader(monitor, operation, async (node) => ({
       ...(await this.#examine(node)),

@@ -16,11 +16,11 @@ import type { NodeRef } from '../../core/model/node-ref';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import { afterChanges } from '../../core/model/partly-done';
 import { openSlots } from '../../core/model/slots/slot-owners';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, observedRole, ownSlots, runIdOf, topologyStructure } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
 import { isLoading } from '../../core/redis/reply';
 import { linkUp } from '../create/configure-replication';
 import { markComplete, PROOF_MS } from '../create/create-topology';
@@ -64,7 +64,8 @@ export async function removeNode(
   operation: OperationContext,
   options: MoveOptions = {},
 ): Promise<Text[]> {
-  let { topology, plan } = await planned(monitor, topologyId, nodeId, way);
+  const steps = new RemovalSteps(monitor, topologyId, operation);
+  let { topology, plan } = await steps.planned(nodeId, way);
   refuseLastCopy(plan, operation);
   const remarks: Text[] = [];
   const done: Text[] = [];
@@ -73,15 +74,15 @@ export async function removeNode(
       const outcome = await runFailover(monitor, topologyId, plan.successor.id, operation);
       remarks.push(...(outcome.remarks ?? []));
       done.push(text('{0} has already become master.', outcome.to));
-      ({ topology, plan } = await planned(monitor, topologyId, nodeId, 'leave'));
+      ({ topology, plan } = await steps.planned(nodeId, 'leave'));
       // If the new master has died since, that is not the loss that the user may have accepted.
       refuseLastCopy(plan, { acceptLoss: false });
     } else if (plan.way !== 'leave') {
-      remarks.push(...(await empty(monitor, migrations, topology, plan, operation, options)));
-      topology = await fresh(monitor, topologyId);
+      remarks.push(...(await steps.empty(topology, plan, migrations, options)));
+      topology = await steps.fresh();
     } else remarks.push(...(await inheritBesideKeys(monitor, topology, plan.leavers, operation, 'copy')));
     throwIfCancelled(operation.signal);
-    return [...remarks, ...(await depart(monitor, topology, plan, operation))];
+    return [...remarks, ...(await steps.depart(topology, plan))];
   } catch (error) {
     throw afterChanges(explained(text('{0} was not removed', plan.node.name), error), done);
   } finally {
@@ -101,7 +102,8 @@ export async function removeSpareNodes(
   nodeIds: readonly string[],
   operation: OperationContext,
 ): Promise<Text[]> {
-  const topology = await fresh(monitor, topologyId);
+  const steps = new RemovalSteps(monitor, topologyId, operation);
+  const topology = await steps.fresh();
   const leaving = topology.nodes.filter(({ id }) => nodeIds.includes(id));
   const remaining = { ...topology, nodes: topology.nodes.filter((n) => !leaving.includes(n)) };
   const leavers = leaving.map(nodeRef);
@@ -115,15 +117,10 @@ export async function removeSpareNodes(
       });
   }
   try {
-    if (topology.shape === 'cluster')
-      for (const one of leavers)
-        await onceLoaded(operation, () => untilEmptied(monitor, remaining, one, operation.signal));
+    if (topology.shape === 'cluster') for (const one of leavers) await steps.untilEmptied(remaining, one);
     const inherited = await inheritBesideKeys(monitor, topology, leavers, operation, 'copy');
     throwIfCancelled(operation.signal);
-    return [
-      ...inherited,
-      ...(await depart(monitor, topology, { node, leavers, quorum: undefined }, operation)),
-    ];
+    return [...inherited, ...(await steps.depart(topology, { node, leavers, quorum: undefined }))];
   } catch (error) {
     throw explained(text('{0} was not removed', namesOf(leavers)), error);
   } finally {
@@ -154,215 +151,197 @@ function refuseLastCopy({ loss }: RemovalPlan, operation: Pick<OperationContext,
     );
 }
 
-async function fresh(monitor: NodeControl, topologyId: string): Promise<TopologySnapshot> {
-  await monitor.connect();
-  return monitor.query(topologyId);
-}
-
-/** Plans the removal from the current state. @throws Failure when this option is no longer available */
-async function planned(monitor: NodeControl, topologyId: string, nodeId: string, way: RemovalWay) {
-  const topology = await fresh(monitor, topologyId);
-  const name = topology.nodes.find((n) => n.id === nodeId)?.name ?? nodeId;
-  const removal = planRemoval(topology, nodeId);
-  if (removal.kind === 'cannot') throw new Failure(text('{0} cannot be removed: {1}', name, removal.why));
-  const plan = removal.plans.find((p) => p.way === way);
-  if (!plan) {
-    throw new Failure(text('{0} can no longer be removed with the chosen method', name), {
-      next: text(
-        'Use {0} again, and choose one of the methods that it offers now.',
-        userAction('removeNode'),
-      ),
-    });
-  }
-  return { topology, plan };
-}
-
-/** Moves a master's slots away, and its remaining replicas to other masters. */
-async function empty(
-  monitor: NodeControl,
-  migrations: Migrations,
-  topology: TopologySnapshot,
-  plan: RemovalPlan,
-  operation: OperationContext,
-  options: MoveOptions,
-): Promise<readonly Text[]> {
-  let remarks: readonly Text[] = [];
-  if (plan.moves.length > 0) {
-    const moved = await keepingRoles(monitor, [...plan.leavers, ...plan.repointed], () =>
-      moveSlots(monitor, migrations, topology.id, plan.moves, options, operation),
-    );
-    if (moved.outcome === 'cancelled') throw new Cancelled();
-    remarks = moved.remarks;
-  }
-  await onceLoaded(operation, () => untilEmptied(monitor, topology, plan.node, operation.signal));
-  // Also after a move, during which a client may have loaded a library.
-  const emptied = await monitor.query(topology.id);
-  const inherited = await inheritBesideKeys(monitor, emptied, plan.leavers, operation, 'copy');
-  await repointReplicas(monitor, topology.id, plan, operation);
-  return [...remarks, ...inherited];
-}
-
-/**
- * Repeats a step while a node refuses it with LOADING. If {@link keepingRoles} could not prevent it, a drained master
- * and its replicas begin to copy the data of the new owner, at a moment that we cannot know.
- */
-function onceLoaded(operation: OperationContext, step: () => Promise<void>): Promise<void> {
-  const what = text('Waiting for the nodes to load their data');
-  let isShown = false;
-  const attempt = () =>
-    step().catch((error: unknown) => {
-      if (!isLoading(error)) throw error;
-      if (!isShown) operation.step(what);
-      isShown = true;
-      return new NotYet(errorMessage(error));
-    });
-  return waitUntil(what, attempt, {
-    signal: operation.signal,
-    timeoutMs: COPY_DATA_MS,
-    everyMs: 100,
-  });
-}
-
-async function depart(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  plan: Pick<RemovalPlan, 'node' | 'leavers' | 'quorum'>,
-  operation: OperationContext,
-): Promise<Text[]> {
-  const gone = new Set(plan.leavers.map((l) => l.id));
-  const remaining = { ...topology, nodes: topology.nodes.filter((n) => !gone.has(n.id)) };
-  // The removed node may hold the completeness mark and the key of the certificate authority, so a remaining node gets
-  // both.
-  const heirs = [...remaining.nodes]
-    .sort((a, b) => a.index - b.index)
-    .map(containerOf)
-    .filter(({ machineIsAway }) => !machineIsAway);
-  const [heir] = heirs;
-  if (heir) {
-    const engine = await monitor.connect();
-    await markComplete(engine, heirs);
-    if (topology.spec?.tls) await copyCaKey(engine, topology, heir.id);
-  }
-  await forgetAndErase(
-    monitor,
-    topology,
-    topology.nodes.filter((n) => gone.has(n.id)).map(leaverOf),
-    operation,
-  );
-  // From here on the node is gone, so errors must not suggest removing it again.
-  if (plan.quorum !== undefined) await lowerQuorum(monitor, remaining, plan.node, plan.quorum);
-  return checkRemaining(monitor, remaining, plan.node, operation);
-}
-
-async function lowerQuorum(
-  monitor: ServerAccess,
-  remaining: TopologySnapshot,
-  removed: NodeRef,
-  quorum: number,
-): Promise<void> {
-  try {
-    const sentinels = (await remainingNodes(monitor, remaining)).filter((m) => m.role === 'sentinel');
-    await setQuorum(sentinels, monitoredName(remaining), quorum);
-  } catch (error) {
-    throw new Failure(
-      text('{0} was removed, but the quorum was not changed on every sentinel', removed.name),
-      {
-        why: errorMessage(error),
-        next: text(
-          'Run "{0}" on each sentinel.',
-          `SENTINEL SET ${monitoredName(remaining)} quorum ${quorum}`,
-        ),
-        remedies: ['showLog'],
-        cause: error,
-      },
-    );
-  }
-}
-
-async function checkRemaining(
-  monitor: ServerAccess,
-  remaining: TopologySnapshot,
-  removed: NodeRef,
-  operation: OperationContext,
-): Promise<Text[]> {
-  // A node that was already unresponsive would fail checks that are not about it.
-  const silent = remaining.nodes.find((n) => observedRole(n) === undefined);
-  if (silent)
-    return [text('The remaining nodes were not checked, because {0} is not responding.', silent.name)];
-  operation.step(text('Checking the remaining nodes'));
-  try {
-    const whole = { shape: remaining.shape, name: monitoredName(remaining), isExact: true };
-    assertChecks(await checkTopology(whole, await nodeHandles(monitor, remaining), PROOF_MS, NEVER));
-    return [];
-  } catch (error) {
-    throw new Failure(text('{0} was removed, but the remaining nodes have a problem', removed.name), {
-      why: errorMessage(error),
-      next: text('Use {0} to see what is wrong.', userAction('showStatus')),
-      remedies: ['openDashboard', 'showLog'],
-      about: remaining.id,
-      cause: error,
-    });
-  }
-}
-
 const EMPTY_MS = 20_000;
 
-/**
- * Waits until every node knows that a master has no slots left: a node that believes otherwise refuses to forget it.
- */
-async function untilEmptied(
-  monitor: ServerAccess,
-  topology: TopologySnapshot,
-  node: NodeRef,
-  signal: AbortSignal,
-): Promise<void> {
-  const nodes = await remainingNodes(monitor, topology);
-  await waitUntil(
-    text('waiting for every node to see that {0} has no slots', node.name),
-    async () => {
-      const views = await Promise.all(nodes.map(readClusterView));
-      const owns = (i: number) =>
-        views[i]?.peers.some((p) => p.ip === node.ip && p.port === node.port && p.slots.length > 0);
-      const late = nodes.filter((_, i) => owns(i));
-      return late.length === 0 ? true : new NotYet(`${namesOf(late)} still list it as an owner of slots`);
-    },
-    { signal, timeoutMs: EMPTY_MS, everyMs: 50 },
-  );
-}
+type Departure = Pick<RemovalPlan, 'node' | 'leavers' | 'quorum'>;
 
-/**
- * Distributes the replicas of a removed master among the masters with the fewest replicas. On a Swarm, masters on
- * another machine than the replica's come first.
- * @throws Failure, Cancelled
- */
-async function repointReplicas(
-  monitor: ServerAccess,
-  topologyId: string,
-  plan: RemovalPlan,
-  operation: OperationContext,
-): Promise<void> {
-  if (plan.repointed.length === 0) return;
-  const topology = await monitor.query(topologyId);
-  const gone = new Set(plan.leavers.map((l) => l.id));
-  const moving = new Set(plan.repointed.map((r) => r.id));
-  const nodes = await nodeHandles(monitor, topology);
-  const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
-  const counts = replicaCounts(topology, (n) => !gone.has(n.id) && !moving.has(n.id));
-  const machineOf = (id: string) => topology.nodes.find((n) => n.id === id)?.container?.machine;
-  for (const replica of plan.repointed) {
-    const isNeighbor = (id: string) => Number(machineOf(id) === machineOf(replica.id));
-    const [fewest] = [...counts].sort((a, b) => isNeighbor(a[0]) - isNeighbor(b[0]) || a[1] - b[1]);
-    const node = byId.get(replica.id);
-    const master = fewest && byId.get(fewest[0]);
-    if (!fewest || !node || !master) throw new Failure(text('Node {0} no longer exists.', replica.name));
-    counts.set(fewest[0], fewest[1] + 1);
-    await operation.proveLock?.();
-    operation.step(text('{0} follows {1}', node.name, master.name));
-    await onceLoaded(operation, () => replicate(node, master));
-    await linkUp(node, operation.signal, COPY_DATA_MS);
+/** The steps by which nodes leave a topology. */
+class RemovalSteps {
+  constructor(
+    private readonly monitor: NodeControl,
+    private readonly topologyId: string,
+    private readonly operation: OperationContext,
+  ) {}
+
+  async fresh(): Promise<TopologySnapshot> {
+    await this.monitor.connect();
+    return this.monitor.query(this.topologyId);
   }
-  const answering = topology.nodes.filter(observedRole).flatMap((n) => byId.get(n.id) ?? []);
-  await onceLoaded(operation, () => agreement(answering, operation.signal));
+
+  /** Plans the removal from the current state. @throws Failure when this option is no longer available */
+  async planned(nodeId: string, way: RemovalWay) {
+    const topology = await this.fresh();
+    const name = topology.nodes.find((n) => n.id === nodeId)?.name ?? nodeId;
+    const removal = planRemoval(topology, nodeId);
+    if (removal.kind === 'cannot') throw new Failure(text('{0} cannot be removed: {1}', name, removal.why));
+    const plan = removal.plans.find((p) => p.way === way);
+    if (!plan) {
+      throw new Failure(text('{0} can no longer be removed with the chosen method', name), {
+        next: text(
+          'Use {0} again, and choose one of the methods that it offers now.',
+          userAction('removeNode'),
+        ),
+      });
+    }
+    return { topology, plan };
+  }
+
+  /** Moves a master's slots away, and its remaining replicas to other masters. */
+  async empty(
+    topology: TopologySnapshot,
+    plan: RemovalPlan,
+    migrations: Migrations,
+    options: MoveOptions,
+  ): Promise<readonly Text[]> {
+    const { monitor, operation } = this;
+    let remarks: readonly Text[] = [];
+    if (plan.moves.length > 0) {
+      const moved = await keepingRoles(monitor, [...plan.leavers, ...plan.repointed], () =>
+        moveSlots(monitor, migrations, topology.id, plan.moves, options, operation),
+      );
+      if (moved.outcome === 'cancelled') throw new Cancelled();
+      remarks = moved.remarks;
+    }
+    await this.untilEmptied(topology, plan.node);
+    // Also after a move, during which a client may have loaded a library.
+    const emptied = await monitor.query(topology.id);
+    const inherited = await inheritBesideKeys(monitor, emptied, plan.leavers, operation, 'copy');
+    await this.#repointReplicas(topology.id, plan);
+    return [...remarks, ...inherited];
+  }
+
+  /**
+   * Repeats a step while a node refuses it with LOADING. If {@link keepingRoles} could not prevent it, a drained master
+   * and its replicas begin to copy the data of the new owner, at a moment that we cannot know.
+   */
+  #onceLoaded(step: () => Promise<void>): Promise<void> {
+    const { operation } = this;
+    const what = text('Waiting for the nodes to load their data');
+    let isShown = false;
+    const attempt = () =>
+      step().catch((error: unknown) => {
+        if (!isLoading(error)) throw error;
+        if (!isShown) operation.step(what);
+        isShown = true;
+        return new NotYet(errorMessage(error));
+      });
+    return waitUntil(what, attempt, { signal: operation.signal, timeoutMs: COPY_DATA_MS, everyMs: 100 });
+  }
+
+  async depart(topology: TopologySnapshot, plan: Departure): Promise<Text[]> {
+    const { monitor, operation } = this;
+    const gone = new Set(plan.leavers.map((l) => l.id));
+    const remaining = { ...topology, nodes: topology.nodes.filter((n) => !gone.has(n.id)) };
+    // The removed node may hold the completeness mark and the key of the certificate authority, so a remaining node gets
+    // both.
+    const heirs = [...remaining.nodes]
+      .sort((a, b) => a.index - b.index)
+      .map(containerOf)
+      .filter(({ machineIsAway }) => !machineIsAway);
+    const [heir] = heirs;
+    if (heir) {
+      const engine = await monitor.connect();
+      await markComplete(engine, heirs);
+      if (topology.spec?.tls) await copyCaKey(engine, topology, heir.id);
+    }
+    const removed = topology.nodes.filter((n) => gone.has(n.id)).map(leaverOf);
+    await forgetAndErase(monitor, topology, removed, operation);
+    // From here on the node is gone, so errors must not suggest removing it again.
+    if (plan.quorum !== undefined) await this.#lowerQuorum(remaining, plan.node, plan.quorum);
+    return this.#checkRemaining(remaining, plan.node);
+  }
+
+  async #lowerQuorum(remaining: TopologySnapshot, removed: NodeRef, quorum: number): Promise<void> {
+    try {
+      const sentinels = (await remainingNodes(this.monitor, remaining)).filter((m) => m.role === 'sentinel');
+      await setQuorum(sentinels, monitoredName(remaining), quorum);
+    } catch (error) {
+      throw new Failure(
+        text('{0} was removed, but the quorum was not changed on every sentinel', removed.name),
+        {
+          why: errorMessage(error),
+          next: text(
+            'Run "{0}" on each sentinel.',
+            `SENTINEL SET ${monitoredName(remaining)} quorum ${quorum}`,
+          ),
+          remedies: ['showLog'],
+          cause: error,
+        },
+      );
+    }
+  }
+
+  async #checkRemaining(remaining: TopologySnapshot, removed: NodeRef): Promise<Text[]> {
+    const { monitor, operation } = this;
+    // A node that was already unresponsive would fail checks that are not about it.
+    const silent = remaining.nodes.find((n) => observedRole(n) === undefined);
+    if (silent)
+      return [text('The remaining nodes were not checked, because {0} is not responding.', silent.name)];
+    operation.step(text('Checking the remaining nodes'));
+    try {
+      const whole = { shape: remaining.shape, name: monitoredName(remaining), isExact: true };
+      assertChecks(await checkTopology(whole, await nodeHandles(monitor, remaining), PROOF_MS, NEVER));
+      return [];
+    } catch (error) {
+      throw new Failure(text('{0} was removed, but the remaining nodes have a problem', removed.name), {
+        why: errorMessage(error),
+        next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+        remedies: ['openDashboard', 'showLog'],
+        about: remaining.id,
+        cause: error,
+      });
+    }
+  }
+
+  /**
+   * Waits until every node knows that a master has no slots left: a node that believes otherwise refuses to forget it.
+   */
+  untilEmptied(topology: TopologySnapshot, node: NodeRef): Promise<void> {
+    const { monitor, operation } = this;
+    const what = text('waiting for every node to see that {0} has no slots', node.name);
+    const isOwner = ({ ip, port, slots }: ClusterPeer) =>
+      ip === node.ip && port === node.port && slots.length > 0;
+    return this.#onceLoaded(async () => {
+      const nodes = await remainingNodes(monitor, topology);
+      const look = async (): Promise<true | NotYet> => {
+        const views = await Promise.all(nodes.map(readClusterView));
+        const late = nodes.filter((_, i) => views[i]?.peers.some(isOwner));
+        return late.length === 0 || new NotYet(`${namesOf(late)} still list it as an owner of slots`);
+      };
+      await waitUntil(what, look, { signal: operation.signal, timeoutMs: EMPTY_MS, everyMs: 50 });
+    });
+  }
+
+  /**
+   * Distributes the replicas of a removed master among the masters with the fewest replicas. On a Swarm, masters on
+   * another machine than the replica's come first.
+   * @throws Failure, Cancelled
+   */
+  async #repointReplicas(topologyId: string, plan: RemovalPlan): Promise<void> {
+    const { monitor, operation } = this;
+    if (plan.repointed.length === 0) return;
+    const topology = await monitor.query(topologyId);
+    const gone = new Set(plan.leavers.map((l) => l.id));
+    const moving = new Set(plan.repointed.map((r) => r.id));
+    const nodes = await nodeHandles(monitor, topology);
+    const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
+    const counts = replicaCounts(topology, (n) => !gone.has(n.id) && !moving.has(n.id));
+    const machineOf = (id: string) => topology.nodes.find((n) => n.id === id)?.container?.machine;
+    for (const replica of plan.repointed) {
+      const isNeighbor = (id: string) => Number(machineOf(id) === machineOf(replica.id));
+      const [fewest] = [...counts].sort((a, b) => isNeighbor(a[0]) - isNeighbor(b[0]) || a[1] - b[1]);
+      const node = byId.get(replica.id);
+      const master = fewest && byId.get(fewest[0]);
+      if (!fewest || !node || !master) throw new Failure(text('Node {0} no longer exists.', replica.name));
+      counts.set(fewest[0], fewest[1] + 1);
+      await operation.proveLock?.();
+      operation.step(text('{0} follows {1}', node.name, master.name));
+      await this.#onceLoaded(() => replicate(node, master));
+      await linkUp(node, operation.signal, COPY_DATA_MS);
+    }
+    const answering = topology.nodes.filter(observedRole).flatMap((n) => byId.get(n.id) ?? []);
+    await this.#onceLoaded(() => agreement(answering, operation.signal));
+  }
 }
 
 /** The remaining masters with slots, by id, with the number of replicas that stay with each. */
@@ -457,18 +436,9 @@ async function eraseNodes(
 /** The nodes that an addition has created so far, as listed by the engine. @throws Failure */
 export async function madeBy(engine: Engine, addition: string): Promise<RemovedNode[]> {
   const rows = await listTopologyContainers(engine);
-  return rows.flatMap(({ labels, facts, rawLabels }) =>
-    labels && rawLabels[LABEL.addition] === addition
-      ? [
-          {
-            name: labels.node,
-            role: labels.role,
-            ip: facts.ip,
-            port: labels.port,
-            containerId: facts.id,
-            volume: facts.volumeName,
-          },
-        ]
-      : [],
-  );
+  return rows.flatMap(({ labels, facts, rawLabels }) => {
+    if (!labels || rawLabels[LABEL.addition] !== addition) return [];
+    const { node: name, role, port } = labels;
+    return { name, role, ip: facts.ip, port, containerId: facts.id, volume: facts.volumeName };
+  });
 }

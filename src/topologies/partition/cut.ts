@@ -25,7 +25,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, hostOf, isUp, masterOf, observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import type { NodeConnection } from '../../core/redis/connection';
 import { explained, failWith, isServerTrouble, ownConnection, warnOf } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import type { PartitionPlan } from './plan-partition';
@@ -95,25 +94,16 @@ async function bindOf(monitor: NodeControl, { id }: NodeSnapshot): Promise<strin
   return String(Array.isArray(reply) ? reply[1] : reply);
 }
 
-/** The shared connection is replaced whenever a listing notices that the server has moved to or from its side door. */
-async function onOwnConnection(
-  monitor: NodeControl,
-  node: NodeSnapshot,
-  act: (connection: NodeConnection) => Promise<unknown>,
-): Promise<void> {
-  const connection = ownConnection(monitor, node);
-  await act(connection).finally(() => connection.close());
+/** The shared connection would not do: it is replaced whenever a listing notices a move to or from the side door. */
+async function leaveLoopback(monitor: NodeControl, node: NodeSnapshot, ip: string): Promise<void> {
+  using connection = ownConnection(monitor, node);
+  // With the dash, a server that has saved this setting also starts if the address has changed since.
+  await connection.run(['CONFIG', 'SET', 'bind', `-${ip} ${SIDE_DOOR}`]);
+  await connection.run(['CLIENT', 'KILL', 'LADDR', `127.0.0.1:${node.port}`]);
+  const replicas = await connection.run(['CLIENT', 'LIST', 'TYPE', 'replica']);
+  if (String(replicas).trim() !== '')
+    throw new Failure(text('{0} could not be cut off', node.name), { why: 'a replica is still connected' });
 }
-
-const leaveLoopback = (monitor: NodeControl, node: NodeSnapshot, ip: string): Promise<void> =>
-  onOwnConnection(monitor, node, async (connection) => {
-    // With the dash, a server that has saved this setting also starts if the address has changed since.
-    await connection.run(['CONFIG', 'SET', 'bind', `-${ip} ${SIDE_DOOR}`]);
-    await connection.run(['CLIENT', 'KILL', 'LADDR', `127.0.0.1:${node.port}`]);
-    const replicas = await connection.run(['CLIENT', 'LIST', 'TYPE', 'replica']);
-    if (String(replicas).trim() !== '')
-      throw new Failure(text('{0} could not be cut off', node.name), { why: 'a replica is still connected' });
-  });
 
 /**
  * Removes a topology's partition, also an unfinished one. A master that was replaced then discards its writes.
@@ -163,10 +153,12 @@ async function restoreBind(
   bind: string,
 ): Promise<void> {
   const { id } = containerOf(node);
-  if (isUp(node))
-    await onOwnConnection(monitor, node, (connection) =>
-      connection.run(['CONFIG', 'SET', 'bind', bind]),
-    ).catch(failWith(text('{0} could not be reconnected', node.name)));
+  if (isUp(node)) {
+    // Not the shared connection, as in `leaveLoopback`.
+    using connection = ownConnection(monitor, node);
+    const what = text('{0} could not be reconnected', node.name);
+    await connection.run(['CONFIG', 'SET', 'bind', bind]).catch(failWith(what));
+  }
   const withoutCut = (conf: string): string =>
     hasSavedCut(conf) ? withSetting(conf, { name: 'bind', value: bind }) : conf;
   await editFile(engine, id, DATA_CONF, withoutCut, undefined);

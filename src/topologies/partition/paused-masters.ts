@@ -71,7 +71,7 @@ export class PausedMasters {
   }
 
   /** Resumes nothing. */
-  close(): void {
+  [Symbol.dispose](): void {
     for (const connection of this.#connections.values()) connection.close();
   }
 }

@@ -16,7 +16,16 @@ import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import { afterChanges, NOTHING_CHANGED, nothingChanged } from '../../core/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { hostOf, isAt, isUp, mastersOf, observedRole, selfPeer, viewsOf } from '../../core/model/topology';
+import {
+  hostOf,
+  isAt,
+  isUp,
+  mastersOf,
+  observedRole,
+  replicationOf,
+  selfPeer,
+  viewsOf,
+} from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
@@ -63,7 +72,7 @@ export async function runHeal(
   const plan = planHeal(topology);
   refuseUnseenLoss(plan, operation);
   const masters = plan.stakes.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
-  const paused = new PausedMasters(monitor, topology, operation);
+  using paused = new PausedMasters(monitor, topology, operation);
   try {
     const rest = await new Healing(monitor, topology, paused, operation).run(masters);
     const nodes = topology.nodes.filter(({ id }) => partition.nodes.includes(id)).map(({ name }) => name);
@@ -76,13 +85,10 @@ export async function runHeal(
         ? [text('Writes on {0} stay paused until you use {1} again.', namesOf(left), userAction('heal'))]
         : [],
     );
-  } finally {
-    paused.close();
   }
 }
 
-const streamOf = ({ answer }: NodeSnapshot): string | undefined =>
-  answer.kind === 'data' ? answer.replication.replicationId : undefined;
+const streamOf = (node: NodeSnapshot): string | undefined => replicationOf(node)?.replicationId;
 
 class Healing {
   readonly #backups = new Map<string, Backup>();
@@ -161,16 +167,11 @@ class Healing {
   }
 
   /** A replica that an interrupted heal has reconnected may copy its master at any moment. Refusing then saves nothing. */
-  async #hasCopiedSince({ id, answer: before }: NodeSnapshot): Promise<boolean> {
-    if (before.kind !== 'data' || before.replication.role !== 'replica') return false;
-    const { nodes } = await this.#query();
-    const now = nodes.find((node) => node.id === id)?.answer;
-    return (
-      now?.kind === 'data' &&
-      now.replication.role === 'replica' &&
-      now.replication.link === 'up' &&
-      now.replication.replicationId !== before.replication.replicationId
-    );
+  async #hasCopiedSince(node: NodeSnapshot): Promise<boolean> {
+    if (observedRole(node) !== 'replica') return false;
+    const found = (await this.#query()).nodes.find(({ id }) => id === node.id);
+    const now = found && replicationOf(found);
+    return now?.role === 'replica' && now.link === 'up' && now.replicationId !== streamOf(node);
   }
 
   async #discard(names: readonly string[]): Promise<void> {

@@ -55,9 +55,9 @@ interface Condition {
   readonly next: Text;
   readonly remedy?: FailureAction;
   /** What cannot work in this state. */
-  readonly refuses: readonly Activity[];
+  readonly refuses?: readonly Activity[];
   /** What is tried, after a warning: it may fail, or its result would mislead. */
-  readonly warns: readonly Activity[];
+  readonly warns?: readonly Activity[];
   /** Set if a repair may leave this state as it is. Its result then says so, after the outcome. */
   readonly outlastsRepair?: true;
 }
@@ -155,7 +155,6 @@ const CONDITIONS: readonly Condition[] = [
       origin === 'discovered' && text('{0} was created elsewhere, so it cannot be changed here', name),
     next: text('Change it with the tool that created it.'),
     refuses: ['partition', 'addNodes', 'removeNode', 'apply'],
-    warns: [],
   },
   {
     // Each side may have a master with writes of its own, and only healing keeps both.
@@ -195,13 +194,11 @@ const CONDITIONS: readonly Condition[] = [
     describe: (topology) => isUnfinished(topology) && lacksNodes(topology) && notFinished(topology),
     ...unfinished,
     refuses: ['export'],
-    warns: [],
   },
   {
     describe: (topology) => isUnfinished(topology) && lacksConnections(topology) && notFinished(topology),
     ...unfinished,
     refuses: ['wait'],
-    warns: [],
   },
   {
     describe: (topology) => isUnfinished(topology) && notFinished(topology),
@@ -217,7 +214,6 @@ const CONDITIONS: readonly Condition[] = [
       text('The topology {0} is stopped', topology.name),
     ...startable,
     refuses: ['connect'],
-    warns: [],
   },
   {
     // Starting such a node would mostly end in the same way.
@@ -227,8 +223,6 @@ const CONDITIONS: readonly Condition[] = [
     },
     next: text('{0} shows the cause.', userAction('showStatus')),
     remedy: 'openDashboard',
-    refuses: [],
-    warns: [],
     outlastsRepair: true,
   },
   {
@@ -250,7 +244,6 @@ const CONDITIONS: readonly Condition[] = [
       currentStep(topology) && text('{0} is an exercise that asks you to write keys yourself', topology.name),
     ...exercise,
     refuses: ['sendTraffic'],
-    warns: [],
   },
   {
     describe({ nodes }) {
@@ -269,14 +262,12 @@ const CONDITIONS: readonly Condition[] = [
     next: text('Wait until it is ready.'),
     remedy: 'retry',
     refuses: ['moveSlots', 'backUp'],
-    warns: [],
   },
   {
     describe: ({ nodes }) => isLoading(nodes.find(isLoadingData)),
     next: text('Wait until it is ready.'),
     remedy: 'retry',
     refuses: ['export'],
-    warns: [],
   },
   {
     describe({ joining = [] }) {
@@ -286,12 +277,10 @@ const CONDITIONS: readonly Condition[] = [
     next: text('Finish or undo that with {0}.', userAction('repair')),
     remedy: 'openDashboard',
     refuses: ['partition', 'addNodes', 'removeNode', 'apply'],
-    warns: [],
   },
   {
     describe: ({ name, missing }) => missing && describeMissing(name, missing),
     ...startable,
-    refuses: [],
     warns: [...USE_THE_DATA, ...NEED_A_FINISHED_TOPOLOGY],
   },
   {
@@ -311,7 +300,6 @@ const CONDITIONS: readonly Condition[] = [
       unfinishedRestore && text('The restore or import of "{0}" has not finished', unfinishedRestore.source),
     next: text('The data may be incomplete. Use {0} to see what to do.', userAction('showStatus')),
     remedy: 'openDashboard',
-    refuses: [],
     warns: ['bringUp', 'explain', 'verify', 'connect', 'backUp'],
   },
 ];
@@ -324,14 +312,11 @@ function firstThat(
   // An interrupted change may have stopped a node itself, and is continued by applying it again.
   const isContinued = activity === 'apply' && topology.unfinishedChange && topology.nodes.length > 0;
   if (isContinued && !topology.partition) return undefined;
-  return firstOf(
-    CONDITIONS.filter((condition) => condition[rule].includes(activity)),
-    topology,
-  );
+  return firstOf(topology, (condition) => condition[rule]?.includes(activity));
 }
 
-function firstOf(conditions: readonly Condition[], topology: TopologySnapshot): Failure | undefined {
-  for (const { describe, next, remedy } of conditions) {
+function firstOf(topology: TopologySnapshot, isMeant: (one: Condition) => unknown): Failure | undefined {
+  for (const { describe, next, remedy } of CONDITIONS.filter(isMeant)) {
     const what = describe(topology);
     if (what) return new Failure(what, { next, remedies: remedy ? [remedy] : [], about: topology.id });
   }
@@ -340,10 +325,7 @@ function firstOf(conditions: readonly Condition[], topology: TopologySnapshot): 
 
 /** The state that is left for another command than a repair, and what helps. */
 export const leftByRepair = (topology: TopologySnapshot): Failure | undefined =>
-  firstOf(
-    CONDITIONS.filter(({ outlastsRepair }) => outlastsRepair),
-    topology,
-  );
+  firstOf(topology, ({ outlastsRepair }) => outlastsRepair);
 
 /** Why an activity cannot work in a topology's state, and what helps; undefined if it may be tried. */
 export const refusalOf = (topology: TopologySnapshot, activity: Activity): Failure | undefined =>

@@ -244,6 +244,8 @@ export type Answer =
   | { readonly kind: 'pending' };
 
 export type DataAnswer = Extract<Answer, { kind: 'data' }>;
+export type SentinelAnswer = Extract<Answer, { kind: 'sentinel' }>;
+export type Unreachable = Extract<Answer, { kind: 'unreachable' }>;
 
 /**
  * `elsewhere`: no container of this engine has its address. `outOfReach`: this machine cannot connect to it, as behind a

@@ -124,6 +124,10 @@ export function nodeAt(snapshot: TopologySnapshot, ip: string, port: number): No
   return snapshot.nodes.find((n) => isAt(n, ip, port)) ?? cutOffAt(snapshot, port);
 }
 
+/** The name of that node, or the address if there is none. */
+export const nameAt = (snapshot: TopologySnapshot, ip: string, port: number): string =>
+  nodeAt(snapshot, ip, port)?.name ?? `${ip}:${port}`;
+
 /** A container that is cut off has lost its address. Its port still tells which node others mean, if only one has it. */
 function cutOffAt({ nodes }: TopologySnapshot, port: number): NodeSnapshot | undefined {
   return only(nodes.filter((n) => n.port === port && n.container?.cutOffFrom !== undefined));

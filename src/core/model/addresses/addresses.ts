@@ -64,14 +64,8 @@ export const isPublic = (address: string): boolean => !isLoopback(address) && !N
  * Where a program in a server's container finds it, if not at 127.0.0.1. The built-in engine shares that address with the
  * host, where the port of a server that is published under another number may belong to a forwarder.
  */
-export function hostInContainer(
-  port: number,
-  {
-    ip,
-    publishedPort = port,
-    loopback,
-  }: Partial<Pick<ContainerFacts, 'ip' | 'publishedPort' | 'loopback'>> = {},
-): string | undefined {
+export function hostInContainer(port: number, container: Partial<ContainerFacts> = {}): string | undefined {
+  const { ip, publishedPort = port, loopback } = container;
   return ip !== undefined && isLoopback(ip) && publishedPort !== port ? ip : loopback;
 }
 

@@ -1,4 +1,4 @@
-import { type ConfigEvidence, type DataFile, isBelow, type Mount, type Settings } from '../observed/evidence';
+import { type DataFile, isBelow, type Mount, type NodeEvidence } from '../observed/evidence';
 import type { NodeSnapshot } from '../snapshot';
 import { observedRole } from '../topology';
 
@@ -19,15 +19,10 @@ const joined = (...parts: (string | undefined)[]): string =>
 export const sourceOf = (path: string, { source, subpath, destination }: Mount): string =>
   joined(source, subpath, path.slice(destination.length));
 
-interface DataSettings {
-  readonly config?: ConfigEvidence | undefined;
-  readonly settings?: Settings | undefined;
-}
-
 /** The files that a running server writes, or would load at its next start. Empty if its settings are unknown. */
 export function dataFilesOf(
   node: NodeSnapshot,
-  { config, settings }: DataSettings,
+  { config, settings }: Pick<NodeEvidence, 'config' | 'settings'>,
   mounts: readonly Mount[],
 ): DataFile[] {
   const { container } = node;

@@ -104,12 +104,8 @@ function growthSince(info: Stopped['info'], parts: readonly FilePart[]): number 
   return parts.reduce((sum, part) => sum + part.bytes, 0) - expected;
 }
 
-export function recordOfStop({
-  info,
-  parts,
-  isKilled,
-  earlier,
-}: Stopped): Omit<StopRecord, 'node' | 'container' | keyof StopMark> {
+export function recordOfStop(stopped: Stopped): Omit<StopRecord, 'node' | 'container' | keyof StopMark> {
+  const { info, parts, isKilled, earlier } = stopped;
   const inMemory = copyInMemory(info);
   const [position] = inMemory.endsAt;
   const isMaster = info.get('role') === 'master';

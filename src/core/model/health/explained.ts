@@ -2,12 +2,11 @@ import { clientRefusal, writeRefusal } from '../answers/refusals';
 import { isBeingWired } from '../exercise-steps';
 import type { Finding } from '../rules/rule';
 import type { RuleId } from '../rules/rule-id';
-import { slotsWithout } from '../slot-ranges';
+import { slotsWithout, uniteSlots } from '../slot-ranges';
 import { lostSlots, slotOwners } from '../slots/slot-owners';
 import type { Activity, Effects, NodeSnapshot, TopologySnapshot, UnreachableReason } from '../snapshot';
 import { type Text, text } from '../text';
 import { dataNodes, masterOf, nodeAt, observedRole, sentinelNodes } from '../topology';
-import { moving } from './effects';
 import { isSilent, nodeHealth } from './node-health';
 import { exitCodeOf, outageOf } from './outage';
 
@@ -21,8 +20,8 @@ export const isBeingRemoved = ({ activities = [] }: TopologySnapshot): boolean =
 const affects = ({ activities = [] }: TopologySnapshot, id: string, ...kinds: NodeEffect[]): boolean =>
   activities.some(({ effects }) => kinds.some((kind) => effects[kind]?.includes(id)));
 
-const anyNode = (snapshot: TopologySnapshot, kind: NodeEffect): boolean =>
-  snapshot.activities?.some(({ effects }) => effects[kind]?.length) ?? false;
+const isSwitching = ({ activities = [] }: TopologySnapshot): boolean =>
+  activities.some(({ effects }) => effects.switches?.length);
 
 /** How a server fails to answer while it starts or shuts down. */
 const IN_TRANSIT: readonly UnreachableReason[] = ['timeout', 'refused', 'loading', 'protocol', 'route'];
@@ -69,7 +68,7 @@ export function explainNode(node: NodeSnapshot, snapshot: TopologySnapshot): Tex
     const [view] = answer.views;
     const master = view && nodeAt(snapshot, view.masterIp, view.masterPort);
     if (answer.tilt || hasFailed(master, snapshot)) return undefined;
-    if (view?.quorumVerdict.startsWith('OK')) return anyNode(snapshot, 'switches') ? waiting : undefined;
+    if (view?.quorumVerdict.startsWith('OK')) return isSwitching(snapshot) ? waiting : undefined;
     const peers = sentinelNodes(snapshot);
     const isExpected =
       peers.some((peer) => affects(snapshot, peer.id, 'starts', 'stops', 'resets')) &&
@@ -99,17 +98,16 @@ export function areMastersExplained(snapshot: TopologySnapshot): boolean {
   const outage = outageOf(snapshot);
   if ((outage?.lost ? [outage.lost] : outage?.down)?.some((node) => hasFailed(node, snapshot))) return false;
   if (snapshot.shape === 'cluster') {
-    const { slots = [] } = moving(
-      (snapshot.activities ?? []).map(({ effects }) => ({ slots: effects.slots ?? [] })),
-    );
+    const moving = (snapshot.activities ?? []).flatMap(({ effects }) => effects.slots ?? []);
+    const slots = uniteSlots(moving, []);
     return [lostSlots(snapshot), slotOwners(snapshot).disputed].every(
       (some) => slotsWithout(some, slots).length === 0,
     );
   }
   const masters = dataNodes(snapshot).filter((node) => observedRole(node) === 'master');
-  if (masters.length === 0) return anyNode(snapshot, 'switches');
+  if (masters.length === 0) return isSwitching(snapshot);
   const others = masters.filter(({ id }) => !affects(snapshot, id, 'switches', 'starts', 'stops'));
-  return masters.length === 1 || others.length <= (anyNode(snapshot, 'switches') ? 0 : 1);
+  return masters.length === 1 || others.length <= (isSwitching(snapshot) ? 0 : 1);
 }
 
 const LINK: readonly RuleId[] = ['link-refused', 'link-unexplained', 'replica-behind', 'loading'];

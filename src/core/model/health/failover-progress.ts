@@ -2,20 +2,14 @@ import { hasLostEveryone, isFailing, isDown as isOutOfReach, isUnchecked } from 
 import { isMajority } from '../sizes';
 import type { ClusterPeer, ClusterView, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { clusterOf, mastersOf, nodeAt, observedRole, peersById, viewsOf } from '../topology';
+import { clusterOf, mastersOf, nameAt, nodeAt, observedRole, peersById, viewsOf } from '../topology';
 import { oncePer } from '../util/cache';
 import { sentinelViews } from './node-health';
 
 /** The failovers in progress, derived from this one snapshot; nothing is remembered between rounds. */
 export function failoverCourses(snapshot: TopologySnapshot): readonly FailoverCourse[] {
-  switch (snapshot.shape) {
-    case 'sentinel':
-      return sentinelCourse(snapshot);
-    case 'cluster':
-      return clusterCourses(snapshot);
-    case 'replication':
-      return [];
-  }
+  if (snapshot.shape === 'replication') return [];
+  return snapshot.shape === 'sentinel' ? sentinelCourse(snapshot) : clusterCourses(snapshot);
 }
 
 /**
@@ -78,8 +72,7 @@ function courseOf({ id, ip, port }: ClusterPeer, snapshot: TopologySnapshot): Fa
     ],
   ];
   const now = informed.length > 0 ? 2 : failed ? 1 : 0;
-  const name = nodeAt(snapshot, ip, port)?.name;
-  return { of: name ?? `${ip}:${port}`, stages: stagesAt(now, stages) };
+  return { of: nameAt(snapshot, ip, port), stages: stagesAt(now, stages) };
 }
 
 /** The stage that each state of the leading sentinel belongs to (sentinel.c, SENTINEL_FAILOVER_STATE_*). */
@@ -122,12 +115,7 @@ function sentinelCourse(snapshot: TopologySnapshot): readonly FailoverCourse[] {
     [text('switch to the new master')],
   ];
   const now = leader ? (STAGE_OF[leader.view.failoverState ?? ''] ?? 1) : down.length < about.quorum ? 0 : 1;
-  return [
-    {
-      of: nodeAt(snapshot, old.masterIp, old.masterPort)?.name ?? `${old.masterIp}:${old.masterPort}`,
-      stages: stagesAt(now, stages),
-    },
-  ];
+  return [{ of: nameAt(snapshot, old.masterIp, old.masterPort), stages: stagesAt(now, stages) }];
 }
 
 /** Whether a sentinel has been elected, or reaches enough others for that and a replica to promote. */

@@ -5,18 +5,19 @@ import { formatBytes, formatDuration } from '../format';
 import { shortNameList } from '../node-names';
 import { shortStatus } from '../observed/pod-facts';
 import type {
-  Answer,
   Health,
   Level,
   NodeSnapshot,
   NotAskedReason,
+  SentinelAnswer,
   SentinelView,
   ServerFacts,
   TopologySnapshot,
+  Unreachable,
 } from '../snapshot';
 import { masterNameOf } from '../spec';
 import { type Text, type TextArg, text } from '../text';
-import { isAt, knows, masterOf, nodeAt, observedRole, sentinelsMaster, viewsOf } from '../topology';
+import { isAt, knows, masterOf, nameAt, observedRole, sentinelsMaster, viewsOf } from '../topology';
 import { deepEqual } from '../util/deep-equal';
 import { groupBy, mostCommon } from '../util/group-by';
 import { hasMasterAcross } from './describe-split';
@@ -67,8 +68,6 @@ function unreachableHealth({ reason, cause, failure }: Unreachable, tls: NodeSna
   if (reason === 'auth') return health('error', text('authentication required: {0}', cause));
   return health('error', text('not responding: {0}', cause));
 }
-
-type Unreachable = Extract<Answer, { kind: 'unreachable' }>;
 
 const FOUND_CERTIFICATES = text(
   'The node’s own configuration determines which certificates it trusts. Check tls-ca-cert-file and tls-auth-clients there.',
@@ -211,14 +210,9 @@ const JUST_STARTED_SECONDS = 5;
 export function isAboutToFollow(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   if (!isBeingDemoted(node, snapshot) || successorOf(node, splitOf(snapshot))) return false;
   const uptime = 'server' in node.answer ? node.answer.server.uptimeSeconds : undefined;
-  return (
-    (uptime ?? Infinity) < JUST_STARTED_SECONDS ||
-    snapshot.nodes.some((one) =>
-      viewsOf(one)[0]?.replicas.some(
-        ({ ip, port, flags }) => isAt(node, ip, port) && !flags.includes('s_down'),
-      ),
-    )
-  );
+  if ((uptime ?? Infinity) < JUST_STARTED_SECONDS) return true;
+  const listed = snapshot.nodes.flatMap((one) => viewsOf(one)[0]?.replicas ?? []);
+  return listed.some(({ ip, port, flags }) => isAt(node, ip, port) && !flags.includes('s_down'));
 }
 
 /** Whether a node was found not to respond, unlike one that has not been asked yet. */
@@ -269,17 +263,16 @@ export function worse(a: Level, b: Level): Level {
   return rank(a) >= rank(b) ? a : b;
 }
 
-type SentinelAnswer = Extract<Answer, { kind: 'sentinel' }>;
-
 /** What every responding sentinel reports about the topology's master. */
 export function sentinelViews(snapshot: TopologySnapshot): { node: string; view: SentinelView }[] {
   return snapshot.nodes.flatMap((n) => viewsOf(n).map((view) => ({ node: n.name, view })));
 }
 
+const masterAddressIn = ({ masterIp, masterPort }: SentinelView): string => `${masterIp}:${masterPort}`;
+
 /** The master address that most responding sentinels report. */
-function majorityMaster(snapshot: TopologySnapshot): string | undefined {
-  return mostCommon(snapshot.nodes.flatMap(viewsOf).map((view) => `${view.masterIp}:${view.masterPort}`));
-}
+const majorityMaster = ({ nodes }: TopologySnapshot): string | undefined =>
+  mostCommon(nodes.flatMap(viewsOf).map(masterAddressIn));
 
 /**
  * The name under which most sentinels monitor the topology's master. If none answers, the name that we
@@ -297,9 +290,8 @@ function sentinelOpinionHealth(answer: SentinelAnswer, snapshot: TopologySnapsho
     return health('pending', view ? text('no quorum yet') : text('not monitoring yet'));
   if (!view) return health('warning', text('does not monitor any master'));
   if (answer.tilt) return health('warning', text('in TILT mode: takes no action'));
-  const address = `${view.masterIp}:${view.masterPort}`;
-  if (address !== majorityMaster(snapshot)) {
-    const name = nodeAt(snapshot, view.masterIp, view.masterPort)?.name ?? address;
+  if (masterAddressIn(view) !== majorityMaster(snapshot)) {
+    const name = nameAt(snapshot, view.masterIp, view.masterPort);
     return health('warning', text('reports a different master: {0}', name));
   }
   if (view.failoverState) return health('warning', failoverStateWords(view.failoverState));

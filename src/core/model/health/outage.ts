@@ -28,7 +28,7 @@ import {
 import { userAction } from '../user-actions';
 import { only } from '../util/group-by';
 import { type FailoverCourse, failoverCourses, isWaitingToRetry } from './failover-progress';
-import { isBeingChecked, nodeHealth, sentinelViews } from './node-health';
+import { isBeingChecked, nodeHealth } from './node-health';
 
 /** What clients cannot do right now, and why: a master is gone, and nothing serves its data. */
 export interface Outage {
@@ -184,11 +184,9 @@ function followed(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): N
 
 /** The replica that the leading sentinel has chosen. */
 function promotedReplica(snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  for (const { view } of sentinelViews(snapshot)) {
-    const chosen = view.replicas.find((r) => r.flags.includes('promoted'));
-    if (chosen) return nodeAt(snapshot, chosen.ip, chosen.port);
-  }
-  return undefined;
+  const replicas = snapshot.nodes.flatMap(viewsOf).flatMap((view) => view.replicas);
+  const chosen = replicas.find(({ flags }) => flags.includes('promoted'));
+  return chosen && nodeAt(snapshot, chosen.ip, chosen.port);
 }
 
 function sentenceOf(

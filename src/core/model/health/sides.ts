@@ -1,4 +1,4 @@
-import { isFailing, peerReportsIn, serversIn } from '../answers/peer-reports';
+import { isFailing, type PeerReport, peerReportsIn, serversIn } from '../answers/peer-reports';
 import { isStopped } from '../capabilities';
 import { slotsInBoth } from '../slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -66,10 +66,7 @@ export const isCutOff = (node: NodeSnapshot, split: Split | undefined): boolean 
 export const successorOf = (node: NodeSnapshot, split: Split | undefined): NodeSnapshot | undefined =>
   split?.rivals.find(({ old }) => old?.id === node.id)?.masters.find(({ id }) => id !== node.id);
 
-interface Address {
-  readonly ip: string;
-  readonly port: number;
-}
+type Address = Pick<PeerReport, 'ip' | 'port'>;
 
 const isMaster = (node: NodeSnapshot): boolean => observedRole(node) === 'master';
 

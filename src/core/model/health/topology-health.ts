@@ -204,30 +204,24 @@ export const seriousIn = (findings: readonly Finding[]): Finding[] =>
 export const needsRepair = (topology: TopologySnapshot, findings: readonly Finding[]): boolean =>
   !isReadOnly(topology) && repairableFindings(findings).some(({ severity }) => severity !== 'info');
 
-/** The findings that affect a node's mark, worst first. Only a cause makes it an error. */
-function marksOn(nodeId: string, findings: readonly Finding[]): { level: Level; finding: Finding }[] {
-  return (
-    findings
-      // The health of each node already says what a partition does to it.
-      .filter(
-        ({ rule, severity, nodes }) =>
-          severity !== 'info' && rule !== 'partitioned' && nodes.includes(nodeId),
-      )
-      .map((finding) => ({
-        level: finding.severity === 'error' && !finding.causedBy ? ('error' as const) : ('warning' as const),
-        finding,
-      }))
-      .sort((a, b) => Number(b.level === 'error') - Number(a.level === 'error'))
+/** The worst of the findings that affect a node's mark. Only a cause makes it an error. */
+function markOn(nodeId: string, findings: readonly Finding[]): { level: Level; finding?: Finding } {
+  // The health of each node already says what a partition does to it.
+  const own = findings.filter(
+    ({ rule, severity, nodes }) => severity !== 'info' && rule !== 'partitioned' && nodes.includes(nodeId),
   );
+  const error = own.find(({ severity, causedBy }) => severity === 'error' && !causedBy);
+  if (error) return { level: 'error', finding: error };
+  return own.length > 0 ? { level: 'warning', finding: own[0] } : { level: 'ok' };
 }
 
 /** A node's mark, which is the same in every view. */
 export const levelWithFindings = (nodeId: string, own: Level, findings: readonly Finding[]): Level =>
-  worse(own, marksOn(nodeId, findings)[0]?.level ?? 'ok');
+  worse(own, markOn(nodeId, findings).level);
 
 /** The same with words: those of the finding, if the node itself seems well. */
 export function healthWithFindings(nodeId: string, own: Health, findings: readonly Finding[]): Health {
-  const finding = own.level === 'ok' ? marksOn(nodeId, findings)[0]?.finding : undefined;
+  const finding = own.level === 'ok' ? markOn(nodeId, findings).finding : undefined;
   const sentence = finding?.brief ?? finding?.what ?? own.sentence;
   return { level: levelWithFindings(nodeId, own.level, findings), sentence };
 }

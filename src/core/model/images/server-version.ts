@@ -11,14 +11,11 @@ export interface ServerVersion {
  * "Valkey server v=9.1.2 sha=…"; undefined if it is neither.
  */
 export function parseServerVersion(output: string): ServerVersion | undefined {
-  const m = /\b(redis|valkey) server v=((\d+)\.(\d+)[^\s]*)/i.exec(output);
-  if (!m) return undefined;
-  return {
-    product: m[1]?.toLowerCase() === 'valkey' ? 'valkey' : 'redis',
-    full: m[2] ?? '',
-    major: Number(m[3]),
-    minor: Number(m[4]),
-  };
+  const found = /\b(redis|valkey) server v=((\d+)\.(\d+)[^\s]*)/i.exec(output);
+  if (!found) return undefined;
+  const [, name = '', full = '', major, minor] = found;
+  const product = name.toLowerCase() === 'valkey' ? 'valkey' : 'redis';
+  return { product, full, major: Number(major), minor: Number(minor) };
 }
 
 /** The version that a running server reports. */

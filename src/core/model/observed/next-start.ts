@@ -30,21 +30,10 @@ export interface ShownStart
   readonly hasPatch: boolean;
 }
 
-export const shownStart = ({
-  isRead,
-  outlook,
-  problems,
-  notChecked,
-  obstacle,
-  patch,
-}: NextStart): ShownStart => ({
-  isRead,
-  outlook,
-  problems,
-  notChecked,
-  obstacle,
-  hasPatch: patch !== undefined,
-});
+export function shownStart(start: NextStart): ShownStart {
+  const { isRead, outlook, problems, notChecked, obstacle, patch } = start;
+  return { isRead, outlook, problems, notChecked, obstacle, hasPatch: patch !== undefined };
+}
 
 export interface StartProblem {
   readonly rule: string;

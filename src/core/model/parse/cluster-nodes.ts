@@ -72,13 +72,8 @@ const openSlots = (line: string): OpenSlot[] =>
 function parseAddress(field: string): Pick<ClusterPeer, 'ip' | 'port' | 'busPort' | 'hostname'> {
   const [endpoint = '', hostname] = field.split(',');
   // An IPv6 address contains colons itself, so the port follows the last one.
-  const m = /^(.*):(\d+)(?:@(\d+))?$/.exec(endpoint);
-  return {
-    ip: m?.[1] ?? '',
-    port: Number(m?.[2] ?? 0),
-    busPort: Number(m?.[3] ?? 0),
-    hostname: hostname || undefined,
-  };
+  const [, ip = '', port = 0, busPort = 0] = /^(.*):(\d+)(?:@(\d+))?$/.exec(endpoint) ?? [];
+  return { ip, port: Number(port), busPort: Number(busPort), hostname: hostname || undefined };
 }
 
 /** A node's view of the cluster, from CLUSTER NODES and CLUSTER INFO. Undefined if they do not tell it. */

@@ -17,18 +17,9 @@ export interface SlotJob {
 
 /** Every state not listed here is a stage of a running job. Redis and Valkey spell "canceled" differently. */
 export function stateOf(state: string | undefined, message: string | undefined): JobState {
-  switch (state) {
-    case 'success':
-    case 'completed':
-      return { state: 'done' };
-    case 'canceled':
-    case 'cancelled':
-      return { state: 'cancelled' };
-    case 'failed':
-      return { state: 'failed', why: message || 'failed' };
-    default:
-      return { state: 'running' };
-  }
+  if (state === 'success' || state === 'completed') return { state: 'done' };
+  if (state === 'canceled' || state === 'cancelled') return { state: 'cancelled' };
+  return state === 'failed' ? { state, why: message || 'failed' } : { state: 'running' };
 }
 
 /**

@@ -1,14 +1,14 @@
 import { maskSecrets } from '../mask';
 import type {
-  Answer,
   MasterFacts,
   NodeSnapshot,
   ReplicaFacts,
+  SentinelAnswer,
   SentinelView,
   TopologySnapshot,
 } from '../snapshot';
 import { type Text, text } from '../text';
-import { membersOf, type Shard, topologyStructure } from '../topology';
+import { membersOf, replicationOf, type Shard, topologyStructure } from '../topology';
 import { userAction } from '../user-actions';
 import { oncePer } from '../util/cache';
 import { advise, type Remedy, type Repair, type RepairKind, repairWith } from './remedy';
@@ -176,12 +176,9 @@ const SEVERAL_NODES = 'nodes';
 export function saidOnce<T>(items: readonly T[], matchOf: (items: readonly [T, ...T[]]) => Match): Match[] {
   const [first, ...more] = items;
   if (first === undefined) return [];
-  return [
-    {
-      ...matchOf([first, ...more]),
-      ...(more.length > 0 && { about: SEVERAL_NODES, parts: items.map((item) => matchOf([item])) }),
-    },
-  ];
+  const whole = matchOf([first, ...more]);
+  if (more.length === 0) return [whole];
+  return [{ ...whole, about: SEVERAL_NODES, parts: items.map((item) => matchOf([item])) }];
 }
 
 const withParts = <F extends Finding>(found: readonly F[]): F[] =>
@@ -202,26 +199,22 @@ export interface ReplicaNode {
 
 export interface SentinelNode {
   readonly node: NodeSnapshot;
-  readonly answer: Extract<Answer, { kind: 'sentinel' }>;
+  readonly answer: SentinelAnswer;
   /** What it reports about the topology's master; undefined if it monitors nothing. */
   readonly view: SentinelView | undefined;
 }
 
-export function mastersIn({ nodes }: TopologySnapshot): MasterNode[] {
-  return nodes.flatMap((node) =>
-    node.answer.kind === 'data' && node.answer.replication.role === 'master'
-      ? [{ node, facts: node.answer.replication }]
-      : [],
-  );
-}
+export const mastersIn = ({ nodes }: TopologySnapshot): MasterNode[] =>
+  nodes.flatMap((node) => {
+    const facts = replicationOf(node);
+    return facts?.role === 'master' ? { node, facts } : [];
+  });
 
-export function replicasIn({ nodes }: TopologySnapshot): ReplicaNode[] {
-  return nodes.flatMap((node) =>
-    node.answer.kind === 'data' && node.answer.replication.role === 'replica'
-      ? [{ node, facts: node.answer.replication }]
-      : [],
-  );
-}
+export const replicasIn = ({ nodes }: TopologySnapshot): ReplicaNode[] =>
+  nodes.flatMap((node) => {
+    const facts = replicationOf(node);
+    return facts?.role === 'replica' ? { node, facts } : [];
+  });
 
 export function sentinelsIn({ nodes }: TopologySnapshot): SentinelNode[] {
   return nodes.flatMap((node) =>

@@ -86,17 +86,10 @@ function pace({ state, keysPerSecond, remainingMs }: MigrationProgress): Text[] 
 
 /** Sums up a finished migration. @param nodes those of its cluster, to say where the slots went */
 export function migrationEnd(
-  {
-    outcome,
-    moves = [],
-    slotsMoved,
-    keysMoved,
-    slotsOpen = 0,
-    tookMs,
-    longestCallMs,
-  }: Omit<MigrationResult, 'method'>,
+  result: Omit<MigrationResult, 'method'>,
   nodes: readonly NodeSnapshot[] = [],
 ): Text {
+  const { outcome, moves = [], slotsMoved, keysMoved, slotsOpen = 0, tookMs, longestCallMs } = result;
   const slots = formatCount(slotsMoved);
   const keys = formatCount(keysMoved);
   const took = formatDuration(tookMs);

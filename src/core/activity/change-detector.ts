@@ -2,18 +2,18 @@ import { isSlow } from '../model/answers/slow-nodes';
 import { describeRoles } from '../model/describe-roles';
 import { isBeingWired } from '../model/exercise-steps';
 import { type SlotRange, slotsWithout, uniteSlots } from '../model/slot-ranges';
-import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { NodeSnapshot, TopologySnapshot, Unreachable } from '../model/snapshot';
 import { eventWords } from '../stored/event-texts';
 import { electionEvents, vacancyEvents } from './cluster-elections';
 import {
   clusterViewEvents,
-  nodeEvent,
+  reachEvent,
   replicationEvents,
   shardOf,
-  sightingOf,
   slotEvents,
+  stateAfter,
 } from './node-changes';
-import { NEVER_SEEN, type NodeChange, type NodeState } from './node-state';
+import { NEVER_SEEN, type NodeChange, type NodeState, type Sighting } from './node-state';
 import type { TimelineEvent } from './timeline-event';
 
 /** After a longer gap between two answers, it is unknown when changes in between happened. ms */
@@ -21,7 +21,6 @@ const PAUSE_MS = 10_000;
 
 /** Remembers the last state of a topology's nodes and turns differences in new answers into timeline events. */
 export class ChangeDetector {
-  readonly #since: number;
   readonly #nodes = new Map<string, NodeState>();
   /** The slots each node was last known to own. A node stays listed as the last owner until another one takes them. */
   readonly #owned = new Map<string, readonly SlotRange[]>();
@@ -29,9 +28,7 @@ export class ChangeDetector {
   readonly #away = new Map<string, boolean>();
 
   /** @param since answers that were asked for until then are ignored, ms since 1970 */
-  constructor(since = Number.NEGATIVE_INFINITY) {
-    this.#since = since;
-  }
+  constructor(private readonly since = Number.NEGATIVE_INFINITY) {}
 
   /** The role in a node's last answer. */
   roleOf(nodeId: string): NodeState['role'] {
@@ -46,12 +43,10 @@ export class ChangeDetector {
     snapshot: TopologySnapshot,
     node: NodeSnapshot,
     at: number,
-    isDown: NodeChange['isDown'],
+    isDown: Sighting['isDown'],
   ): TimelineEvent[] {
-    return [
-      ...this.#seeMachine(node.container ?? {}, snapshot, at),
-      ...this.#seeNode(node, snapshot, at, isDown),
-    ];
+    const sighting = { node, snapshot, before: this.#nodes.get(node.id) ?? NEVER_SEEN, at, isDown };
+    return [...this.#seeMachine(sighting), ...this.#seeNode(sighting)];
   }
 
   /** Forgets all other nodes. */
@@ -61,22 +56,15 @@ export class ChangeDetector {
   }
 
   /** What happens to a machine happens to all of its nodes. Their own events become steps of this one. */
-  #seeMachine(
-    { machine, machineIsAway = false }: Partial<ContainerFacts>,
-    { nodes }: TopologySnapshot,
-    at: number,
-  ): TimelineEvent[] {
+  #seeMachine({ node, snapshot, at }: Sighting): TimelineEvent[] {
+    const { machine, machineIsAway = false } = node.container ?? {};
     if (machine === undefined) return [];
     const wasAway = this.#away.get(machine) ?? machineIsAway;
     this.#away.set(machine, machineIsAway);
     if (wasAway === machineIsAway) return [];
-    const there = nodes.filter(({ container }) => container?.machine === machine);
-    const event = {
-      at,
-      kind: 'engine',
-      nodes: there.map(({ id }) => id),
-      about: `machine ${machine}`,
-    } as const;
+    const there = snapshot.nodes.filter(({ container }) => container?.machine === machine);
+    const nodes = there.map(({ id }) => id);
+    const event = { at, kind: 'engine', nodes, about: `machine ${machine}` } as const;
     if (!machineIsAway) {
       const what = eventWords('responds', machine);
       return [{ ...event, state: 'answers', severity: 'good', what, gathers: ['start'] }];
@@ -86,32 +74,20 @@ export class ChangeDetector {
     return [{ ...event, state: 'silent', severity: 'error', what, gathers: ['silence'] }];
   }
 
-  #seeNode(
-    node: NodeSnapshot,
-    snapshot: TopologySnapshot,
-    at: number,
-    isDown: NodeChange['isDown'],
-  ): TimelineEvent[] {
-    const before = this.#nodes.get(node.id) ?? NEVER_SEEN;
+  #seeNode(sighting: Sighting): TimelineEvent[] {
+    const { node, snapshot, before, at, isDown } = sighting;
     const { answer } = node;
     // Already compared: a new container list repeats the last answers.
-    if (answer === before.answer || (answer.kind === 'data' && answer.at - answer.tookMs <= this.#since))
+    if (answer === before.answer || (answer.kind === 'data' && answer.at - answer.tookMs <= this.since))
       return [];
-    const now = sightingOf(node, snapshot, before, at);
-    const pause = answer.kind === 'data' && before.at > 0 && at - before.at > PAUSE_MS;
-    const change: NodeChange = {
-      node,
-      snapshot,
-      before,
-      now,
-      at,
-      afterPause: pause && before.reach === 'answers',
-      isDown,
-    };
+    const now = stateAfter(sighting);
+    const afterPause =
+      answer.kind === 'data' && before.reach === 'answers' && before.at > 0 && at - before.at > PAUSE_MS;
+    const change: NodeChange = { ...sighting, now, afterPause };
     if (answer.kind === 'data') {
       this.#nodes.set(node.id, now);
       const events = [
-        ...(before.reach === 'silent' ? [this.#answersAgain(change)] : []),
+        ...(before.reach === 'silent' ? [answersAgain(change)] : []),
         ...(now.election ? electionEvents(change, shardOf(snapshot, now.election.old)) : []),
         ...vacancyEvents(change),
         ...replicationEvents(change),
@@ -127,7 +103,7 @@ export class ChangeDetector {
       answer.kind === 'notRunning' || node.container?.cutOffFrom !== undefined || isDown(node.id);
     if (answer.kind === 'unreachable' && before.reach === 'answers' && !isKnown && !isSlow(node, snapshot)) {
       this.#nodes.set(node.id, { ...before, answer, reach: 'silent' });
-      return [this.#silent(change, answer.cause, answer.reason === 'loading')];
+      return [fallsSilent(change, answer)];
     }
     // A silence that was reported ends only with an answer.
     if (isKnown && before.reach !== 'silent')
@@ -151,27 +127,16 @@ export class ChangeDetector {
     }
     return events;
   }
-
-  #silent(change: NodeChange, cause: string, loading: boolean): TimelineEvent {
-    const { node, snapshot, before } = change;
-    const what = loading ? eventWords('loading', node.name) : eventWords('silentBecause', node.name, cause);
-    const words = { about: `answers ${node.id}`, state: 'silent', what } as const;
-    const master = before.role === 'master';
-    const part = { role: 'cause', shard: shardOf(snapshot, node.id), node: node.id } as const;
-    // A node that was slow at first has been silent since then.
-    const at = node.answer.kind === 'unreachable' && node.answer.unanswered ? node.answer.since : change.at;
-    return nodeEvent(
-      { ...change, at },
-      { ...words, severity: loading ? 'info' : 'error' },
-      master ? part : undefined,
-    );
-  }
-
-  #answersAgain(change: NodeChange): TimelineEvent {
-    const { node, snapshot, before } = change;
-    const words = { about: `answers ${node.id}`, state: 'answers', severity: 'good' } as const;
-    const part = { role: 'recovery', shard: shardOf(snapshot, node.id), node: node.id } as const;
-    const what = eventWords('responds', node.name);
-    return nodeEvent(change, { ...words, what }, before.role === 'master' ? part : undefined);
-  }
 }
+
+function fallsSilent(change: NodeChange, { cause, reason, since, unanswered }: Unreachable): TimelineEvent {
+  const { name } = change.node;
+  const isLoading = reason === 'loading';
+  const what = isLoading ? eventWords('loading', name) : eventWords('silentBecause', name, cause);
+  // A node that was slow at first has been silent since then.
+  const at = unanswered ? since : change.at;
+  return { ...reachEvent(change, 'silent', isLoading ? 'info' : 'error', what), at };
+}
+
+const answersAgain = (change: NodeChange): TimelineEvent =>
+  reachEvent(change, 'answers', 'good', eventWords('responds', change.node.name));

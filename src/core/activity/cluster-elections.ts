@@ -1,11 +1,11 @@
 import { formatDuration } from '../model/format';
 import type { LogEntry } from '../model/observed/evidence';
 import { majorityOf } from '../model/sizes';
-import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { ClusterView } from '../model/snapshot';
 import type { Text } from '../model/text';
 import { masterOf, nodeAt, peersOf } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
-import type { Election, NodeChange, NodeState, Vacancy } from './node-state';
+import type { Election, NodeChange, NodeState, Sighting, Vacancy } from './node-state';
 import { nameOf, ROUND_MS, type TimelineEvent, type Witness } from './timeline-event';
 
 const viewIn = (answer: NodeState['answer']): ClusterView | undefined =>
@@ -16,12 +16,7 @@ const isDecided = ({ seenAt }: Election, { at, role }: NodeState): boolean =>
   role === 'master' || at - seenAt >= ROUND_MS;
 
 /** The election that a node's counters show to be under way, or to have ended since its previous answer. */
-export function electionOf(
-  node: NodeSnapshot,
-  snapshot: TopologySnapshot,
-  before: NodeState,
-  at: number,
-): Election | undefined {
+export function electionOf({ node, snapshot, before, at }: Sighting): Election | undefined {
   const was = viewIn(before.answer);
   const is = viewIn(node.answer);
   if (!was || !is) return undefined;
@@ -45,13 +40,8 @@ export function electionEvents(change: NodeChange, shard: number): TimelineEvent
   const votes = (view.votes ?? 0) - earlierVotes;
   const voters = view.peers.filter(({ slots }) => slots.length > 0).length;
   const needed = majorityOf(voters);
-  const event = {
-    at,
-    kind: 'cluster',
-    nodes: [node.id],
-    about: `votes ${node.id}`,
-    part: { role: 'begin', shard, old },
-  } as const;
+  const part = { role: 'begin', shard, old } as const;
+  const event = { at, kind: 'cluster', nodes: [node.id], about: `votes ${node.id}`, part } as const;
   const details = [eventWords('mastersNeeded', needed)];
   if (now.role === 'master') {
     if (votes < needed) return [];
@@ -67,27 +57,19 @@ export function electionEvents(change: NodeChange, shard: number): TimelineEvent
     return [{ ...event, state: 'won', severity: 'info', what, details, logged, explain }];
   }
   if (votes >= needed || masterOf(node, snapshot)?.id !== old) return [];
-  return [
-    {
-      ...event,
-      state: `${votes}`,
-      severity: 'error',
-      what: eventWords('tooFewVotes', node.name, votes, voters),
-      logged: { node: node.id, line: /^Starting a failover election/, since: after },
-      explain: async (lost, witness) => [
-        { ...lost, details: [...details, ...(await whyLost(change, election, view.myId, witness))] },
-      ],
-    },
+  const explain = async (lost: TimelineEvent, witness: Witness): Promise<TimelineEvent[]> => [
+    { ...lost, details: [...details, ...(await whyLost(change, election, view.myId, witness))] },
   ];
+  const what = eventWords('tooFewVotes', node.name, votes, voters);
+  const logged = { node: node.id, line: /^Starting a failover election/, since: after };
+  return [{ ...event, state: `${votes}`, severity: 'error', what, logged, explain }];
 }
 
-/** @param old id of the node's master, if it has one */
 export function vacancyOf(
-  old: string | undefined,
-  failing: NodeState['failing'],
-  before: NodeState,
-  at: number,
+  { node, snapshot, before, at }: Sighting,
+  { following, failing }: Pick<NodeState, 'following' | 'failing'>,
 ): Vacancy | undefined {
+  const old = masterOf(node, snapshot)?.id ?? following;
   if (old === undefined || failing.get(old)?.flag !== 'fail') return undefined;
   return before.vacancy?.old === old ? before.vacancy : { old, after: before.at || at };
 }

@@ -1,7 +1,6 @@
 import type { EngineEvent } from '../docker/events';
 import type { NodeSnapshot } from '../model/snapshot';
-import type { EventId } from '../stored/event-texts';
-import { eventWords } from '../stored/event-texts';
+import { type EventId, eventWords } from '../stored/event-texts';
 import type { EngineAction, FailoverPart, TimelineEvent } from './timeline-event';
 
 /** The subject (`about`) of events about a node's container. */

@@ -1,7 +1,6 @@
 import { formatDuration } from '../model/format';
 import { nameList, type Text, text } from '../model/text';
-import type { EventId } from '../stored/event-texts';
-import { eventWords } from '../stored/event-texts';
+import { type EventId, eventWords } from '../stored/event-texts';
 import type { Severity, TimelineEntry, Topic } from './entry';
 import type { History } from './history';
 import {
@@ -132,14 +131,9 @@ export function withStep(f: Failover, event: TimelineEvent, history: History): F
   // Sentinels learn of a promotion only with their next INFO, so the node's own report may be earlier.
   const isFirst = part?.role === 'promotion' && event.at < (f.promoted?.at ?? Number.POSITIVE_INFINITY);
   const promoted = isFirst ? { node: part.node, at: event.at } : f.promoted;
-  return {
-    ...f,
-    steps,
-    old,
-    promoted,
-    ended: f.ended || part?.role === 'end',
-    aborted: f.aborted || part?.role === 'abort',
-  };
+  const ended = f.ended || part?.role === 'end';
+  const aborted = f.aborted || part?.role === 'abort';
+  return { ...f, steps, old, promoted, ended, aborted };
 }
 
 /** Whether an event is the beginning of a planned failover. */
@@ -184,7 +178,7 @@ const wordsOf = (event: ReportedEvent): Pick<TimelineEntry, 'severity' | 'what' 
   return { severity, what: eventText(event), ...(details?.length && { details }), nodes };
 };
 
-const stepsSince = (at: number, steps: readonly EventGroup[number][]): TimelineEntry['steps'] =>
+const stepsSince = (at: number, steps: EventGroup): TimelineEntry['steps'] =>
   steps.map((step) => ({
     id: step.id,
     offsetMs: Math.round(step.note.at - at),
@@ -195,6 +189,7 @@ const stepsSince = (at: number, steps: readonly EventGroup[number][]): TimelineE
 /** The failover as one entry with its steps, whose times are relative to the first one. */
 export function failoverEntry(f: Failover): TimelineEntry {
   const sorted = f.steps.map((s) => placed(s, f)).sort((a, b) => a.note.at - b.note.at);
+  const shown = sorted.filter((step, i) => !isEcho(step, sorted.slice(i + 1), f));
   const at = sorted[0]?.note.at ?? 0;
   const nodes = [f.old, f.promoted?.node, ...sorted.flatMap((s) => s.note.nodes)];
   return {
@@ -205,10 +200,7 @@ export function failoverEntry(f: Failover): TimelineEntry {
     ...headline(f, sorted),
     ...(f.old && f.promoted && hasCause(f) && { takeover: { from: f.old, to: f.promoted.node } }),
     nodes: [...new Set(nodes.filter((n) => n !== undefined))],
-    steps: stepsSince(
-      at,
-      sorted.filter((step, i) => !isEcho(step, sorted.slice(i + 1), f)),
-    ),
+    steps: stepsSince(at, shown),
   };
 }
 

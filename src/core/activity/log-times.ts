@@ -14,9 +14,6 @@ type ReadLog = (nodeId: string) => Promise<readonly LogEntry[] | undefined>;
  * in any order on a busy machine. Events wait here until their logs have been read, and they have been explained.
  */
 export class LogTimes {
-  readonly #read: ReadLog;
-  readonly #onDated: (topologyId: string, events: readonly TimelineEvent[]) => void;
-  readonly #servers: (topologyId: string) => Omit<Witness, 'logOf'>;
   readonly #waiting = new Map<string, TimelineEvent[]>();
   readonly #running = new Map<string, Promise<void>>();
   /** When each sentinel logged the last of its messages, which arrive in the order of its log. */
@@ -24,14 +21,10 @@ export class LogTimes {
 
   /** @param onDated gets events in the order in which they happened */
   constructor(
-    read: ReadLog,
-    onDated: (topologyId: string, events: readonly TimelineEvent[]) => void,
-    servers: (topologyId: string) => Omit<Witness, 'logOf'>,
-  ) {
-    this.#servers = servers;
-    this.#read = read;
-    this.#onDated = onDated;
-  }
+    private readonly read: ReadLog,
+    private readonly onDated: (topologyId: string, events: readonly TimelineEvent[]) => void,
+    private readonly servers: (topologyId: string) => Omit<Witness, 'logOf'>,
+  ) {}
 
   add(topologyId: string, events: readonly TimelineEvent[]): void {
     getOrCreate(this.#waiting, topologyId, () => []).push(...events);
@@ -55,22 +48,14 @@ export class LogTimes {
         const events = this.#waiting.get(topologyId);
         if (!events) return;
         this.#waiting.delete(topologyId);
-        const witness = { ...this.#servers(topologyId), logOf: this.#reader() };
-        const nodes = new Set(events.map(({ logged }) => logged?.node));
-        const dated = [...nodes].map((id) =>
-          this.#date(
-            id,
-            events.filter(({ logged }) => logged?.node === id),
-            witness,
-          ),
+        const witness = { ...this.servers(topologyId), logOf: this.#reader() };
+        const byNode = Map.groupBy(events, ({ logged }) => logged?.node);
+        const dated = await Promise.all([...byNode].map(([id, own]) => this.#date(id, own, witness)));
+        const explained = await Promise.all(
+          dated.flat().map(async ({ explain, ...event }) => (explain ? explain(event, witness) : event)),
         );
-        const explained = (await Promise.all(dated))
-          .flat()
-          .map(async ({ explain, ...event }) => (explain ? explain(event, witness) : event));
-        this.#onDated(
-          topologyId,
-          (await Promise.all(explained)).flat().sort((a, b) => a.at - b.at),
-        );
+        const inOrder = explained.flat().sort((a, b) => a.at - b.at);
+        this.onDated(topologyId, inOrder);
       }
     } finally {
       this.#running.delete(topologyId);
@@ -81,12 +66,12 @@ export class LogTimes {
   #reader(): Witness['logOf'] {
     const readings = new Map<string, ReturnType<ReadLog>[]>();
     return async (nodeId, isComplete = () => true) => {
-      const read = getOrCreate(readings, nodeId, () => [this.#read(nodeId)]);
+      const read = getOrCreate(readings, nodeId, () => [this.read(nodeId)]);
       for (let attempt = read.length - 1; ; attempt++) {
         const log = await read[attempt];
         const pause = RETRIES_MS[attempt];
         if (!log || pause === undefined || isComplete(log)) return log;
-        read[attempt + 1] ??= sleep(pause).then(() => this.#read(nodeId));
+        read[attempt + 1] ??= sleep(pause).then(() => this.read(nodeId));
       }
     };
   }

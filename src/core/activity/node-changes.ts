@@ -6,17 +6,13 @@ import { masterOf, nodeAt, observedRole, ownSlots, peersOf, selfPeer } from '../
 import { eventWords } from '../stored/event-texts';
 import { electionOf, vacancyOf } from './cluster-elections';
 import type { Severity } from './entry';
-import type { Failing, NodeChange, NodeState } from './node-state';
+import type { Failing, NodeChange, NodeState, Sighting } from './node-state';
 import { explainLink, hasRestarted, LINKED, servedEvents, syncWatchOf } from './resynchronizations';
 import { type FailoverPart, nameOf, type TimelineEvent } from './timeline-event';
 
 /** The state shown by a node's answer. What the answer does not say is taken from the previous state. */
-export function sightingOf(
-  node: NodeSnapshot,
-  snapshot: TopologySnapshot,
-  before: NodeState,
-  at: number,
-): NodeState {
+export function stateAfter(sighting: Sighting): NodeState {
+  const { node, snapshot, before, at } = sighting;
   const { answer } = node;
   if (answer.kind !== 'data') return before;
   const { replication, cluster } = answer;
@@ -27,7 +23,7 @@ export function sightingOf(
   const sameView = before.answer?.kind === 'data' && before.answer.cluster === cluster;
   const following = linkUp ? (masterOf(node, snapshot)?.id ?? followed) : followed;
   const link = { at, role: replication.role, following, linkUp };
-  const syncs = syncWatchOf(node, snapshot, before, link);
+  const syncs = syncWatchOf(sighting, link);
   // A master that counts a synchronization has not refused it, whether it lists the replica or not.
   const isServed = linkUp || sync === 'accepted' || syncs.served !== before.syncs.served;
   const failing = sameView ? before.failing : failingPeers(node, snapshot);
@@ -36,11 +32,8 @@ export function sightingOf(
     reach: 'answers',
     ...link,
     syncs,
-    election: electionOf(node, snapshot, before, at),
-    vacancy:
-      failing.size > 0
-        ? vacancyOf(masterOf(node, snapshot)?.id ?? following, failing, before, at)
-        : undefined,
+    election: electionOf(sighting),
+    vacancy: failing.size > 0 ? vacancyOf(sighting, { following, failing }) : undefined,
     syncing: sync === 'accepted',
     unlisted: isServed ? 0 : before.unlisted + Number(sync === 'unlisted'),
     replicationId: replication.replicationId,
@@ -55,8 +48,7 @@ export function sightingOf(
 
 function failingPeers(node: NodeSnapshot, snapshot: TopologySnapshot): Map<string, Failing> {
   const failing = new Map<string, Failing>();
-  const peers = peersOf(node);
-  for (const { id, ip, port, flags } of peers) {
+  for (const { id, ip, port, flags } of peersOf(node)) {
     const flag = flags.includes('fail') ? 'fail' : flags.includes('fail?') ? 'fail?' : undefined;
     if (!flag) continue;
     const peer = snapshot.nodes.find((n) =>
@@ -82,22 +74,28 @@ const LINES = {
 const loggedAs = ({ node, before }: NodeChange, line: RegExp | undefined): Pick<TimelineEvent, 'logged'> =>
   line ? { logged: { node: node.id, line, since: before.at } } : {};
 
-export function nodeEvent(
-  change: NodeChange,
-  words: Words,
-  part?: FailoverPart,
-  line?: RegExp,
-): TimelineEvent {
+function nodeEvent(change: NodeChange, said: Words, part?: FailoverPart, line?: RegExp): TimelineEvent {
   const { node, at } = change;
-  return { at, kind: 'role', nodes: [node.id], ...words, ...(part && { part }), ...loggedAs(change, line) };
+  return { at, kind: 'role', nodes: [node.id], ...said, ...(part && { part }), ...loggedAs(change, line) };
 }
 
-const words = (about: string, state: string, severity: Severity, what: Text): Words => ({
-  about,
-  state,
-  severity,
-  what,
-});
+function words(about: string, state: string, severity: Severity, what: Text): Words {
+  return { about, state, severity, what };
+}
+
+/** Whether a node answers. If it is a master, its silence may cause a failover. */
+export function reachEvent(
+  change: NodeChange,
+  state: 'silent' | 'answers',
+  severity: Severity,
+  what: Text,
+): TimelineEvent {
+  const { node, snapshot, before } = change;
+  const role = state === 'silent' ? 'cause' : 'recovery';
+  const part: FailoverPart = { role, shard: shardOf(snapshot, node.id), node: node.id };
+  const said = words(`answers ${node.id}`, state, severity, what);
+  return nodeEvent(change, said, before.role === 'master' ? part : undefined);
+}
 
 /** The shard of the first of these nodes that has one. */
 export function shardOf(snapshot: TopologySnapshot, ...ids: readonly (string | undefined)[]): number {
@@ -154,9 +152,7 @@ function linkEvents(change: NodeChange): TimelineEvent[] {
     const isNew = master !== before.following;
     const isSeen = !before.linkUp || isNew;
     if (master === undefined || (!isSeen && now.syncs.served === before.syncs.served)) return [];
-    const what = isNew
-      ? eventWords('follows', node.name, nameOf(master))
-      : eventWords('linkUp', node.name, nameOf(master));
+    const what = eventWords(isNew ? 'follows' : 'linkUp', node.name, nameOf(master));
     const said = words(about, isNew ? 'new' : 'again', 'good', what);
     const event = nodeEvent(change, said, part, isSeen ? LINKED : undefined);
     return [now.syncs.served === undefined ? event : { ...event, explain: explainLink(change, isSeen) }];

@@ -4,25 +4,25 @@ import type { Answer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 /** The state of a node with which its next answer is compared. */
 export interface NodeState {
   /** The answer this state was derived from. */
-  readonly answer: Answer | undefined;
+  readonly answer?: Answer;
   /** `silent`: it did not answer, and that was reported. `unknown`: it was not asked, or is not expected to answer. */
   readonly reach: 'answers' | 'silent' | 'unknown';
   /** When it gave its last answer, ms since 1970; 0: never. */
   readonly at: number;
-  readonly role: 'master' | 'replica' | undefined;
+  readonly role?: 'master' | 'replica';
   /** Id of the last master to which it had a working link, since it last was a master itself. */
-  readonly following: string | undefined;
+  readonly following?: string;
   readonly linkUp: boolean;
   readonly syncing: boolean;
   /** In how many answers it has asked for a synchronization that its master knew nothing of. */
   readonly unlisted: number;
   readonly syncs: SyncWatch;
-  readonly election: Election | undefined;
-  readonly vacancy: Vacancy | undefined;
-  readonly replicationId: string | undefined;
+  readonly election?: Election;
+  readonly vacancy?: Vacancy;
+  readonly replicationId?: string;
   /** Whether it has had a replica under this replication id. */
   readonly hadReplicas: boolean;
-  readonly clusterState: 'ok' | 'fail' | undefined;
+  readonly clusterState?: 'ok' | 'fail';
   readonly slots: readonly SlotRange[];
   /** Nodes that it considers failing, by node id. */
   readonly failing: ReadonlyMap<string, Failing>;
@@ -36,20 +36,13 @@ export interface Failing {
 }
 
 export const NEVER_SEEN: NodeState = {
-  answer: undefined,
   reach: 'unknown',
   at: 0,
-  role: undefined,
-  following: undefined,
   linkUp: false,
   syncing: false,
   unlisted: 0,
   syncs: { served: undefined, checkedAt: 0, received: [] },
-  election: undefined,
-  vacancy: undefined,
-  replicationId: undefined,
   hadReplicas: false,
-  clusterState: undefined,
   slots: [],
   failing: new Map(),
 };
@@ -85,15 +78,19 @@ export interface Vacancy {
   isExplained?: true;
 }
 
-export interface NodeChange {
+/** A node's new answer, and the state with which it is compared. */
+export interface Sighting {
   readonly node: NodeSnapshot;
   readonly snapshot: TopologySnapshot;
   readonly before: NodeState;
-  readonly now: NodeState;
   /** ms since 1970. */
   readonly at: number;
-  /** Whether the node was not polled for a while, so that changes in between have no known time. */
-  readonly afterPause: boolean;
   /** Whether another source already reported that a node cannot answer. */
   readonly isDown: (nodeId: string) => boolean;
+}
+
+export interface NodeChange extends Sighting {
+  readonly now: NodeState;
+  /** Whether the node was not polled for a while, so that changes in between have no known time. */
+  readonly afterPause: boolean;
 }

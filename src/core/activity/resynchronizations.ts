@@ -1,11 +1,11 @@
 import { formatBytes } from '../model/format';
 import type { LogEntry } from '../model/observed/evidence';
-import type { NodeSnapshot, SyncCounters, TopologySnapshot } from '../model/snapshot';
+import type { NodeSnapshot, SyncCounters } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { masterOf, nodeAt } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
 import { DRIFT_MS } from './log-times';
-import type { NodeChange, NodeState, SyncWatch } from './node-state';
+import type { NodeChange, NodeState, Sighting, SyncWatch } from './node-state';
 import type { TimelineEvent, Witness } from './timeline-event';
 
 /** A master's counter may show a resynchronization a round or two later than its replica does. */
@@ -18,9 +18,7 @@ export const hasRestarted = ({ answer: before }: NodeState, { answer }: NodeSnap
   before?.kind === 'data' && answer.kind === 'data' && before.server.runId !== answer.server.runId;
 
 export function syncWatchOf(
-  node: NodeSnapshot,
-  snapshot: TopologySnapshot,
-  before: NodeState,
+  { node, snapshot, before }: Sighting,
   now: Pick<NodeState, 'at' | 'role' | 'linkUp' | 'following'>,
 ): SyncWatch {
   const counters = countersOf(masterOf(node, snapshot)?.answer);

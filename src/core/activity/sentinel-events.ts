@@ -4,6 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { nodeAt, topologyStructure, viewsOf } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
+import type { Severity } from './entry';
 import { explainChoice, explainVotes, nextAttempt } from './sentinel-elections';
 import type { FailoverPart, TimelineEvent } from './timeline-event';
 
@@ -32,44 +33,32 @@ export function sentinelTimelineEvent(
   if (NOT_TOLD.has(channel) || channel === '__sentinel__:hello') return undefined;
   const heard = { message: parseSentinelMessage(channel, payload), snapshot, sentinel, at };
   const { masterName, instance } = heard.message;
+  const isKnownNode = instance !== undefined && nodeAt(snapshot, instance.ip, instance.port) !== undefined;
+  const watchedName = viewsOf(sentinel)[0]?.masterName ?? monitoredName(snapshot);
   // A sentinel may also monitor masters of other topologies. A name that is just being added or removed is in no view.
-  const isNamingOurs = /^[+-]monitor$/.test(channel) && instance && nodeNameAt(snapshot, instance).node;
-  if (masterName !== undefined && masterName !== watchedName(heard) && !isNamingOurs) return verbatim(heard);
-  if (isFoundAnew(heard)) return undefined;
-  return sentinelFailoverEvent(heard) ?? instanceEvent(heard) ?? ownEvent(heard);
+  const isNamingOurs = isKnownNode && /^[+-]monitor$/.test(channel);
+  if (masterName !== undefined && masterName !== watchedName && !isNamingOurs) return verbatim(heard);
+  // Sentinels rediscover all known nodes after each switch. Only an unknown one is worth an event.
+  if (isKnownNode && (channel === '+slave' || channel === '+sentinel')) return undefined;
+  const aboutServer = instance && (failoverEvent(heard, instance) ?? instanceEvent(heard, instance));
+  return aboutServer ?? otherEvent(heard) ?? verbatim(heard);
 }
 
-/** Sentinels rediscover all known nodes after each switch. Only an unknown one is worth an event. */
-function isFoundAnew({ message: { event, instance }, snapshot }: MessageContext): boolean {
-  if (event !== '+slave' && event !== '+sentinel') return false;
-  return instance !== undefined && nodeNameAt(snapshot, instance).node !== undefined;
-}
-
-function watchedName({ sentinel, snapshot }: MessageContext): string {
-  return viewsOf(sentinel)[0]?.masterName ?? monitoredName(snapshot);
-}
-
-function instanceEvent(heard: MessageContext): TimelineEvent | undefined {
+function instanceEvent(heard: MessageContext, instance: Instance): TimelineEvent | undefined {
   const { message, snapshot, sentinel } = heard;
-  const { instance, event } = message;
-  if (!instance) return undefined;
   const { node, name, nodes } = nodeNameAt(snapshot, instance);
   const tells = (about: string, state: string, what: Text, more?: Partial<TimelineEvent>): TimelineEvent =>
     says(heard, about, state, what, { by: sentinel.name, nodes, ...more });
   const watched = instance.kind !== 'sentinel' && node;
-  const part = (role: 'suspicion' | 'recovery') =>
-    watched ? { part: { role, shard: SENTINEL_SHARD, node: node.id } as const } : {};
-  switch (event) {
+  const sees = (state: string, severity: Severity, role: 'suspicion' | 'recovery', what: Text) => {
+    const part = watched && { role, shard: SENTINEL_SHARD, node: node.id };
+    return tells(`seen ${name}`, state, what, { severity, ...(part && { part }) });
+  };
+  switch (message.event) {
     case '+sdown':
-      return tells(`seen ${name}`, 'down', isDown(heard, name), {
-        severity: 'warning',
-        ...part('suspicion'),
-      });
+      return sees('down', 'warning', 'suspicion', isDown(heard, name));
     case '-sdown':
-      return tells(`seen ${name}`, 'up', eventWords('responds', name), {
-        severity: 'good',
-        ...part('recovery'),
-      });
+      return sees('up', 'good', 'recovery', eventWords('responds', name));
     case '+convert-to-slave':
       return says(heard, `made replica ${name}`, 'told', eventWords('converted', name), { nodes });
     case '+fix-slave-config':
@@ -84,7 +73,7 @@ function instanceEvent(heard: MessageContext): TimelineEvent | undefined {
       return tells('watch', 'ended', eventWords('unmonitored', name));
     case '+slave':
     case '+sentinel':
-      return tells(`found ${name}`, event, eventWords('found', name));
+      return tells(`found ${name}`, message.event, eventWords('found', name));
     default:
       return undefined;
   }
@@ -95,14 +84,17 @@ function isDown({ sentinel }: MessageContext, name: string) {
   return view ? eventWords('downAfter', name, view.downAfterMs / 1000) : eventWords('down', name);
 }
 
-function ownEvent(heard: MessageContext): TimelineEvent {
+/** For the messages that have a format of their own. */
+function otherEvent(heard: MessageContext): TimelineEvent | undefined {
   const by = heard.sentinel.name;
   const { event } = heard.message;
+  if (event === '+switch-master') return switched(heard);
+  if (event === '+vote-for-leader') return voted(heard);
   if (event === '+tilt')
     return says(heard, `tilt ${by}`, 'on', eventWords('tilt'), { by, severity: 'warning' });
   if (event === '-tilt')
     return says(heard, `tilt ${by}`, 'off', eventWords('tiltEnded'), { by, severity: 'good' });
-  return verbatim(heard);
+  return undefined;
 }
 
 /** A message that we have no text for, quoted. */
@@ -120,13 +112,10 @@ const step: FailoverPart = { role: 'step', shard: SENTINEL_SHARD };
 const end: FailoverPart = { role: 'end', shard: SENTINEL_SHARD };
 
 /** Turns a message about a step of a failover into a timeline event; undefined for all others. */
-function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined {
+function failoverEvent(heard: MessageContext, instance: Instance): TimelineEvent | undefined {
   const { message, snapshot, sentinel } = heard;
-  const { event, instance, payload, rest } = message;
+  const { event, rest } = message;
   const by = sentinel.name;
-  if (event === '+switch-master') return switched(heard);
-  if (event === '+vote-for-leader') return voted(heard, payload);
-  if (!instance) return undefined;
   const { node, name, nodes } = nodeNameAt(snapshot, instance);
   const id = node?.id ?? name;
   const begin: FailoverPart = { role: 'begin', shard: SENTINEL_SHARD, old: node?.id };
@@ -163,19 +152,13 @@ function sentinelFailoverEvent(heard: MessageContext): TimelineEvent | undefined
       return enters(eventWords('awaitingPromotion', name), { nodes });
     case '+promoted-slave': {
       const part: FailoverPart = { role: 'promotion', shard: SENTINEL_SHARD, node: id, old: undefined };
-      return says(heard, `role ${id}`, 'master', eventWords('isMaster', name), {
-        nodes,
-        severity: 'good',
-        part,
-      });
+      const what = eventWords('isMaster', name);
+      return says(heard, `role ${id}`, 'master', what, { nodes, severity: 'good', part });
     }
     case '+failover-state-reconf-slaves':
       return enters(eventWords('replicasTold'));
     case '+slave-reconf-sent':
-      return says(heard, `reconf ${name}`, 'sent', eventWords('replicaTold', name), {
-        nodes,
-        part: step,
-      });
+      return says(heard, `reconf ${name}`, 'sent', eventWords('replicaTold', name), { nodes, part: step });
     case '+slave-reconf-done': {
       const part: FailoverPart = { role: 'follows', shard: SENTINEL_SHARD, node: id };
       const what = eventWords('replicaFollows', name);
@@ -212,7 +195,8 @@ function aborted(heard: MessageContext, name: string): TimelineEvent {
   });
 }
 
-function voted(heard: MessageContext, payload: string): TimelineEvent {
+function voted(heard: MessageContext): TimelineEvent {
+  const { payload } = heard.message;
   const [runId = '', epoch = ''] = payload.split(' ');
   const leader = heard.snapshot.nodes.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === runId);
   const what = eventWords('voted', leader?.name ?? runId.slice(0, 8), epoch);
@@ -281,17 +265,9 @@ const INSTANCE = /^(master|slave|sentinel) (\S+) (\S+) (\d+)(?: @ (\S+) \S+ \d+)
 
 /** Parses a message. Never fails: an unknown format is kept as is in `payload`. */
 export function parseSentinelMessage(event: string, payload: string): SentinelMessage {
-  const [, kind, name, ip, port, master, rest] = INSTANCE.exec(payload) ?? [];
-  if (kind === undefined || name === undefined || ip === undefined)
-    return { event, payload, instance: undefined, masterName: undefined, rest: '' };
-  const instance = { kind: kind as Instance['kind'], name, ip, port: Number(port) };
-  return {
-    event,
-    payload,
-    instance,
-    masterName: master ?? (kind === 'master' ? name : undefined),
-    rest: rest ?? '',
-  };
+  const [, kind, name = '', ip = '', port, master, rest = ''] = INSTANCE.exec(payload) ?? [];
+  const instance = kind ? { kind: kind as Instance['kind'], name, ip, port: Number(port) } : undefined;
+  return { event, payload, instance, masterName: master ?? (kind === 'master' ? name : undefined), rest };
 }
 
 /** Parses `+switch-master NAME oldip oldport newip newport`; undefined if the format differs. */

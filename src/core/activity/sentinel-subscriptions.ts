@@ -10,24 +10,22 @@ type OnSentinelMessage = (nodeId: string, channel: string, payload: string, sinc
 
 /** Subscribes to the sentinels of the topologies being viewed, with one connection each. */
 export class SentinelSubscriptions {
-  readonly #source: SentinelSource;
-  readonly #onMessage: OnSentinelMessage;
   readonly #watches = new Map<string, { readonly key: string; readonly watch: { dispose(): void } }>();
 
-  constructor(source: SentinelSource, onMessage: OnSentinelMessage) {
-    this.#source = source;
-    this.#onMessage = onMessage;
-  }
+  constructor(
+    private readonly source: SentinelSource,
+    private readonly onMessage: OnSentinelMessage,
+  ) {}
 
   /** Starts and stops subscriptions to match the existing sentinels and what is being viewed. */
   fit(): void {
     const wanted = new Map<string, Target>();
-    for (const topology of this.#source.store.topologies) {
-      if (topology.shape !== 'sentinel' || !this.#source.isLookedAt(topology.id)) continue;
+    for (const topology of this.source.store.topologies) {
+      if (topology.shape !== 'sentinel' || !this.source.isLookedAt(topology.id)) continue;
       for (const { id, intended, container, answer } of topology.nodes) {
         const isUp = container ? container.state === 'running' : answer.kind === 'sentinel';
         if (intended !== 'sentinel' || !isUp) continue;
-        const target = this.#source.targetTo(id);
+        const target = this.source.targetTo(id);
         if (target) wanted.set(id, target);
       }
     }
@@ -38,10 +36,10 @@ export class SentinelSubscriptions {
     }
     for (const [id, target] of wanted) {
       if (this.#watches.has(id)) continue;
-      const since = this.#source.now();
+      const since = this.source.now();
       const watch = watchSentinel(target, {
-        onMessage: (channel, payload) => this.#onMessage(id, channel, payload, since),
-        onTrouble: (error) => this.#source.log.debug(`events of ${target.name}: ${errorMessage(error)}`),
+        onMessage: (channel, payload) => this.onMessage(id, channel, payload, since),
+        onTrouble: (error) => this.source.log.debug(`events of ${target.name}: ${errorMessage(error)}`),
       });
       this.#watches.set(id, { key: target.key, watch });
     }

@@ -37,8 +37,6 @@ interface ActivityVolume {
  * needs no lock: if two do so at once, both new volumes remain until the next change, and readers unite them.
  */
 export class TimelineVolumes {
-  readonly #monitor: EngineMonitor;
-  readonly #timelines: Timelines;
   /** The volumes on the engine, by name. */
   #volumes: ReadonlyMap<string, ActivityVolume> = new Map();
   /** The volumes whose entries are in the timelines. */
@@ -54,11 +52,16 @@ export class TimelineVolumes {
   #trouble = '';
   #isDisposed = false;
 
-  constructor(monitor: EngineMonitor, timelines: Timelines) {
-    this.#monitor = monitor;
-    this.#timelines = timelines;
+  constructor(
+    private readonly monitor: EngineMonitor,
+    private readonly timelines: Timelines,
+  ) {
     const readNew = () => {
       if (this.#viewed().some(({ id }) => !this.#known.has(id))) void this.#exchanges.next();
+    };
+    const write = () => {
+      this.#writeTimer = undefined;
+      void this.#exchanges.next();
     };
     this.#unsubscribe = [
       monitor.store.subscribe(({ kind }) => {
@@ -67,13 +70,7 @@ export class TimelineVolumes {
       monitor.onAttention(readNew),
       timelines.onChange(() => {
         this.#hasChanges = true;
-        this.#writeTimer ??= setTimeout(
-          () => {
-            this.#writeTimer = undefined;
-            void this.#exchanges.next();
-          },
-          randomInt(...WRITE_MS),
-        ).unref();
+        this.#writeTimer ??= setTimeout(write, randomInt(...WRITE_MS)).unref();
       }),
     ];
     this.#readTimer = setInterval(() => {
@@ -96,11 +93,11 @@ export class TimelineVolumes {
 
   /** The topologies whose timelines are kept on the engine. */
   #ours(): TopologySnapshot[] {
-    return this.#monitor.store.topologies.filter(({ origin }) => origin === 'created');
+    return this.monitor.store.topologies.filter(({ origin }) => origin === 'created');
   }
 
   #viewed(): TopologySnapshot[] {
-    return this.#ours().filter(({ id }) => this.#monitor.isLookedAt(id));
+    return this.#ours().filter(({ id }) => this.monitor.isLookedAt(id));
   }
 
   /** Reads what others have written, and then writes what is missing there. Never rejects. */
@@ -111,15 +108,15 @@ export class TimelineVolumes {
     } catch (error) {
       this.#hasChanges = true;
       const trouble = errorMessage(error);
-      if (trouble !== this.#trouble && !this.#isDisposed) this.#monitor.log.warn(`activity: ${trouble}`);
+      if (trouble !== this.#trouble && !this.#isDisposed) this.monitor.log.warn(`activity: ${trouble}`);
       this.#trouble = trouble;
     }
   }
 
   async #readAndWrite(): Promise<void> {
     // What cannot be written now remains to be written.
-    if (this.#monitor.store.engine.kind !== 'ready') return;
-    const engine = await this.#monitor.connect();
+    if (this.monitor.store.engine.kind !== 'ready') return;
+    const engine = await this.monitor.connect();
     await this.#read(engine);
     if (!this.#hasChanges) return;
     this.#hasChanges = false;
@@ -144,7 +141,7 @@ export class TimelineVolumes {
       if (!this.#known.has(topology)) await this.#sweep(engine, name, entries);
       else if (!this.#joined.has(name)) {
         this.#joined.add(name);
-        this.#timelines.join(topology, entries);
+        this.timelines.join(topology, entries);
       }
     }
   }
@@ -152,7 +149,7 @@ export class TimelineVolumes {
   /** Removes what a window wrote while another one removed the topology, if it died before it noticed that. */
   async #sweep(engine: Engine, name: string, entries: readonly KeptEntry[]): Promise<void> {
     const newest = Math.max(...entries.map(({ entry }) => entry.at));
-    const { store, now } = this.#monitor;
+    const { store, now } = this.monitor;
     if (store.listed && entries.length > 0 && now() - newest > KEPT_MS) await removeVolume(engine, name);
   }
 
@@ -161,10 +158,10 @@ export class TimelineVolumes {
       id === topology && entries ? [{ name, entries }] : [],
     );
     const written = present.reduce<KeptEntry[]>((all, { entries }) => uniteEntries(all, entries), []);
-    const all = uniteEntries(written, this.#timelines.kept(topology));
+    const all = uniteEntries(written, this.timelines.kept(topology));
     const entries = withinLimits(
       all.sort((a, b) => a.entry.at - b.entry.at),
-      this.#monitor.now(),
+      this.monitor.now(),
     );
     const known = new Set(written);
     if (entries.every((one) => known.has(one))) return;
@@ -185,8 +182,8 @@ export class TimelineVolumes {
     const containers = await listTopologyContainers(engine);
     if (containers.some(({ rawLabels }) => rawLabels[LABEL.topology] === topology)) return false;
     // After a prune, a topology consists of its volumes alone.
-    await this.#monitor.relist();
-    return !this.#monitor.store.get(topology);
+    await this.monitor.relist();
+    return !this.monitor.store.get(topology);
   }
 }
 

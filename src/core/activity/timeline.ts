@@ -67,12 +67,9 @@ export class Timeline {
   #removed: { readonly id: string; readonly revision: number }[] = [];
   #revision = 0;
   #made = 0;
-  readonly #origin: string;
 
   /** @param origin distinguishes the ids of entries made here from those of other windows */
-  constructor(origin = '') {
-    this.#origin = origin;
-  }
+  constructor(private readonly origin = '') {}
 
   /** Increases with every change. */
   get revision(): number {
@@ -233,16 +230,11 @@ export class Timeline {
   /** Updates the entry of a failover, unless that of another window has replaced it. */
   #show(failover: Failover): void {
     const known = this.#failovers.get(failover.shard) ?? [];
-    this.#failovers.set(
-      failover.shard,
-      known.map((one) => (one.id === failover.id ? failover : one)),
-    );
+    const updated = known.map((one) => (one.id === failover.id ? failover : one));
+    this.#failovers.set(failover.shard, updated);
     const item = this.#items.findLast((i) => i.entry.id === failover.id);
     if (!item) return;
-    const events = [
-      ...failover.steps.map((step) => step.note),
-      ...(failover.result ? [failover.result] : []),
-    ];
+    const events = failover.steps.map((step) => step.note).concat(failover.result ?? []);
     Object.assign(item, { entry: failoverEntry(failover), events, revision: this.#revision });
     if (this.#isToldAlready(item, failover)) this.#remove(item);
   }
@@ -289,11 +281,8 @@ export class Timeline {
     const isNextMigration = event.moved && gathering && gathering !== last?.item;
     const again = last && !isNextMigration && saidAgain(last.one, event, this.#history);
     if (again) {
-      const { item, one } = last;
-      this.#retell(
-        item,
-        item.told.map((t) => (t === one ? again : t)),
-      );
+      const told = last.item.told.map((one) => (one === last.one ? again : one));
+      this.#retell(last.item, told);
       return;
     }
     const fresh = reportEvent(this.#id(event.at), event);
@@ -313,8 +302,7 @@ export class Timeline {
   }
 
   #push(told: readonly [ReportedEvent, ...EventGroup]): void {
-    const entry = gatheredEntry(told[0].id, told);
-    this.#items.push({ entry, told, events: told.map((one) => one.note), revision: this.#revision });
+    this.#items.push(itemOf(told[0].id, told, this.#revision));
   }
 
   /** Removes and returns events that are still current and turn out to be steps of another one. */
@@ -325,17 +313,12 @@ export class Timeline {
     return explained.map(({ one }) => one);
   }
 
-  #retell(item: Item, group: EventGroup): void {
-    Object.assign(item, {
-      entry: gatheredEntry(item.entry.id, group),
-      told: group,
-      events: group.map((one) => one.note),
-      revision: this.#revision,
-    });
+  #retell(item: Item, told: EventGroup): void {
+    Object.assign(item, itemOf(item.entry.id, told, this.#revision));
   }
 
   #id(at: number): string {
-    return `${Math.round(at).toString(36)}.${(this.#made++).toString(36)}${this.#origin}`;
+    return `${Math.round(at).toString(36)}.${(this.#made++).toString(36)}${this.origin}`;
   }
 
   #trim(now: number): void {
@@ -364,6 +347,10 @@ export function withinLimits<T extends { readonly entry: TimelineEntry }>(
   const others = items.filter((item) => !drills.has(item) && now - item.entry.at <= KEPT_MS);
   const recent = new Set(others.slice(-(MAX_ENTRIES - drills.size)));
   return items.filter((item) => drills.has(item) || recent.has(item));
+}
+
+function itemOf(id: string, told: EventGroup, revision: number): Item {
+  return { entry: gatheredEntry(id, told), told, events: told.map((one) => one.note), revision };
 }
 
 function keptEntry({ entry, events, revision }: Item): KeptEntry {

@@ -36,12 +36,8 @@ interface TimelineSource extends SentinelSource, Pick<TopologySource, 'onAttenti
 }
 
 /** An event reported by one of our own operations. With a `part`, it is a step of a failover, or its result. */
-type OperationEvent = Pick<
-  TimelineEvent,
-  'severity' | 'what' | 'nodes' | 'part' | 'drill' | 'programs' | 'moves' | 'topic'
-> & {
-  readonly at?: number;
-};
+type OperationEvent = Partial<Pick<TimelineEvent, 'at'>> &
+  Pick<TimelineEvent, 'severity' | 'what' | 'nodes' | 'part' | 'drill' | 'programs' | 'moves' | 'topic'>;
 
 /**
  * An operation that takes some time, and its effects on its nodes' containers. The engine's events for those become
@@ -81,7 +77,6 @@ const MAX_TOPOLOGIES = 100;
  * answers.
  */
 export class Timelines {
-  readonly #source: TimelineSource;
   readonly #timelines = new Map<string, Timeline>();
   readonly #sightings = new Map<string, ChangeDetector>();
   /** The nodes in the containers that the engine has reported on, by container id, until they are removed. */
@@ -95,7 +90,7 @@ export class Timelines {
     (nodeId) => this.#logOf(nodeId),
     (id, events) => this.#add(id, events),
     (id) => ({
-      latest: () => this.#source.store.get(id),
+      latest: () => this.source.store.get(id),
       settingOf: (nodeId, name) => this.#settingOf(nodeId, name),
     }),
   );
@@ -109,8 +104,7 @@ export class Timelines {
   #operations = 0;
   #rules: Promise<Rules> | undefined;
 
-  constructor(source: TimelineSource) {
-    this.#source = source;
+  constructor(private readonly source: TimelineSource) {
     this.#nudges = new Debouncer((id) => {
       source
         .askAll(id)
@@ -149,7 +143,7 @@ export class Timelines {
   }
 
   /** Adds an event reported by an operation. */
-  note(topologyId: string, { at = this.#source.now(), ...said }: OperationEvent): void {
+  note(topologyId: string, { at = this.source.now(), ...said }: OperationEvent): void {
     const about = `operation ${++this.#operations}`;
     this.#add(topologyId, [{ ...said, at, kind: 'operation', about, state: 'told' }]);
   }
@@ -160,10 +154,10 @@ export class Timelines {
     begun: OperationStart,
   ): (ended: Pick<TimelineEvent, 'severity' | 'what' | 'moves'>) => void {
     const about = `operation ${++this.#operations}`;
-    const note = { ...begun, at: this.#source.now(), kind: 'operation', about, severity: 'info' } as const;
+    const note = { ...begun, at: this.source.now(), kind: 'operation', about, severity: 'info' } as const;
     this.#add(topologyId, [{ ...note, state: UNDER_WAY }]);
     return (ended) => {
-      const told = { ...note, ...ended, at: this.#source.now(), state: 'told', insteadOf: [UNDER_WAY] };
+      const told = { ...note, ...ended, at: this.source.now(), state: 'told', insteadOf: [UNDER_WAY] };
       this.#add(topologyId, [told]);
     };
   }
@@ -186,7 +180,7 @@ export class Timelines {
 
   /** Adds what other windows and earlier sessions have kept. */
   join(topologyId: string, entries: readonly KeptEntry[]): void {
-    const recent = entries.filter(({ entry }) => entry.drill || this.#source.now() - entry.at <= KEPT_MS);
+    const recent = entries.filter(({ entry }) => entry.drill || this.source.now() - entry.at <= KEPT_MS);
     if (recent.length === 0) return;
     if (!this.#timeline(topologyId).join(recent)) return;
     this.#calmSince.delete(topologyId);
@@ -203,16 +197,16 @@ export class Timelines {
 
   #saw(change: StoreChange): void {
     if (change.kind === 'engine') {
-      if (this.#source.store.engine.kind === 'connecting') this.#clocks.clear();
+      if (this.source.store.engine.kind === 'connecting') this.#clocks.clear();
       return;
     }
     if (change.kind === 'list') this.#listed();
-    const seen = change.kind === 'list' ? this.#source.store.topologies : [this.#source.store.get(change.id)];
+    const seen = change.kind === 'list' ? this.source.store.topologies : [this.source.store.get(change.id)];
     for (const topology of seen) {
       if (!topology) continue;
       if (topology.state === 'creating') {
         // During creation, everything changes constantly. The entry for the creation itself is enough.
-        this.#sightings.set(topology.id, new ChangeDetector(this.#source.now()));
+        this.#sightings.set(topology.id, new ChangeDetector(this.source.now()));
         continue;
       }
       const isDown = (id: string) => this.#isDown(topology.id, id);
@@ -231,18 +225,18 @@ export class Timelines {
 
   /** When a node gave its answer, which on a busy machine is long before we have read it. ms since 1970 */
   #answeredAt({ answer, container }: NodeSnapshot): number {
-    if (!container || !('server' in answer) || !answer.server.time) return this.#source.now();
+    if (!container || !('server' in answer) || !answer.server.time) return this.source.now();
     const clock = getOrCreate(this.#clocks, container.machine ?? '', () => new ServerClock());
     clock.compare(answer.server.time, answer.at - answer.tookMs, answer.at);
     return clock.ours(answer.server.time);
   }
 
   async #logOf(nodeId: string): Promise<LogEntry[] | undefined> {
-    const { node } = this.#source.store.findNode(nodeId) ?? {};
+    const { node } = this.source.store.findNode(nodeId) ?? {};
     const clock = node && this.#clockOf(node);
     if (!node?.container || !clock) return undefined;
     try {
-      const engine = await this.#source.connect?.();
+      const engine = await this.source.connect?.();
       const log =
         engine && (await readLogTail(engine, node.container.id, MAX_LOG_LINES, AbortSignal.timeout(LOG_MS)));
       const lines = parseLog(log ?? '').flatMap((line) =>
@@ -250,17 +244,17 @@ export class Timelines {
       );
       return lines.length > 0 ? lines : undefined;
     } catch (error) {
-      this.#source.log.debug(`times in the log of ${node.name}: ${errorMessage(error)}`);
+      this.source.log.debug(`times in the log of ${node.name}: ${errorMessage(error)}`);
       return undefined;
     }
   }
 
   async #settingOf(nodeId: string, name: string): Promise<string | undefined> {
     try {
-      const connection = await this.#source.connectionTo?.(nodeId);
+      const connection = await this.source.connectionTo?.(nodeId);
       return fieldsOf(await connection?.run(['CONFIG', 'GET', name]))?.get(name);
     } catch (error) {
-      this.#source.log.debug(`${name} of ${nodeId}: ${errorMessage(error)}`);
+      this.source.log.debug(`${name} of ${nodeId}: ${errorMessage(error)}`);
       return undefined;
     }
   }
@@ -268,13 +262,10 @@ export class Timelines {
   #closeIfCalm(topology: TopologySnapshot): void {
     const { id } = topology;
     const timeline = this.#timelines.get(id);
-    const { now } = this.#source;
+    const { now } = this.source;
     if (!timeline || this.#calmSince.get(id) === Number.POSITIVE_INFINITY) return;
-    if (
-      !this.#source.isLookedAt(id) ||
-      this.#logTimes.isBusy(id) ||
-      topologyHealth(topology).level !== 'ok'
-    ) {
+    const isUpToDate = this.source.isLookedAt(id) && !this.#logTimes.isBusy(id);
+    if (!isUpToDate || topologyHealth(topology).level !== 'ok') {
       this.#calmSince.delete(id);
       return;
     }
@@ -292,14 +283,12 @@ export class Timelines {
   /** Loads what only a topology that is being viewed needs. Calls run in their order. */
   #withRules(use: (rules: Rules) => void): void {
     this.#rules ??= import('./timeline-rules');
-    this.#rules
-      .then(use)
-      .catch((error: unknown) => this.#source.log.warn(`activity: ${errorMessage(error)}`));
+    this.#rules.then(use).catch((error: unknown) => this.source.log.warn(`activity: ${errorMessage(error)}`));
   }
 
   /** Subscribes to the sentinels that are being viewed. */
   #listen(): void {
-    const source = this.#source;
+    const source = this.source;
     if (this.#sentinels) this.#sentinels.fit();
     else if (source.store.topologies.some(({ id, shape }) => shape === 'sentinel' && source.isLookedAt(id)))
       this.#withRules(({ SentinelSubscriptions: Subscriptions }) => {
@@ -310,7 +299,7 @@ export class Timelines {
   }
 
   #listed(): void {
-    const { store, now } = this.#source;
+    const { store, now } = this.source;
     this.#listen();
     for (const [id, sightings] of this.#sightings) {
       const present = store.get(id);
@@ -337,26 +326,26 @@ export class Timelines {
   /** The servers' answers tell their clock far better than the engine does, unless it has jumped since the last. */
   #happenedAt({ at, time }: EngineEvent, node: NodeSnapshot): number {
     const exact = (time && this.#clockOf(node)?.ours(time)) || at;
-    return Math.min(Math.abs(exact - at) <= ENGINE_CLOCK_MS ? exact : at, this.#source.now());
+    return Math.min(Math.abs(exact - at) <= ENGINE_CLOCK_MS ? exact : at, this.source.now());
   }
 
   /** Whether the engine reported that a node's server exited or was just sent a signal. */
   #isDown(topologyId: string, nodeId: string): boolean {
     const last = this.#timelines.get(topologyId)?.lastOf(aboutContainer(nodeId));
-    return isOver(last?.state) || (last?.state === 'signalled' && this.#source.now() - last.at < ENDING_MS);
+    return isOver(last?.state) || (last?.state === 'signalled' && this.source.now() - last.at < ENDING_MS);
   }
 
   /** Sentinels also take back a suspicion when down-after-milliseconds is raised, as it is before a node starts. */
   #isFalseRecovery(topologyId: string, { kind, state, at, nodes: [id = ''] }: TimelineEvent): boolean {
     if (kind !== 'sentinel' || state !== 'up') return false;
     const last = this.#timelines.get(topologyId)?.lastOf(aboutContainer(id));
-    if (!last) return (this.#source.store.findNode(id)?.node.container?.state ?? 'running') !== 'running';
+    if (!last) return (this.source.store.findNode(id)?.node.container?.state ?? 'running') !== 'running';
     return isOver(last.state) || last.state === 'paused' ? at > last.at : at < last.at - CALM_MS;
   }
 
   #hasJustStarted(topologyId: string, nodeId: string): boolean {
     const last = this.#timelines.get(topologyId)?.lastOf(aboutContainer(nodeId));
-    return last?.happening === 'start' && this.#source.now() - last.at < NOTICED_MS;
+    return last?.happening === 'start' && this.source.now() - last.at < NOTICED_MS;
   }
 
   /** When several containers are removed, the listing after the first event may already lack the others. */
@@ -374,7 +363,7 @@ export class Timelines {
 
   /** The listed nodes that an event concerns. If a container runs several servers, each may belong to a different topology. */
   #nodesIn({ containerId, containerName, topology: id, node: name }: EngineEvent): NodeOfTopology[] {
-    const known = this.#source.store.topologies.filter((topology) => topology.state !== 'creating');
+    const known = this.source.store.topologies.filter((topology) => topology.state !== 'creating');
     return known.flatMap((topology) => {
       // A replacement container has the same name as the original. A container that merely uses an image made from a
       // node has only its labels.
@@ -387,10 +376,10 @@ export class Timelines {
   }
 
   #heard(sentinelId: string, channel: string, payload: string, since: number): void {
-    const found = this.#source.store.findNode(sentinelId);
+    const found = this.source.store.findNode(sentinelId);
     if (!found || found.topology.state === 'creating') return;
     const { topology, node } = found;
-    const now = this.#source.now();
+    const now = this.source.now();
     this.#withRules(({ sentinelTimelineEvent }) => {
       const note = sentinelTimelineEvent(topology, node, channel, payload, now);
       const isKnown =
@@ -408,12 +397,9 @@ export class Timelines {
 
   /** Adds what servers have said, once their logs have told when it happened. */
   #observe(topologyId: string, events: readonly TimelineEvent[]): void {
-    const hasLogs = this.#source.connect !== undefined && events.some(({ logged }) => logged);
-    if (
-      hasLogs ||
-      events.some(({ explain }) => explain) ||
-      (events.length > 0 && this.#logTimes.isBusy(topologyId))
-    )
+    const hasLogs = this.source.connect !== undefined && events.some(({ logged }) => logged);
+    const isBehindOthers = events.length > 0 && this.#logTimes.isBusy(topologyId);
+    if (hasLogs || isBehindOthers || events.some(({ explain }) => explain))
       this.#logTimes.add(topologyId, events);
     else this.#add(topologyId, events);
   }
@@ -427,13 +413,11 @@ export class Timelines {
   }
 
   #timeline(topologyId: string): Timeline {
-    const present = this.#timelines.get(topologyId);
-    if (present) return present;
-    const [oldest] = this.#timelines.keys();
-    if (this.#timelines.size >= MAX_TOPOLOGIES && oldest !== undefined) this.#forget(oldest);
-    const made = new Timeline(this.#origin);
-    this.#timelines.set(topologyId, made);
-    return made;
+    return getOrCreate(this.#timelines, topologyId, () => {
+      const [oldest] = this.#timelines.keys();
+      if (this.#timelines.size >= MAX_TOPOLOGIES && oldest !== undefined) this.#forget(oldest);
+      return new Timeline(this.#origin);
+    });
   }
 
   #forget(topologyId: string): void {
@@ -449,13 +433,10 @@ const APART_MS = 120;
 
 /** Queries a topology soon after an event. Events in quick succession share one query. */
 export class Debouncer {
-  readonly #ask: (topologyId: string) => void;
   readonly #waiting = new Map<string, NodeJS.Timeout>();
   readonly #last = new Map<string, number>();
 
-  constructor(ask: (topologyId: string) => void) {
-    this.#ask = ask;
-  }
+  constructor(private readonly ask: (topologyId: string) => void) {}
 
   /** @param now ms */
   nudge(topologyId: string, now: number): void {
@@ -466,7 +447,7 @@ export class Debouncer {
       topologyId,
       setTimeout(() => {
         this.#waiting.delete(topologyId);
-        this.#ask(topologyId);
+        this.ask(topologyId);
       }, wait),
     );
   }

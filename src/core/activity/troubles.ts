@@ -1,7 +1,7 @@
-import { isDown } from '../model/answers/peer-reports';
-import type { NodeSnapshot, SentinelEntry, TopologySnapshot } from '../model/snapshot';
+import { isDown, serversIn } from '../model/answers/peer-reports';
+import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
-import { masterOf, nodeAt } from '../model/topology';
+import { masterOf, nodeAt, peersOf, viewsOf } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
 import { aboutContainer } from './engine-events';
 import type { TimelineEvent } from './timeline-event';
@@ -23,16 +23,8 @@ export interface Trouble {
  */
 export function troublesOver(snapshot: TopologySnapshot, at: number): Trouble[] {
   const ofNodes = snapshot.nodes.flatMap((node) => troublesOf(node, snapshot, at));
-  const what = eventWords('clusterUp');
-  const ending = {
-    at,
-    kind: 'cluster',
-    severity: 'good',
-    what,
-    nodes: [],
-    about: 'cluster',
-    state: 'ok',
-  } as const;
+  const clusterUp = { about: 'cluster', state: 'ok', what: eventWords('clusterUp') };
+  const ending: TimelineEvent = { at, kind: 'cluster', severity: 'good', nodes: [], ...clusterUp };
   return [...ofNodes, { opens: ['cluster fail'], closes: ['cluster ok'], ending }];
 }
 
@@ -48,18 +40,13 @@ function troublesOf(node: NodeSnapshot, snapshot: TopologySnapshot, at: number):
   const container = (...states: string[]): string[] =>
     states.map((state) => `${aboutContainer(id)} ${state}`);
   const responds = [`answers ${id}`, 'answers', eventWords('responds', name)] as const;
+  const isBack = [`agreed ${id}`, 'up', eventWords('backInCluster', name)] as const;
   const running = container('started', 'unpaused', 'connected');
   const suspected = [`seen ${name} down`, `agreed ${name} down`, `answers ${id} silent`];
   const troubles: Trouble[] = [
     { ...trouble(suspected, [`seen ${name} up`], ...responds), datedBy: running },
     trouble(container('died', 'stopped', 'paused', 'cut'), running, ...responds),
-    trouble(
-      [`seen ${id} down`, `agreed ${id} down`],
-      [`seen ${id} up`],
-      `agreed ${id}`,
-      'up',
-      eventWords('backInCluster', name),
-    ),
+    trouble([`seen ${id} down`, `agreed ${id} down`], [`seen ${id} up`], ...isBack),
   ];
   if (answer.kind === 'sentinel') {
     const what = text('{0}: {1}', name, eventWords('tiltEnded'));
@@ -81,15 +68,7 @@ function troublesOf(node: NodeSnapshot, snapshot: TopologySnapshot, at: number):
 
 /** Whether a sentinel or another node of the cluster still takes a node for down. */
 function isSuspected(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
-  const reports = snapshot.nodes.flatMap(({ answer }): readonly Omit<SentinelEntry, 'runId'>[] => {
-    if (answer.kind === 'data') return answer.cluster?.peers ?? [];
-    if (answer.kind !== 'sentinel') return [];
-    return answer.views.flatMap(({ masterIp, masterPort, flags, replicas, otherSentinels }) => [
-      { ip: masterIp, port: masterPort, flags },
-      ...replicas,
-      ...otherSentinels,
-    ]);
-  });
+  const reports = snapshot.nodes.flatMap((one) => [...peersOf(one), ...viewsOf(one).flatMap(serversIn)]);
   return reports.some(
     ({ ip, port, flags }) =>
       (isDown(flags) || flags.some((flag) => flag.startsWith('fail'))) && nodeAt(snapshot, ip, port) === node,

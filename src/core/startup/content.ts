@@ -65,12 +65,5 @@ export function fileContent(file: string, text: string): Content {
   return entry.content;
 }
 
-function linesInFile(file: string, text: string): Content {
-  const lines: Line[] = [];
-  for (let start = 0; start < text.length;) {
-    const end = text.indexOf('\n', start) + 1 || text.length;
-    lines.push(Line.inFile(file, text.slice(start, end), start));
-    start = end;
-  }
-  return lines;
-}
+const linesInFile = (file: string, text: string): Content =>
+  Array.from(text.matchAll(/[^\n]+\n?|\n/g), ({ 0: line, index }) => Line.inFile(file, line, index));

@@ -13,7 +13,7 @@ import { evaluate } from './shell/evaluate';
 import { splitFields } from './shell/expand';
 import { runProgram } from './shell/launch';
 import { type Context, type Launch, Run, type ServerLaunch } from './shell/run';
-import { type State, variablesOf } from './shell/state';
+import { newShell, type State } from './shell/state';
 import { hasUnknown, isKnown, plainWord, type Span, type Traced, textOf, type Word, wordOf } from './traced';
 import { Budget, LIMITS, type StartFault, tooComplex, Unknown, unlistedCommand } from './unknown';
 
@@ -77,22 +77,15 @@ export function readStart(container: Container, budget = new Budget()): KnownSer
 }
 
 export const initialState = ({ environment, folder }: Pick<Container, 'environment' | 'folder'>): State => ({
-  variables: variablesOf(environment),
-  functions: new Map(),
+  ...newShell(environment),
   args: [],
   folder,
-  exitsOnError: false,
-  needsVariables: false,
-  failsInPipes: false,
   files: new Map(),
   hasStartedServer: false,
 });
 
 export const initialContext = (): Context => ({
   dialect: 'sh',
-  input: undefined,
-  output: undefined,
-  errors: undefined,
   open: [],
   isCondition: false,
   isLast: false,
@@ -101,8 +94,6 @@ export const initialContext = (): Context => ({
   isEntered: false,
   depth: 0,
   exit: { outcome: {} },
-  function: undefined,
-  loop: undefined,
 });
 
 /** @returns the state in which the container's command has succeeded; undefined if it cannot */
@@ -217,7 +208,9 @@ function withIncluded(own: readonly Directive[], start: State, run: Run): Direct
   return directives;
 }
 
-const fixed = (...words: string[]): Directive => ({ words: words.map(plainWord), origin: { kind: 'image' } });
+const BY_IMAGE = { kind: 'image' } as const;
+
+const fixed = (...words: string[]): Directive => ({ words: words.map(plainWord), origin: BY_IMAGE });
 
 /** A file for which an image's script looks. The image lacks it, so it is absent unless it is seen or mounted alone. */
 function optionalFile(path: string, { state }: ServerLaunch, run: Run): Content | undefined {
@@ -241,12 +234,8 @@ function stackStart(launch: ServerLaunch, run: Run): KnownServer | OtherStart {
   const words = ['redis-server', ...(hasFile ? [STACK_FILE] : []), ...options].map(plainWord);
   const start = plainStart({ ...launch, state: { ...launch.state, folder: '/opt/redis-stack' } }, words, run);
   if (start.kind !== 'server') return start;
-  const directives = start.directives.map(
-    (one): Directive =>
-      one.origin.kind === 'argument' && one.origin.among === words
-        ? { ...one, origin: { kind: 'image' } }
-        : one,
-  );
+  const isImplied = ({ origin }: Directive): boolean => origin.kind === 'argument' && origin.among === words;
+  const directives = start.directives.map((one) => (isImplied(one) ? { ...one, origin: BY_IMAGE } : one));
   return { ...start, directives, command: undefined };
 }
 
@@ -293,12 +282,10 @@ function bitnamiStart(image: Bitnami, launch: ServerLaunch, run: Run): KnownServ
 }
 
 /** A cluster node gets its password as arguments, which override its files. */
-const clusterLogin = (variables: BitnamiVariables): Directive[] =>
-  variables.allowsEmptyPassword
-    ? []
-    : variables
-        .directives()
-        .filter(({ words }) => /^(?:requirepass|masterauth)$/.test(words[0]?.value ?? ''));
+function clusterLogin(variables: BitnamiVariables): Directive[] {
+  const all = variables.allowsEmptyPassword ? [] : variables.directives();
+  return all.filter(({ words }) => /^(?:requirepass|masterauth)$/.test(words[0]?.value ?? ''));
+}
 
 /** The configuration that Bitnami's scripts write. */
 function generated(variables: BitnamiVariables, { state }: ServerLaunch, run: Run): Directive[] {

@@ -8,7 +8,6 @@ import { withOptions } from './options';
 import { echo, printf } from './printing';
 import { type Call, type Exit, type Handler, printing } from './run';
 import { type Outcome, outcomeOf, type State } from './state';
-import { withVariable } from './variables';
 
 const unlisted = ({ name, span }: Call) => unlistedSyntax(name, span);
 
@@ -36,7 +35,7 @@ const unset: Handler = (call) => {
   for (const { value } of call.args) {
     // bash would remove a function of that name.
     if (!NAME.test(value) || state.functions.has(value)) throw unlisted(call);
-    state = withVariable(state, value, undefined, call.run, call.span);
+    state = call.run.withVariable(state, value, undefined, call.span);
   }
   return { ok: state };
 };
@@ -51,7 +50,7 @@ const read: Handler = (call) => {
   const isValue = line !== undefined && ((line.length === 1 && hasUnknown(line)) || isOneValue(line));
   let { state } = call;
   for (const name of names)
-    state = withVariable(state, name, { value: isValue ? unknownValue() : unknownText() }, run, span);
+    state = run.withVariable(state, name, { value: isValue ? unknownValue() : unknownText() }, span);
   return outcomeOf(state, undefined);
 };
 

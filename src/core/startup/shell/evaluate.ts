@@ -11,7 +11,6 @@ import { type Context, type Evaluate, type Exit, inChild, inProcess, type Run } 
 import { simpleCommand } from './simple-command';
 import { mapOutcome, type Outcome, type State } from './state';
 import type { Command } from './syntax';
-import { withVariable } from './variables';
 
 type Of<Kind extends Command['kind']> = Command & { readonly kind: Kind };
 
@@ -163,7 +162,7 @@ function forLoop({ name, words, body }: Of<'for'>, start: State, context: Contex
   const left: Exit = { outcome: {} };
   let outcome: Outcome = { ok: expander.state };
   const roundWith = (value: Traced, state: State | undefined): Outcome =>
-    round(body, state && withVariable(state, name, { value }, run, span), context, run, left);
+    round(body, state && run.withVariable(state, name, { value }, span), context, run, left);
   if (values.every(isKnown)) {
     for (const { chars } of values) outcome = roundWith(chars, run.merge.either(outcome));
     return run.merge.outcomes(outcome, left.outcome);

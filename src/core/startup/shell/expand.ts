@@ -20,7 +20,6 @@ import { unlistedSyntax, wouldFail } from '../unknown';
 import { type Context, inProcess, type Run } from './run';
 import type { Known, State } from './state';
 import type { Parameter, Part, ShellWord } from './syntax';
-import { variableIn, withVariable } from './variables';
 
 /** `bare`: written without quotes. `split`: the result of an expansion without quotes. */
 export interface Piece {
@@ -92,7 +91,7 @@ export class Expander {
       const chars =
         isOneValue(value) && isOneValue(other) && !operator.endsWith('+') ? unknownValue() : unknownText();
       if (operator.endsWith('='))
-        this.state = withVariable(this.state, name, { value: chars }, this.run, span);
+        this.state = this.run.withVariable(this.state, name, { value: chars }, span);
       return result(chars);
     }
     const isSet = value !== undefined && !(operator.startsWith(':') && textOf(value) === '');
@@ -105,7 +104,7 @@ export class Expander {
         chars: substituted(one.chars, source, name),
       }));
     const chars = this.value(operand);
-    this.state = withVariable(this.state, name, { value: chars }, this.run, span);
+    this.state = this.run.withVariable(this.state, name, { value: chars }, span);
     return result(chars);
   }
 
@@ -137,7 +136,7 @@ export class Expander {
     if (name === '@' || name === '*')
       return args.slice(1).flatMap(({ chars }, i) => (i > 0 ? untraced(' ').concat(chars) : chars));
     if (name === '#' && args.every(isKnown)) return untraced(String(args.length - 1));
-    return /^\w/.test(name) ? variableIn(this.state, name, this.run) : unknownValue();
+    return /^\w/.test(name) ? this.run.variable(this.state, name) : unknownValue();
   }
 
   #output({ body, source }: Part & { kind: 'output' }): Traced {

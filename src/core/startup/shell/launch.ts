@@ -24,9 +24,8 @@ import {
   type ServerLaunch,
   untilReturn,
 } from './run';
-import { exported, mapOutcome, type Outcome, type State, variablesOf } from './state';
+import { exported, mapOutcome, newShell, type Outcome } from './state';
 import type { Dialect } from './syntax';
-import { withVariable } from './variables';
 
 const SYSTEM_FOLDER = /^(?:(?:\/usr)?(?:\/local)?\/s?bin\/)?[^/]+$/;
 
@@ -50,11 +49,9 @@ export function runProgram(words: readonly Word[], outer: Call, hasExtraFlags = 
   if (isServerProgram(name)) return startServer({ by: 'command', words, hasExtraFlags }, call);
   const { image } = run.container;
   const flags = hasExtraFlags ? call.state.variables.get(image?.extraFlags ?? '')?.value : undefined;
+  const isScriptInline = SHELLS.has(name) && args[0]?.value === '-c' && args.length === 2;
   // They would become arguments of a program that is not the server.
-  if (
-    textOf(flags ?? []).trim() !== '' &&
-    !(SHELLS.has(name) && args[0]?.value === '-c' && args.length === 2)
-  )
+  if (textOf(flags ?? []).trim() !== '' && !isScriptInline)
     throw unlistedSyntax(image?.extraFlags ?? '', span);
   if (/^--\w|^[\w.-]+:\d+$/.test(first.value))
     throw new Unknown(text('a line break cuts a command short'), first.outer, { kind: 'lineBreak' });
@@ -161,7 +158,7 @@ const env: Handler = (call) => {
   let at = 0;
   for (let word = args[0]; word && /^[a-z_]\w*=/i.test(word.value); word = args[++at]) {
     const value = word.chars.slice(word.chars.findIndex(({ char }) => char === '=') + 1);
-    state = withVariable(state, word.value.split('=', 1)[0] ?? '', { value, isExported: true }, run, span);
+    state = run.withVariable(state, word.value.split('=', 1)[0] ?? '', { value, isExported: true }, span);
   }
   const outcome = runProgram(args.slice(at), { ...call, state });
   return mapOutcome(outcome, (after) => ({ ...after, variables: call.state.variables }));
@@ -185,15 +182,7 @@ function shell(dialect: Dialect, args: readonly Word[], call: Call, extraFlags?:
   );
   if (steering) throw unlistedSyntax(steering, span);
   run.budget.spend(environment.size);
-  const fresh: State = {
-    ...state,
-    variables: variablesOf(environment),
-    functions: new Map(),
-    exitsOnError: false,
-    needsVariables: false,
-    failsInPipes: false,
-  };
-  const options = withOptions(args, fresh, dialect, true);
+  const options = withOptions(args, { ...state, ...newShell(environment) }, dialect, true);
   const [source, ...rest] = options?.rest ?? [];
   if (!options || !source) throw unlistedSyntax(call.name, span);
   const { hasCommand } = options;
@@ -231,15 +220,10 @@ function script(program: Word, call: Call): Outcome {
     throw new Unknown(text('its script has Windows line ends'), spanOf(line.chars.slice(0, -2)), {
       kind: 'carriageReturn',
     });
-  const written = firstLine.startsWith('#!')
-    ? firstLine
-        .slice(2)
-        .trim()
-        .split(/[ \t]+/)
-    : ['/bin/sh'];
-  const [interpreter = '', ...options] = written.slice(
-    written[0] === '/usr/bin/env' && written.length === 2 ? 1 : 0,
-  );
+  const shebang = firstLine.startsWith('#!') ? firstLine.slice(2).trim() : '/bin/sh';
+  const written = shebang.split(/[ \t]+/);
+  const isThroughEnv = written[0] === '/usr/bin/env' && written.length === 2;
+  const [interpreter = '', ...options] = written.slice(isThroughEnv ? 1 : 0);
   const dialect = SYSTEM_FOLDER.test(interpreter) ? SHELLS.get(baseName(interpreter)) : undefined;
   if (!dialect || options.length > 1 || !options.every((one) => /^-[eux]+$/.test(one)))
     throw unlistedCommand(span);

@@ -53,7 +53,7 @@ export abstract class WordParser {
   /** Undefined at an operator, and at the end. */
   protected word(): ShellWord | undefined {
     const from = this.at;
-    const parts = this.#unquoted(WORD_END);
+    const parts = this.#unquoted();
     if (this.at === from) return undefined;
     const [only] = parts;
     const isPlain = parts.length === 1 && only?.kind === 'text' && !only.isQuoted;
@@ -64,13 +64,9 @@ export abstract class WordParser {
     };
   }
 
-  #unquoted(ends: string): Part[] {
+  #unquoted(): Part[] {
     const parts = new Parts();
-    for (
-      let next = this.code[this.at];
-      next !== undefined && !ends.includes(next);
-      next = this.code[this.at]
-    ) {
+    for (let next = this.code[this.at]; next && !WORD_END.includes(next); next = this.code[this.at]) {
       if (next === '\\') this.#escape(parts);
       else if (next === "'") parts.add({ kind: 'text', chars: this.#singleQuoted(), isQuoted: true });
       else if (next === '"') this.#doubleQuoted(parts);

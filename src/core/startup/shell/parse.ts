@@ -180,13 +180,11 @@ class Parser extends WordParser {
       case 'if':
         return this.#if();
       case 'while':
-        return { kind: 'while', condition: this.#block('do'), body: this.#block('done') };
-      case 'until':
-        return {
-          kind: 'while',
-          condition: { kind: 'not', body: this.#block('do') },
-          body: this.#block('done'),
-        };
+      case 'until': {
+        const tested = this.#block('do');
+        const condition: Command = keyword === 'until' ? { kind: 'not', body: tested } : tested;
+        return { kind: 'while', condition, body: this.#block('done') };
+      }
       case 'for':
         return this.#for();
       case 'case':

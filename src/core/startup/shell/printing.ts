@@ -16,7 +16,6 @@ import {
 } from '../traced';
 import { unlistedSyntax, wouldFail } from '../unknown';
 import { type Call, type Handler, printing } from './run';
-import { variableIn } from './variables';
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', '\\': '\\' };
 
@@ -100,7 +99,7 @@ export const envsubst: Handler = (call) => {
     only && new Set([...only.value.matchAll(REFERENCE)].map(([, bare, braced]) => bare ?? braced));
   const exportedValue = (name: string): Traced => {
     const isHidden = state.variables.get(name)?.isExported === false;
-    return (!isHidden && variableIn(state, name, run)) || [];
+    return (!isHidden && run.variable(state, name)) || [];
   };
   const replaced = (line: Line): Content => {
     run.budget.spend(1);

@@ -3,9 +3,9 @@
 import { text } from '../../model/text';
 import { type Container, containerPath, type Environment, type FileState } from '../container';
 import { type Content, contentOf, joined } from '../content';
-import { isKnown, type Span, type Traced, unknownText, type Word } from '../traced';
-import { type Budget, Unknown, wouldFail } from '../unknown';
-import { type Known, Merger, type Outcome, outcomeOf, type State } from './state';
+import { isKnown, type Span, type Traced, textOf, unknownText, unknownValue, type Word } from '../traced';
+import { type Budget, Unknown, unlistedSyntax, wouldFail } from '../unknown';
+import { type Known, Merger, type Outcome, outcomeOf, type State, type Variable } from './state';
 import type { Command, Dialect } from './syntax';
 
 /** A server that is started, or the client that creates a cluster. */
@@ -38,10 +38,10 @@ export interface Exit {
 export interface Context {
   readonly dialect: Dialect;
   /** Undefined unless it is given to this very command. */
-  readonly input: Content | undefined;
+  readonly input?: Content;
   /** A path or a pipe; undefined for the container's log, and for /dev/null. */
-  readonly output: string | undefined;
-  readonly errors: string | undefined;
+  readonly output?: string;
+  readonly errors?: string;
   /** The files that the commands around it have open for writing. */
   readonly open: readonly string[];
   /** Whether its status is tested, so that `set -e` does not apply. */
@@ -55,8 +55,8 @@ export interface Context {
   readonly isEntered: boolean;
   readonly depth: number;
   readonly exit: Exit;
-  readonly function: Exit | undefined;
-  readonly loop: { readonly break: Exit; readonly continue: Exit } | undefined;
+  readonly function?: Exit;
+  readonly loop?: { readonly break: Exit; readonly continue: Exit };
 }
 
 /** A command, after its words have been expanded. */
@@ -72,6 +72,13 @@ export interface Call {
 export type Handler = (call: Call) => Outcome;
 
 export type Evaluate = (command: Command, state: State, context: Context, run: Run) => Outcome;
+
+/** The engine or a shell gives these a value if nobody else does. */
+const PRESET = /^(?:HOSTNAME|HOME|PATH|TERM|SHELL|HOSTTYPE|OSTYPE|MACHTYPE)$/;
+
+/** Some shell keeps these up to date itself, or changes its behavior by them. */
+const SPECIAL =
+  /^(?:_|BASH\w*|CDPATH|DIRSTACK|EPOCH\w+|E?UID|FUNCNAME|GLOBIGNORE|GROUPS|HISTCMD|IFS|LINENO|(?:OLD)?PWD|OPT(?:IND|ERR)|PIPESTATUS|POSIXLY_CORRECT|PPID|PS\d|S?RANDOM|SECONDS|SHELLOPTS|SHLVL)$/;
 
 export class Run {
   readonly servers: ServerLaunch[] = [];
@@ -90,6 +97,33 @@ export class Run {
     readonly evaluate: Evaluate,
   ) {
     this.merge = new Merger(budget);
+  }
+
+  /** Undefined if it is not set. */
+  variable(state: State, name: string): Traced | undefined {
+    if (/^(?:E?UID|PPID|S?RANDOM|SECONDS|PWD)$/.test(name)) return unknownValue();
+    if (SPECIAL.test(name)) return unknownText();
+    const variable = state.variables.get(name);
+    const { image, environment } = this.container;
+    // Bitnami's entry point exports its own defaults, and the contents of the files that variables name.
+    const isBitnamis =
+      image?.family === 'bitnami' && /^(?:REDIS_|VALKEY_|BITNAMI_|ALLOW_EMPTY_PASSWORD$)/.test(name);
+    const isFromOutside = variable?.value === environment.get(name);
+    const isOverridden = textOf(variable?.value ?? []) === '' || environment.has(`${name}_FILE`);
+    if (isBitnamis && isFromOutside && isOverridden) return unknownValue();
+    return variable?.value ?? (PRESET.test(name) ? unknownValue() : undefined);
+  }
+
+  /** @param change undefined to unset it @throws Unknown */
+  withVariable(state: State, name: string, change: Partial<Variable> | undefined, span?: Span): State {
+    if (SPECIAL.test(name) || name === 'PATH' || (!change && PRESET.test(name)))
+      throw unlistedSyntax(name, span);
+    this.budget.spend(state.variables.size + 1);
+    const variables = new Map(state.variables);
+    const old = variables.get(name) ?? { value: undefined, isExported: PRESET.test(name) };
+    if (change) variables.set(name, { ...old, ...change });
+    else variables.delete(name);
+    return { ...state, variables };
   }
 
   /** @throws Unknown */

@@ -42,12 +42,8 @@ export const sed: Handler = (call) => {
   const files = operands.slice(values.length > 0 ? 0 : 1);
   const parsed = scripts.map(({ chars }) => editsIn(withoutEmptyMarks(chars)));
   const isInPlace = flags.includes('i');
-  if (
-    scripts.length === 0 ||
-    parsed.includes(undefined) ||
-    (isInPlace ? files.length === 0 : files.length > 1)
-  )
-    throw unlistedSyntax('sed', span);
+  const hasRightFiles = isInPlace ? files.length > 0 : files.length <= 1;
+  if (scripts.length === 0 || parsed.includes(undefined) || !hasRightFiles) throw unlistedSyntax('sed', span);
   const edits = parsed.flatMap((one) => one ?? []);
   let { state } = call;
   if (!isInPlace) {

@@ -9,7 +9,6 @@ import { redirected } from './redirect';
 import { type Call, type Context, inChild, type Run, untilReturn } from './run';
 import { mapOutcome, type Outcome, outcomeOf, type State } from './state';
 import { type Assignment, assignmentOf, type Command, type Simple } from './syntax';
-import { variableIn, withVariable } from './variables';
 
 /** @throws Unknown */
 export function simpleCommand(command: Simple, start: State, outer: Context, run: Run): Outcome {
@@ -58,10 +57,10 @@ function assign(
   const added = expander.value(value);
   const { state, run } = expander;
   if (isPrefix && state.variables !== variables) throw unlistedSyntax('${', span);
-  const chars: Traced = appends ? (variableIn(state, name, run) ?? []).concat(added) : added;
+  const chars: Traced = appends ? (run.variable(state, name) ?? []).concat(added) : added;
   run.budget.spend(chars.length);
   const change = { value: chars, ...(isPrefix && { isExported: true }) };
-  expander.state = withVariable(state, name, change, run, span);
+  expander.state = run.withVariable(state, name, change, span);
 }
 
 function exporting({ words, span }: Simple, expander: Expander): Outcome {
@@ -83,7 +82,7 @@ function exporting({ words, span }: Simple, expander: Expander): Outcome {
   });
   if (changes.length === 0) throw unlistedSyntax('export', span);
   let { state } = expander;
-  for (const { name, change } of changes) state = withVariable(state, name, change, run, span);
+  for (const { name, change } of changes) state = run.withVariable(state, name, change, span);
   return { ok: state };
 }
 

@@ -67,8 +67,14 @@ export function exported({ variables }: State): Environment {
   return environment;
 }
 
-export const variablesOf = (environment: Environment): Map<string, Variable> =>
-  new Map([...environment].map(([name, value]) => [name, { value, isExported: true }]));
+/** The part of the state that a new shell does not inherit. */
+export const newShell = (environment: Environment) => ({
+  variables: new Map([...environment].map(([name, value]) => [name, { value, isExported: true }])),
+  functions: new Map<string, Command>(),
+  exitsOnError: false,
+  needsVariables: false,
+  failsInPipes: false,
+});
 
 const UNSEEN: FileState = { kind: 'unseen' };
 

@@ -1,17 +1,28 @@
 import type { Fault } from '../../core/model/observed/drill-report';
-import { busy } from './busy';
-import { cannotSave } from './cannot-save';
-import { cutOff } from './cut-off';
+import { text } from '../../core/model/text';
 import type { FaultKind, FaultWords } from './fault-kind';
-import { flaky } from './flaky';
-import { freeze } from './freeze';
-import { full } from './full';
-import { kill } from './kill';
-import { machine } from './machine';
-import { none } from './none';
-import { partition } from './partition';
-import { restart } from './restart';
-import { slow } from './slow';
+import { cutOff, flaky, freeze, machine, partition } from './network-faults';
+import { busy, slow } from './script-faults';
+import { kill, restart } from './stopping-faults';
+import { cannotSave, full } from './write-faults';
+
+/** For a drill that only runs the user's script. */
+const none: FaultKind = {
+  words: {
+    name: text('No fault, only the script'),
+    like: text('Like planned maintenance: nothing happens but what the script does.'),
+    ask: () => text('Run the script while test clients write?'),
+    begin: () => text('Starting the script'),
+    done: () => text('A script was run'),
+  },
+  meaning: 'nothing is broken.',
+  briefMs: 0,
+  recovery: () => ({
+    kind: 'unneeded',
+    expect: text('The drill does not undo what the script does.'),
+  }),
+  shows: async () => true,
+};
 
 export const FAULT_KINDS: Readonly<Record<Fault, FaultKind>> = {
   kill,

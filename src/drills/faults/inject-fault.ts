@@ -1,4 +1,4 @@
-// Runs the steps of a fault, which its file in `drills/faults` describes.
+// Runs the steps of a fault, which its `FaultKind` describes.
 import { attachedNetworks } from '../../core/docker/networks/networks';
 import type { ServerSettings } from '../../core/model/config/server-settings';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';

@@ -61,10 +61,6 @@ export async function endScript(monitor: ServerAccess, nodeId: string): Promise<
 /** Runs a short script to its end. @throws NoRoute, NoReply, ServerError */
 export async function runScript(monitor: ServerAccess, victim: Node, forMs: number): Promise<void> {
   // On a connection of its own: whoever else gets no reply in time closes a shared one.
-  const connection = ownConnection(monitor, victim);
-  try {
-    await connection.run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], KILL_MS);
-  } finally {
-    connection.close();
-  }
+  using connection = ownConnection(monitor, victim);
+  await connection.run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], KILL_MS);
 }

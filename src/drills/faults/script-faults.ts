@@ -1,7 +1,38 @@
-import { text } from '../../core/model/text';
+// The faults that make clients wait for a script.
+import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { FaultKind } from './fault-kind';
 import { needsScripts } from './requirements';
+
+const wasKilled = (node: string): Text =>
+  text(
+    'The script on {0} ended before the drill ended it. Sentinels kill a long script after about 5 s. The old master then accepts writes until its clients have moved, and these writes are lost. To hold a fault for longer, freeze the node.',
+    node,
+  );
+
+export const busy: FaultKind = {
+  words: {
+    name: text('Keep it busy'),
+    like: text(
+      'Like KEYS on millions of keys: the server is busy with one command, and all other clients wait.',
+    ),
+    ask: (node, time) => text('Keep {0} busy for about {1}?', node, time),
+    begin: (node) => text('Running a long script on {0}', node),
+    end: (node) => text('Ending the script on {0}', node),
+    done: (node) => text('{0} was busy', node),
+  },
+  meaning: 'a long script runs, and everyone else waits.',
+  howToEnd: text('The script that blocks the node ends by itself within about a minute.'),
+  silences: true,
+  isTakenForDown: true,
+  endsByItself: 'afterPlannedTime',
+  whyNot: needsScripts,
+  begin: (victim, _, atMostMs) => victim.startScript(atMostMs, () => victim.endedEarly(wasKilled)),
+  shows: (probe) => probe.isSilent(),
+  async end(victim) {
+    if (!victim.hasStopped) await victim.endScript();
+  },
+};
 
 /** How long commands have to wait. ms */
 const SLOW_MS = 500;

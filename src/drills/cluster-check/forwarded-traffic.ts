@@ -21,14 +21,12 @@ const MAX_BATCHES = 50;
 export class ForwardedTraffic {
   /** How many commands of programs have passed through, including refused ones. */
   commands = 0;
-  readonly #positions: KeyPositions;
-  readonly #report: (incident: Incident) => void;
   readonly #refused = new Map<string, RefusedCommand>();
 
-  constructor(positions: KeyPositions, report: (incident: Incident) => void) {
-    this.#positions = positions;
-    this.#report = report;
-  }
+  constructor(
+    private readonly positions: KeyPositions,
+    private readonly report: (incident: Incident) => void,
+  ) {}
 
   get refused(): RefusedCommand[] {
     return [...this.#refused.values()];
@@ -36,7 +34,7 @@ export class ForwardedTraffic {
 
   /** @returns the listener for a new connection */
   open(): ConnectionListener {
-    const batches = new Batches(this.#positions, this.#report);
+    const batches = new Batches(this.positions, this.report);
     return {
       onCommand: (command) => {
         const name = command.name.toUpperCase();
@@ -55,7 +53,7 @@ export class ForwardedTraffic {
   }
 
   #noteError(name: string, { code = '' }: ForwardedReply): void {
-    const reason = this.#positions.has(name) ? REFUSAL.exec(code)?.[0] : 'unknown command';
+    const reason = this.positions.has(name) ? REFUSAL.exec(code)?.[0] : 'unknown command';
     if (reason === undefined || isHousekeeping(name)) return;
     const command = keyName(name.slice(0, MAX_NAME_LENGTH));
     const id = `${command} ${reason}`;
@@ -85,8 +83,6 @@ function sampleOf(keys: readonly Bytes[]): Bytes[] {
  * concurrent commands only if their like also arrived alone in the same burst, that is, before all had been answered.
  */
 class Batches {
-  readonly #positions: KeyPositions;
-  readonly #report: (incident: Incident) => void;
   #sender: Sender = { name: '', library: '' };
   #batch: Request[] = [];
   /** The batches since the connection was last idle. */
@@ -94,10 +90,10 @@ class Batches {
   #unanswered = 0;
   #transaction: 'none' | 'begun' | 'keyed' = 'none';
 
-  constructor(positions: KeyPositions, report: (incident: Incident) => void) {
-    this.#positions = positions;
-    this.#report = report;
-  }
+  constructor(
+    private readonly positions: KeyPositions,
+    private readonly report: (incident: Incident) => void,
+  ) {}
 
   add(name: string, { key, clientName, library }: ForwardedCommand): void {
     this.#unanswered++;
@@ -133,7 +129,7 @@ class Batches {
 
   /** The first argument of PUBLISH, for example, is no key. */
   #takesKeys(name: string): boolean {
-    const at = this.#positions.get(name);
+    const at = this.positions.get(name);
     return at !== undefined && (typeof at !== 'object' || at.first > 0);
   }
 
@@ -146,7 +142,7 @@ class Batches {
     const alone = new Set(burst.flatMap((batch) => (batch.length === 1 ? batch.map(kindOf) : [])));
     for (const batch of spread) {
       if (batch.every((request) => alone.has(kindOf(request)))) continue;
-      this.#report({
+      this.report({
         rule: 'pipeline',
         command: 'PIPELINE',
         keys: sampleOf(batch.map(({ key }) => key)),

@@ -22,26 +22,18 @@ const LIST_EVERY_MS = 1000;
 export class Recorder {
   /** Resolves with the cause when the recording ends, also after {@link close}. */
   readonly ended: Promise<unknown>;
-  readonly positions: KeyPositions;
-  readonly traffic: ServerTraffic;
-  readonly #stream: Duplex;
-  /** For questions, whose replies must not wait behind the backlog. */
-  readonly #connection: NodeConnection;
   /** Who waits for the replies that are due on the stream, in order. */
   readonly #waiting: ((refusal?: ServerError) => void)[] = [];
   readonly #timer: NodeJS.Timeout;
   #chunks = 0;
 
   private constructor(
-    stream: Duplex,
-    connection: NodeConnection,
-    positions: KeyPositions,
-    traffic: ServerTraffic,
+    private readonly stream: Duplex,
+    /** For questions, whose replies must not wait behind the backlog. */
+    private readonly connection: NodeConnection,
+    readonly positions: KeyPositions,
+    readonly traffic: ServerTraffic,
   ) {
-    this.#stream = stream;
-    this.#connection = connection;
-    this.positions = positions;
-    this.traffic = traffic;
     stream.pause().removeAllListeners('data');
     this.#timer = setInterval(() => {
       // A server that is busy with a script refuses, and is asked again.
@@ -82,13 +74,13 @@ export class Recorder {
 
   close(): void {
     clearInterval(this.#timer);
-    this.#stream.destroy();
-    this.#connection.close();
+    this.stream.destroy();
+    this.connection.close();
   }
 
   #send(command: string, onReply: (refusal?: ServerError) => void): void {
     this.#waiting.push(onReply);
-    if (this.#stream.writable) this.#stream.write(`${command}\r\n`);
+    if (this.stream.writable) this.stream.write(`${command}\r\n`);
   }
 
   /** The reply follows the backlog, so the time limit is on silence. */
@@ -104,7 +96,7 @@ export class Recorder {
 
   async #read(): Promise<never> {
     const parser = new MonitorParser();
-    for await (const chunk of this.#stream as AsyncIterable<Buffer>) {
+    for await (const chunk of this.stream as AsyncIterable<Buffer>) {
       this.#chunks++;
       await this.#take(parser.push(chunk));
     }
@@ -135,7 +127,7 @@ export class Recorder {
       'GETKEYS',
       ...wordsOf(command, 0).map((word) => Buffer.from(word, 'latin1')),
     ]);
-    return (await this.#connection.batchBytes(questions, timeLimits.stalledReply)).map((reply) => {
+    return (await this.connection.batchBytes(questions, timeLimits.stalledReply)).map((reply) => {
       if (
         reply instanceof ServerError &&
         !/no key arguments|Invalid (?:number of )?arguments/.test(reply.message)

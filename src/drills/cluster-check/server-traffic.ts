@@ -67,18 +67,16 @@ interface RunningScript {
 export class ServerTraffic {
   /** How many commands the user's programs have sent. */
   commands = 0;
-  readonly #report: (incident: Incident) => void;
-  readonly #sortsByTag: boolean;
   #connections = new Map<string, Connection>();
   #script: RunningScript | undefined;
   #flushes = 0;
   #beganWithFlush = false;
   #endedWithFlush = false;
 
-  constructor(report: (incident: Incident) => void, sortsByTag: boolean) {
-    this.#report = report;
-    this.#sortsByTag = sortsByTag;
-  }
+  constructor(
+    private readonly report: (incident: Incident) => void,
+    private readonly sortsByTag: boolean,
+  ) {}
 
   /** Whether its flushes came before or after all other commands, or again and again. */
   get flushesLookLikeCleanup(): boolean {
@@ -128,7 +126,7 @@ export class ServerTraffic {
   #reportSelected(connection: Connection): void {
     const { selected, sender, isInternal } = connection;
     if (selected === undefined) return;
-    if (!isInternal) this.#report({ rule: 'database', command: 'SELECT', keys: [String(selected)], sender });
+    if (!isInternal) this.report({ rule: 'database', command: 'SELECT', keys: [String(selected)], sender });
     connection.database = selected;
     connection.selected = undefined;
   }
@@ -152,8 +150,8 @@ export class ServerTraffic {
     if (name === 'SELECT') return;
     this.#reportSelected(connection);
     const atomic = connection.transaction ? atomicBreachesOf(command) : [];
-    for (const breach of [...breachesOf(command, keys, this.#sortsByTag), ...atomic])
-      this.#report({ ...breach, sender, context: [previous] });
+    for (const breach of [...breachesOf(command, keys, this.sortsByTag), ...atomic])
+      this.report({ ...breach, sender, context: [previous] });
     connection.database = database;
     connection.previous = name;
     if (!callsScript(name)) return;
@@ -186,19 +184,19 @@ export class ServerTraffic {
     const { used, commands } = transaction;
     const keys = [...(watched?.keys ?? []), ...used.keys];
     if (used.isSpread)
-      this.#report({ rule: 'transaction', command: 'MULTI', keys, sender, context: [...commands] });
+      this.report({ rule: 'transaction', command: 'MULTI', keys, sender, context: [...commands] });
     else if (clientWithoutMulti(sender))
-      this.#report({ rule: 'unsupported-transaction', command: 'MULTI', keys, sender });
+      this.report({ rule: 'unsupported-transaction', command: 'MULTI', keys, sender });
     if (!used.isSpread && watched && strayKey(keys) !== undefined)
-      this.#report({ rule: 'watch', command: 'WATCH', keys, sender });
+      this.report({ rule: 'watch', command: 'WATCH', keys, sender });
   }
 
   #addToScript(command: SentCommand, keys: readonly Bytes[]): void {
     const script = this.#script;
     if (!script) return;
     script.used?.add(keys);
-    for (const breach of [...breachesOf(command, [], this.#sortsByTag), ...atomicBreachesOf(command)]) {
-      this.#report({
+    for (const breach of [...breachesOf(command, [], this.sortsByTag), ...atomicBreachesOf(command)]) {
+      this.report({
         ...breach,
         rule: breach.rule === 'one-node' ? 'one-node-script' : breach.rule,
         sender: script.sender,
@@ -214,7 +212,7 @@ export class ServerTraffic {
     this.#script = undefined;
     // Without a declared key, a client sends the script to any node.
     if (used && (declaresKeys ? used.isSpread : used.keys.length > 0))
-      this.#report({ rule: 'undeclared-key', command, keys: used.keys, sender });
+      this.report({ rule: 'undeclared-key', command, keys: used.keys, sender });
   }
 }
 

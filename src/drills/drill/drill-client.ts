@@ -13,7 +13,7 @@ import { getOrCreate } from '../../core/model/util/cache';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { NoRoute, overNetwork } from '../../core/redis/dial';
-import { ConnectionLost, NoReply, type Reply, ServerError } from '../../core/redis/reply';
+import { ConnectionLost, NoReply, type Reply } from '../../core/redis/reply';
 import { isUntrusted } from '../../core/redis/tls';
 import { startTimeout, timeLimits } from '../../core/time-limits';
 import { shardFor } from '../../topologies/failover/plan-failover';
@@ -43,7 +43,6 @@ const keyOf = (prefix: string, i: number) => `${prefix}:${i}`;
 
 /** Writes one key after another, waiting for each acknowledgment, as an application does that must not lose writes. */
 export class Writer {
-  readonly #ways: ClientConnections;
   readonly #refusals = new Map<string, number>();
   readonly #waits: { from: number; to: number }[] = [];
   /** When writes were acknowledged and when they failed (performance.now()). */
@@ -61,12 +60,10 @@ export class Writer {
   constructor(
     readonly prefix: string,
     readonly search: MasterLookup,
-    connections: ClientConnections,
+    private readonly connections: ClientConnections,
     private readonly fault: Fault,
     private readonly isPatient = false,
-  ) {
-    this.#ways = connections;
-  }
+  ) {}
 
   key = (i: number) => keyOf(this.prefix, i);
   value = (i: number) => `${i}`;
@@ -131,11 +128,11 @@ export class Writer {
     while (!this.#stopped) {
       try {
         master ??= await this.#inTime(this.search());
-        await this.#inTime(this.#ways.to(master.id, master.name).connect(WRITE_MS));
+        await this.#inTime(this.connections.to(master.id, master.name).connect(WRITE_MS));
         const key = this.key(this.acknowledged);
         // Servers count errors by command, and hardly any program uses this one.
         const set = ['PSETEX', key, String(KEYS_LIVE_S * 1000), this.value(this.acknowledged)];
-        await this.#ways.run(master, set, this.isPatient ? PATIENT_WRITE_MS : WRITE_MS);
+        await this.connections.run(master, set, this.isPatient ? PATIENT_WRITE_MS : WRITE_MS);
         this.#acknowledge();
         await sleep(PACE_MS);
       } catch (error) {
@@ -242,18 +239,16 @@ function first<T>(
 
 /** The connections of a drill's clients: one per node, kept open, as applications do. */
 export class ClientConnections {
-  readonly #monitor: ServerAccess;
-  readonly #throughContainers: boolean;
   readonly #connections = new Map<string, NodeConnection>();
 
   /**
    * @param throughContainers whether nodes may be reached at their container's loopback address as a last resort. Not
    *   when a network is disconnected: that would bypass the fault
    */
-  constructor(monitor: ServerAccess, throughContainers: boolean) {
-    this.#monitor = monitor;
-    this.#throughContainers = throughContainers;
-  }
+  constructor(
+    private readonly monitor: ServerAccess,
+    private readonly throughContainers: boolean,
+  ) {}
 
   /** @throws Failure when the node is gone; NoRoute, NoReply, ServerError */
   run({ id, name }: NodeSnapshot, args: readonly string[], timeoutMs: number): Promise<Reply> {
@@ -263,8 +258,8 @@ export class ClientConnections {
   /** The connection to a node. @throws Failure when the node is gone */
   to(id: string, name: string): NodeConnection {
     return getOrCreate(this.#connections, id, () => {
-      const target = targetOf(this.#monitor, { id, name });
-      return new NodeConnection(this.#throughContainers ? target : overNetwork(target));
+      const target = targetOf(this.monitor, { id, name });
+      return new NodeConnection(this.throughContainers ? target : overNetwork(target));
     });
   }
 
@@ -306,11 +301,8 @@ export async function verifyWrites(
     for (let from = 0; from < writer.acknowledged; from += AT_A_TIME) {
       const count = Math.min(AT_A_TIME, writer.acknowledged - from);
       const keys = Array.from({ length: count }, (_, i) => writer.key(from + i));
-      const values = await connection.batch(
-        keys.map((key) => ['GET', key]),
-        timeLimits.batchReply,
-      );
-      for (const value of values) if (value instanceof ServerError) throw value;
+      const reads = keys.map((key) => ['GET', key]);
+      const values = await connection.runAll(reads, timeLimits.batchReply);
       lost += values.filter((value, i) => value !== writer.value(from + i)).length;
       await connection.run(['DEL', ...keys], timeLimits.batchReply);
     }

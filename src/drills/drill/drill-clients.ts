@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { ClientImpact } from '../../core/model/observed/drill-report';
+import type { DrillReport } from '../../core/model/observed/drill-report';
 import { DRILL_KEY } from '../../core/model/observed/interrupted-drill';
 import { keyInSlots } from '../../core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -19,12 +19,6 @@ const FIRST_WRITES = 20;
 
 const FIRST_WRITES_MS = 10_000;
 
-/** What the clients of a drill noticed, and who is now master where the first of them wrote. */
-interface AllImpacts {
-  readonly felt: readonly ClientImpact[];
-  readonly masterAfter: string | undefined;
-}
-
 function withAddedNodes(before: TopologySnapshot, now: TopologySnapshot = before): TopologySnapshot {
   const added = now.nodes.filter(({ id }) => !before.nodes.some((node) => node.id === id));
   return { ...before, nodes: [...before.nodes, ...added] };
@@ -32,19 +26,17 @@ function withAddedNodes(before: TopologySnapshot, now: TopologySnapshot = before
 
 /** The clients of a drill: one for each master that is written to. */
 export class DrillClients {
-  readonly #monitor: ServerAccess;
   readonly #ways: ClientConnections;
   readonly #writers: readonly { readonly master: NodeRef; readonly writer: Writer }[];
   #ended = false;
 
   /** @param hasScript whether the user's script runs, which may pause writes or add nodes */
   constructor(
-    monitor: ServerAccess,
+    private readonly monitor: ServerAccess,
     topology: TopologySnapshot,
     { fault, written }: DrillPlan,
     hasScript = false,
   ) {
-    this.#monitor = monitor;
     const connections = new ClientConnections(monitor, !disconnects(fault));
     this.#ways = connections;
     // A client that gave up after a second would escape from a paused master, and hide the loss that follows the pause.
@@ -93,15 +85,16 @@ export class DrillClients {
   /**
    * Stops the clients, checks what they wrote and deletes their keys.
    * @param since start of the measurement (performance.now())
+   * @returns what they noticed, and who is now master where the first of them wrote
    */
-  async end(since: number): Promise<AllImpacts> {
+  async end(since: number): Promise<Pick<DrillReport, 'felt' | 'masterAfter'>> {
     this.#ended = true;
     const all = await Promise.all(
       this.#writers.map(async ({ master, writer }) => {
         await writer.stop();
         const waits = writer.waitsSince(since);
         const writes = writer.countsAround(since);
-        const found = await verifyWrites(writer, this.#ways, this.#monitor.log);
+        const found = await verifyWrites(writer, this.#ways, this.monitor.log);
         const { acknowledged, refusals } = writer;
         return {
           felt: { master: master.name, waits, acknowledged, lost: found?.lost, refusals, writes },

@@ -34,31 +34,28 @@ const allFollow = (master: NodeSnapshot, sentinels: readonly NodeSnapshot[]): bo
  * exists for this drill alone, and whose program knows nothing but an endpoint.
  */
 export class EarlyDemotion {
-  readonly #monitor: ServerAccess;
-  readonly #traffic: TrafficLog;
-  readonly #victim: NodeRef;
   #isPossible = false;
   #hurried: { readonly sentinel: NodeSnapshot; readonly usual: readonly string[] } | undefined;
   /** For the report; undefined if the sentinels took their usual time. */
   remark: Text | undefined;
 
   /** @param traffic that of the endpoint */
-  constructor(monitor: ServerAccess, traffic: TrafficLog, victim: NodeRef) {
-    this.#monitor = monitor;
-    this.#traffic = traffic;
-    this.#victim = victim;
-  }
+  constructor(
+    private readonly monitor: ServerAccess,
+    private readonly traffic: TrafficLog,
+    private readonly victim: NodeRef,
+  ) {}
 
   /** To be called before the fault. A program that bypasses the endpoint could return to the old master at any time. */
   async prepare(topology: TopologySnapshot): Promise<void> {
     this.#isPossible =
       topology.shape === 'sentinel' &&
-      (await directClientNames(this.#monitor, topology, this.#traffic)).size === 0;
+      (await directClientNames(this.monitor, topology, this.traffic)).size === 0;
   }
 
   /** To be called with each snapshot after the fault, if all programs have moved. Never rejects. */
   async attempt(topology: TopologySnapshot): Promise<void> {
-    const old = topology.nodes.find(({ id }) => id === this.#victim.id);
+    const old = topology.nodes.find(({ id }) => id === this.victim.id);
     const master = sentinelsMaster(topology);
     const sentinels = sentinelNodes(topology);
     const [sentinel] = sentinels;
@@ -71,7 +68,7 @@ export class EarlyDemotion {
     } catch (error) {
       // Sentinels before Redis 7 lack the command. The drill then takes its usual time.
       this.#isPossible = false;
-      this.#monitor.log.info(`drill: ${old.name} cannot be demoted early: ${errorMessage(error)}`);
+      this.monitor.log.info(`drill: ${old.name} cannot be demoted early: ${errorMessage(error)}`);
     }
   }
 
@@ -81,7 +78,7 @@ export class EarlyDemotion {
     const { sentinel, usual } = this.#hurried;
     this.#hurried = undefined;
     await this.#run(sentinel, 'SENTINEL', 'DEBUG', ...usual).catch((error: unknown) =>
-      this.#monitor.log.warn(
+      this.monitor.log.warn(
         `drill: ${sentinel.name} polls more often than usual until it is restarted: ${errorMessage(error)}`,
       ),
     );
@@ -92,7 +89,7 @@ export class EarlyDemotion {
     master: NodeSnapshot,
     { nodes }: TopologySnapshot,
   ): Promise<boolean> {
-    const traffic = this.#traffic;
+    const { traffic } = this;
     if (traffic.master !== master.name || [...traffic.connections].some(({ node }) => node === old.name))
       return true;
     if (programsIn(String(await this.#run(old, 'CLIENT', 'LIST')), nodes).length > 0) return true;
@@ -105,10 +102,10 @@ export class EarlyDemotion {
     const periods = fieldsOf(await this.#run(sentinel, 'SENTINEL', 'DEBUG')) ?? [];
     this.#hurried = { sentinel, usual: [...periods].filter(([name]) => name in SHORT_PERIODS).flat() };
     await this.#run(sentinel, 'SENTINEL', 'DEBUG', ...Object.entries(SHORT_PERIODS).flat());
-    this.remark = earlyDemotionRemark(this.#victim.name);
+    this.remark = earlyDemotionRemark(this.victim.name);
   }
 
   async #run({ id }: NodeSnapshot, ...command: string[]): Promise<Reply> {
-    return (await this.#monitor.connectionTo(id)).run(command);
+    return (await this.monitor.connectionTo(id)).run(command);
   }
 }

@@ -3,8 +3,7 @@ import { exactDuration, formatDuration } from '../../core/model/format';
 import { sentinelViews } from '../../core/model/health/node-health';
 import { namesOf } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
-import { FAULTS, type Fault } from '../../core/model/observed/drill-report';
+import { type ExpectedRecovery, FAULTS, type Fault } from '../../core/model/observed/drill-report';
 import { isMajority } from '../../core/model/sizes';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -92,24 +91,23 @@ export function planDrill(
   const recovery = kind.recovery?.(worst, usual, snapshot.shape) ?? usual;
   const { briefMs = BRIEF_MS } = kind;
   const atMostMs = recovery.kind === 'failover' ? recovery.silenceMs * 2 + TAKEOVER_MS : briefMs;
-  const victim = nodeRef(node);
   const pausesInstead = disconnects(fault) && sharesNetwork(snapshot.spec);
   const remarks = [...(pausesInstead ? [pausedInstead(node)] : []), ...written.flatMap(nearlyFull)];
   const expect = (remarks.length > 0 && joinTexts([recovery.expect, ...remarks], ' ')) || recovery.expect;
-  const rescue = { ...recovery, expect };
   const plan = {
+    shape: snapshot.shape,
     fault,
-    victim,
+    victim: nodeRef(node),
+    neighbors: neighbors.map(({ id }) => id),
     persistence,
     written: written.map(nodeRef),
-    rescue,
+    rescue: { ...recovery, expect },
     atMostMs,
     holdMs,
     pausesInstead,
     remarks,
   };
-  const ids = neighbors.map(({ id }) => id);
-  return { shape: snapshot.shape, ...plan, neighbors: ids, steps: stepsOf(plan) };
+  return { ...plan, steps: stepsOf(plan) };
 }
 
 const pausedInstead = ({ name }: NodeSnapshot): Text =>
@@ -172,16 +170,9 @@ function mastersToWriteTo(snapshot: TopologySnapshot, node: NodeSnapshot): NodeS
   return writableMasters(snapshot).sort((a, b) => Number(b === own) - Number(a === own));
 }
 
-function stepsOf({
-  fault,
-  pausesInstead,
-  victim,
-  written,
-  rescue: recovery,
-  atMostMs,
-  holdMs,
-}: Omit<DrillPlan, 'steps' | 'shape' | 'neighbors'>): Text[] {
-  const { begin, end } = faultWords({ fault, pausesInstead });
+function stepsOf(plan: Omit<DrillPlan, 'steps'>): Text[] {
+  const { fault, victim, written, rescue: recovery, atMostMs, holdMs } = plan;
+  const { begin, end } = faultWords(plan);
   const names = namesOf(written);
   const limit = formatDuration(atMostMs);
   const whenRescued = FAULT_KINDS[fault].keepsServing
@@ -207,6 +198,8 @@ function stepsOf({
 /** The servers' defaults, for when the actual values are unknown: sentinel.c (30 s), cluster_legacy.h (15 s). ms */
 const USUAL_SILENCE_MS = { sentinel: 30_000, cluster: 15_000 };
 
+const unneeded = (expect: Text): ExpectedRecovery => ({ kind: 'unneeded', expect });
+
 /** What happens when a node is gone for more than a moment. */
 export function rescueOf(
   snapshot: TopologySnapshot,
@@ -215,17 +208,11 @@ export function rescueOf(
 ): ExpectedRecovery {
   const role = observedRole(node);
   if (role === 'sentinel')
-    return {
-      kind: 'unneeded',
-      expect: text('Clients should not notice: a sentinel only tells them where the master is.'),
-    };
+    return unneeded(text('Clients should not notice: a sentinel only tells them where the master is.'));
   if (role === 'replica')
-    return {
-      kind: 'unneeded',
-      expect: text(
-        'Clients that write should not notice, because the master does not depend on its replica.',
-      ),
-    };
+    return unneeded(
+      text('Clients that write should not notice, because the master does not depend on its replica.'),
+    );
   const why = whyNobody(snapshot, node);
   if (why) return { kind: 'none', expect: text('No replica takes over: {0}.', why) };
   const usualMs = USUAL_SILENCE_MS[snapshot.shape === 'cluster' ? 'cluster' : 'sentinel'];

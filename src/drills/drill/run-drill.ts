@@ -94,6 +94,10 @@ export async function drill(
   // Events of the engine and the sentinels are only collected for topologies that are being watched.
   const watcher = `drill:${topologyId}`;
   monitor.attention(watcher, topologyId);
+  const drilled: Drilled = { monitor, topology, plan, record, clients, programs, witness, work };
+  const restore = async (): Promise<void> => {
+    if (running) remarks.push(...(await restoreSettings(monitor, node, running, work)));
+  };
   const enter = (stage: DrillStage): void => work.onStage?.(stage, () => programs.positions());
   let isBroken = false;
   try {
@@ -104,27 +108,14 @@ export async function drill(
     await clients.begin(work.signal);
     await work.programStarted;
     await Promise.all([programs.seeWorking(work.signal), demotion?.prepare(topology)]);
-    const { at, from, lastedMs, events, haveMoved, earlyEnd, script } = await breakNode(
-      monitor,
-      record,
-      plan,
-      { clients, programs, topology },
-      witness,
-      work,
-    ).finally(async () => {
-      if (running) remarks.push(...(await restoreSettings(monitor, node, running, work)));
-    });
+    const { at, from, lastedMs, events, haveMoved, earlyEnd, script } =
+      await breakNode(drilled).finally(restore);
     if (earlyEnd) remarks.push(earlyEnd);
     enter('recovery');
     work.step(text('Waiting for {0} to recover', topology.name));
-    const { trouble, health } = await waitForRecovery(
-      monitor,
-      topology,
-      clients,
-      work,
-      haveMoved ? demotion : undefined,
-      keepsServing || script !== undefined,
-    ).finally(() => demotion?.end());
+    const mustSettle = keepsServing || script !== undefined;
+    const recovery = waitForRecovery(drilled, haveMoved ? demotion : undefined, mustSettle);
+    const { trouble, health } = await recovery.finally(() => demotion?.end());
     if (demotion?.remark) remarks.push(demotion.remark);
     const outcomes = await programs.settled(at, work);
     enter('checking');
@@ -162,33 +153,29 @@ export async function drill(
   }
 }
 
+/** What the phases of a drill work with. */
 interface Drilled {
-  readonly clients: DrillClients;
-  readonly programs: DrillPrograms;
+  readonly monitor: Provisioner;
   /** As it was before the fault. */
   readonly topology: TopologySnapshot;
+  readonly plan: DrillPlan;
+  readonly record: DrillRecord;
+  readonly clients: DrillClients;
+  readonly programs: DrillPrograms;
+  readonly witness: FaultWitness;
+  readonly work: DrillWork;
 }
 
-/** Whether a node that was a replica of this master is a master now. */
-async function isReplaced(
-  monitor: Provisioner,
-  before: TopologySnapshot,
-  masterId: string,
-): Promise<boolean> {
-  const heirs = shardFor(before, masterId)?.replicas.map(({ id }) => id) ?? [];
+/** Whether a node that was a replica of the victim is a master now. */
+async function isReplaced({ monitor, topology: before, plan }: Drilled): Promise<boolean> {
+  const heirs = shardFor(before, plan.victim.id)?.replicas.map(({ id }) => id) ?? [];
   const { nodes } = await monitor.query(before.id);
   return nodes.some((node) => heirs.includes(node.id) && observedRole(node) === 'master');
 }
 
 /** Breaks the node until the test clients can write again and programs have moved, or for the planned maximum. */
-async function breakNode(
-  monitor: Provisioner,
-  record: DrillRecord,
-  plan: DrillPlan,
-  { clients, programs, topology }: Drilled,
-  witness: FaultWitness,
-  work: DrillWork,
-) {
+async function breakNode(drilled: Drilled) {
+  const { monitor, record, plan, clients, programs, witness, work } = drilled;
   const { begin, end } = faultWords(plan);
   await programs.beforeFault();
   const at = Date.now();
@@ -231,8 +218,7 @@ async function breakNode(
       // To end the fault may be the script's very purpose.
       if (!script) witness.assertLasting();
       const lastedMs = performance.now() - begun;
-      if (countsFrom === undefined && (await isReplaced(monitor, topology, plan.victim.id)))
-        countsFrom = performance.now();
+      if (countsFrom === undefined && (await isReplaced(drilled))) countsFrom = performance.now();
       const writingMs =
         countsFrom === undefined ? 0 : Math.min(clients.calmMs, performance.now() - countsFrom);
       if (plan.rescue.kind === 'failover' && rescuedAt === undefined && writingMs >= CALM_MS) {
@@ -302,10 +288,7 @@ function howToRestore({ fault, memory, saving, container }: DrillRecord): Text {
  * @returns the last health, and what is still wrong when the wait ends early
  */
 async function waitForRecovery(
-  monitor: Provisioner,
-  before: TopologySnapshot,
-  clients: DrillClients,
-  work: DrillWork,
+  { monitor, topology: before, clients, work }: Drilled,
   demotion: EarlyDemotion | undefined,
   mustSettle: boolean,
 ): Promise<{ readonly health: Text; readonly trouble?: Text }> {

@@ -14,15 +14,13 @@ export interface CommandBounds {
 /** Finds the commands in what a client sends: arrays of bulk strings, or inline commands. */
 export class CommandScanner extends Tokenizer {
   bounds: CommandBounds | undefined;
-  readonly #onCommand: (command: CommandSummary) => void;
   /** The number of words of the current command; 0 between commands. */
   #length = 0;
   #position = 0;
   #command: CommandSummary | undefined;
 
-  constructor(onCommand: (command: CommandSummary) => void) {
+  constructor(private readonly onCommand: (command: CommandSummary) => void) {
     super();
-    this.#onCommand = onCommand;
   }
 
   get isBetweenCommands(): boolean {
@@ -49,7 +47,7 @@ export class CommandScanner extends Tokenizer {
     this.#length = 0;
     this.#position = 0;
     this.bounds?.onCommandEnd(this.position);
-    this.#onCommand(command);
+    this.onCommand(command);
   }
 
   #readInline(line: string): void {
@@ -61,6 +59,6 @@ export class CommandScanner extends Tokenizer {
     const command = new CommandSummary(name, words.length - 1);
     for (const [position, word] of words.entries())
       if (position > 0 && command.wants(position)) command.take(word);
-    this.#onCommand(command);
+    this.onCommand(command);
   }
 }

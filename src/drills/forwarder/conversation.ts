@@ -31,7 +31,6 @@ type FrameEndListener = (end: number, answered: CommandSummary | undefined) => v
 
 /** Matches the replies on one connection with its commands. */
 export class Conversation {
-  readonly #listener: ExchangeListener;
   readonly #commands = new CommandScanner((command) => this.#onCommand(command));
   readonly #replies = new ReplyScanner({
     expectsPushes: () => !this.#isResp3 && (this.#isSubscribed || SUBSCRIPTION_KINDS.has(this.#oldestName)),
@@ -53,9 +52,7 @@ export class Conversation {
   #isStopped = false;
   #onFrameEnd: FrameEndListener | undefined;
 
-  constructor(listener: ExchangeListener) {
-    this.#listener = listener;
-  }
+  constructor(private readonly listener: ExchangeListener) {}
 
   /** The commands that wait for a reply, the oldest first. */
   get unanswered(): readonly ForwardedCommand[] {
@@ -76,7 +73,7 @@ export class Conversation {
   fromClient(chunk: Buffer, at: number, bounds?: CommandBounds): void {
     this.#commands.bounds = bounds;
     this.#scan(this.#commands, chunk, at);
-    if (this.#commands.isBetweenCommands) this.#listener.onBatchEnd?.();
+    if (this.#commands.isBetweenCommands) this.listener.onBatchEnd?.();
   }
 
   /** @param at ms since 1970 */
@@ -102,7 +99,7 @@ export class Conversation {
       if (!(error instanceof ProtocolError)) throw error;
       if (this.#isStopped) return;
       this.#stop();
-      this.#listener.onUnknown(error.message);
+      this.listener.onUnknown(error.message);
     }
   }
 
@@ -116,7 +113,7 @@ export class Conversation {
 
   #onCommand(command: CommandSummary): void {
     command.sentAt = this.#now;
-    this.#listener.onCommand(command);
+    this.listener.onCommand(command);
     const { name, replyMode } = command;
     const changesReplies = replyMode !== undefined || name === 'monitor' || SUBSCRIPTION_KINDS.has(name);
     // What servers send in these two cases differs between their versions.
@@ -159,7 +156,7 @@ export class Conversation {
     const { oldest } = this;
     const isReply = !this.#takeUnsolicited(frame);
     if (isReply) this.#takeReply(frame);
-    else if (frame.channel !== undefined) this.#listener.onMessage?.(frame.channel, this.#now);
+    else if (frame.channel !== undefined) this.listener.onMessage?.(frame.channel, this.#now);
     this.#onFrameEnd?.(this.#replies.position, isReply ? oldest : undefined);
   }
 
@@ -217,7 +214,7 @@ export class Conversation {
   }
 
   #report(command: CommandSummary, kind: ForwardedReply['kind'], frame?: Partial<Frame>): void {
-    this.#listener.onReply(command, {
+    this.listener.onReply(command, {
       kind,
       code: frame?.code,
       replicas: frame?.count,

@@ -17,8 +17,6 @@ function releaseOf({ buffer, length }: Buffer): (() => void) | undefined {
  * a translation.
  */
 export class ForwardedConnection {
-  readonly #client: Duplex;
-  readonly #server: Duplex;
   readonly #listener: ConnectionListener;
   readonly #conversation: Conversation;
   #isSilent = false;
@@ -30,14 +28,12 @@ export class ForwardedConnection {
    * @param hidesServerEnd whether the link should go silent, rather than close, if the server closes it now
    */
   constructor(
-    client: Duplex,
-    server: Duplex,
+    private readonly client: Duplex,
+    private readonly server: Duplex,
     listen: (unanswered: () => readonly ForwardedCommand[]) => ConnectionListener,
     hidesServerEnd: () => boolean = () => false,
     translation?: Translation,
   ) {
-    this.#client = client;
-    this.#server = server;
     this.#listener = listen(() => this.#conversation.unanswered);
     this.#conversation = new Conversation(this.#listener);
     const translator = translation && new ReplyTranslator(this.#conversation, translation);
@@ -90,17 +86,17 @@ export class ForwardedConnection {
 
   close(): void {
     this.#noteServerEnd();
-    this.#server.destroy();
-    this.#client.destroy();
+    this.server.destroy();
+    this.client.destroy();
   }
 
   /** From now on, the client's commands go nowhere, and its connection stays open until it gives up. */
   silence(): void {
-    if (this.#hasClientEnded) this.#client.destroy();
+    if (this.#hasClientEnded) this.client.destroy();
     this.#isSilent = true;
     this.#noteServerEnd();
-    this.#server.destroy();
-    this.#client.resume();
+    this.server.destroy();
+    this.client.resume();
   }
 
   #noteClientEnd(): void {

@@ -29,7 +29,6 @@ export interface ForwarderOptions {
 
 /** Listens on a port, passes each connection on to a server, and reports its commands and replies. */
 export class Forwarder {
-  readonly #options: ForwarderOptions;
   readonly #server: Server;
   readonly #secureContext: SecureContext | undefined;
   /** Including those that have no link yet. */
@@ -37,8 +36,7 @@ export class Forwarder {
   /** With the names of their nodes. */
   readonly #links = new Map<ForwardedConnection, string>();
 
-  constructor(options: ForwarderOptions) {
-    this.#options = options;
+  constructor(private readonly options: ForwarderOptions) {
     const { tls } = options;
     this.#secureContext = tls && createSecureContext({ cert: tls.certificate, key: tls.key });
     this.#server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
@@ -73,7 +71,7 @@ export class Forwarder {
   }
 
   async #accept(socket: Socket): Promise<void> {
-    const options = this.#options;
+    const { options } = this;
     const host = socket.remoteAddress ?? '';
     socket.on('error', () => socket.destroy());
     let upstream: Upstream;

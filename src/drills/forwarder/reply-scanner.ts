@@ -39,7 +39,6 @@ const errorCode = (message: string): string => /^[A-Z]+(?= |$)/.exec(message)?.[
 
 /** Finds the frames in what a server sends, in RESP2 or RESP3. */
 export class ReplyScanner extends Tokenizer {
-  readonly #handler: FrameHandler;
   readonly #frame: Frame = {
     type: '',
     isNull: false,
@@ -53,9 +52,8 @@ export class ReplyScanner extends Tokenizer {
   #wantsWord = false;
   #isBulkError = false;
 
-  constructor(handler: FrameHandler) {
+  constructor(private readonly handler: FrameHandler) {
     super();
-    this.#handler = handler;
   }
 
   protected onLine(bytes: Buffer, start: number, end: number): void {
@@ -77,7 +75,7 @@ export class ReplyScanner extends Tokenizer {
         break;
       case ':':
         if (depth === 0) frame.scalar = scalarOf(bytes, start, end);
-        if ((depth === 1 && frame.word?.endsWith('subscribe')) || this.#handler.expectsCount())
+        if ((depth === 1 && frame.word?.endsWith('subscribe')) || this.handler.expectsCount())
           frame.count = parseInteger(bytes, start + 1, end);
         break;
       case '_':
@@ -114,7 +112,7 @@ export class ReplyScanner extends Tokenizer {
     frame.word = undefined;
     frame.channel = undefined;
     frame.count = 0;
-    this.#handler.onFrameStart(type);
+    this.handler.onFrameStart(type);
   }
 
   /** Begins a string or an aggregate. @returns whether more of it follows */
@@ -134,7 +132,7 @@ export class ReplyScanner extends Tokenizer {
     if (length === 0) return type === '|';
     if (depth === MAX_DEPTH) throw new ProtocolError('a reply is nested too deeply');
     this.#open.push({ left: type === '%' || type === '|' ? length * 2 : length, isAttribute: type === '|' });
-    this.#wantsWord = depth === 0 && (type === '>' || (type === '*' && this.#handler.expectsPushes()));
+    this.#wantsWord = depth === 0 && (type === '>' || (type === '*' && this.handler.expectsPushes()));
     return true;
   }
 
@@ -145,7 +143,7 @@ export class ReplyScanner extends Tokenizer {
       // An attribute only annotates the element that follows it.
       if (inner.isAttribute) return;
     }
-    this.#handler.onFrame(this.#frame);
+    this.handler.onFrame(this.#frame);
   }
 }
 

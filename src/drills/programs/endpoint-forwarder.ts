@@ -8,8 +8,7 @@ import type { ServerAccess } from '../../core/monitor/roles';
 import { Forwarder, type ForwarderOptions, type Upstream } from '../forwarder/forwarder';
 import { ConnectionLog } from './forwarded/connection-log';
 import type { TrafficLog } from './forwarded/traffic-log';
-import { currentMaster, dialForClient, FOLLOW_MS, openTrafficLog } from './forwarding';
-import { readKeyState } from './key-state';
+import { currentMaster, dialForClient, FOLLOW_MS, openTrafficLog, readKeyState } from './forwarding';
 import type { KeyPlace, KeyState } from './locks/watched-lock';
 import type { OldConnections } from './old-connections';
 
@@ -35,12 +34,9 @@ const heirOf = ({ id }: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot 
 
 /** One address that leads to the current master of a topology, like the primary endpoint of a provider. */
 export class MasterEndpoint {
-  readonly traffic: TrafficLog;
   oldConnections: OldConnections = 'keep';
   /** The node that a drill is breaking. */
   victim: string | undefined;
-  readonly #monitor: ServerAccess;
-  readonly #topologyId: string;
   readonly #forwarder: Forwarder;
   #master: NodeSnapshot;
   #port = 0;
@@ -71,16 +67,13 @@ export class MasterEndpoint {
   }
 
   private constructor(
-    monitor: ServerAccess,
-    topologyId: string,
+    private readonly monitor: ServerAccess,
+    private readonly topologyId: string,
     master: NodeSnapshot,
-    traffic: TrafficLog,
+    readonly traffic: TrafficLog,
     { tls }: EndpointOptions,
   ) {
-    this.#monitor = monitor;
-    this.#topologyId = topologyId;
     this.#master = master;
-    this.traffic = traffic;
     this.#forwarder = new Forwarder({
       tls,
       connect: () =>
@@ -100,12 +93,12 @@ export class MasterEndpoint {
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    this.#monitor.attention(`endpoint:${this.#port}`, undefined);
+    this.monitor.attention(`endpoint:${this.#port}`, undefined);
     await this.#forwarder.close();
   }
 
   readKey(place: KeyPlace): Promise<KeyState | undefined> {
-    return readKeyState(this.#monitor, this.#topologyId, place);
+    return readKeyState(this.monitor, this.topologyId, place);
   }
 
   async #listen({ host, port }: EndpointOptions): Promise<void> {
@@ -116,13 +109,13 @@ export class MasterEndpoint {
         next: text('Choose a free port, and an address of this machine.'),
       });
     });
-    this.#monitor.attention(`endpoint:${this.#port}`, this.#topologyId);
+    this.monitor.attention(`endpoint:${this.#port}`, this.topologyId);
     this.#timer = setInterval(() => this.#follow(), FOLLOW_MS);
   }
 
   /** While no master is known, the last one stays, as a DNS record would. */
   #follow(): void {
-    const topology = this.#monitor.store.get(this.#topologyId);
+    const topology = this.monitor.store.get(this.topologyId);
     const old = this.#master;
     this.#master = (topology && (currentMaster(topology) ?? heirOf(old, topology))) ?? old;
     const now = Date.now();
@@ -144,15 +137,15 @@ export class MasterEndpoint {
     // A master closes connections when it steps down, and their clients are back before the next round of polling.
     const closes = this.traffic.serverCloses;
     if (closes !== this.#check.closes) {
-      const done = this.#monitor
-        .askAll(this.#topologyId)
-        .catch((error: unknown) => this.#monitor.log.warn(`endpoint: ${errorMessage(error)}`));
+      const done = this.monitor
+        .askAll(this.topologyId)
+        .catch((error: unknown) => this.monitor.log.warn(`endpoint: ${errorMessage(error)}`));
       this.#check = { closes, done };
     }
     await Promise.race([this.#check.done, sleep(CHECK_MS, undefined, { ref: false })]);
     this.#follow();
     const { name } = this.#master;
-    const stream = await dialForClient(this.#monitor, this.#master, HANDSHAKE_MS);
+    const stream = await dialForClient(this.monitor, this.#master, HANDSHAKE_MS);
     if (name === this.#master.name) return { node: name, stream };
     // The master changed while we were dialing. #leave has not seen this connection to the old one, so we dial again.
     stream.destroy();

@@ -21,14 +21,11 @@ interface Followed {
 
 /** Follows the commands of the nodes that programs use, until one of them refuses or is too busy for it. */
 export class ExecutedCommands {
-  readonly #log: Log;
   readonly #nodes = new Map<string, Followed>();
   readonly #failures = new Map<string, number>();
   #isClosed = false;
 
-  constructor(log: Log) {
-    this.#log = log;
-  }
+  constructor(private readonly log: Log) {}
 
   /**
    * @param isUsed whether a program is connected to the node
@@ -81,7 +78,7 @@ export class ExecutedCommands {
 
   #giveUp(why: string): void {
     if (!this.#isClosed)
-      this.#log.info(`programs are judged without their keys, because MONITOR cannot be used: ${why}`);
+      this.log.info(`programs are judged without their keys, because MONITOR cannot be used: ${why}`);
     this.close();
   }
 }

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { errorMessage } from '../../core/model/failure';
 import { waitingCommands, writingCommands } from '../../core/model/parse/command-flags';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
@@ -10,10 +11,13 @@ import {
   votingMasters,
 } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
+import { NodeConnection } from '../../core/redis/connection';
 import { dialTcp, directRoutes } from '../../core/redis/dial';
+import { ServerError } from '../../core/redis/reply';
 import { secure } from '../../core/redis/tls';
 import type { Naming } from './forwarded/program-traffic';
 import { TrafficLog } from './forwarded/traffic-log';
+import type { KeyPlace, KeyState } from './locks/watched-lock';
 
 /** How often the monitor's latest snapshot is checked for another master, ms. */
 export const FOLLOW_MS = 100;
@@ -56,13 +60,10 @@ const shardOf = (node: NodeSnapshot): number => ownSlots(node)[0]?.[0] ?? 0;
 
 /** Tells a traffic log when the master of any shard is replaced, and when it has learned of that. */
 export class MasterFollower {
-  readonly #traffic: TrafficLog;
   /** The last known master of each shard. */
   #masters = new Map<number, NodeSnapshot>();
 
-  constructor(traffic: TrafficLog) {
-    this.#traffic = traffic;
-  }
+  constructor(private readonly traffic: TrafficLog) {}
 
   /** @param at ms since 1970 */
   follow(topology: TopologySnapshot, at: number): void {
@@ -80,11 +81,38 @@ export class MasterFollower {
     const others = new Map([...before].filter(([, { name }]) => !names.has(name)));
     for (const [shard, master] of found) {
       const old = others.get(shard);
-      this.#traffic.kinds.assignSlots(ownSlots(master));
-      if (old) this.#traffic.changeMaster(master.name, at, old.name);
+      this.traffic.kinds.assignSlots(ownSlots(master));
+      if (old) this.traffic.changeMaster(master.name, at, old.name);
     }
     for (const node of topology.nodes)
-      if (names.has(node.name) || observedRole(node) === 'replica') this.#traffic.reinstate(node.name, at);
+      if (names.has(node.name) || observedRole(node) === 'replica') this.traffic.reinstate(node.name, at);
     this.#masters = new Map([...others, ...found]);
+  }
+}
+
+/** Asks a node for the type and expiry of a key. Undefined if it does not tell. */
+export async function readKeyState(
+  monitor: ServerAccess,
+  topologyId: string,
+  { node, database, key }: KeyPlace,
+): Promise<KeyState | undefined> {
+  const id = monitor.store.get(topologyId)?.nodes.find(({ name }) => name === node)?.id;
+  const target = id === undefined ? undefined : monitor.targetTo(id);
+  if (!target) return undefined;
+  // The shared connection has to stay in database 0.
+  using connection = new NodeConnection(target);
+  const bytes = Buffer.from(key, 'latin1');
+  try {
+    if (database > 0) await connection.run(['SELECT', String(database)]);
+    const replies = await connection.batchBytes([
+      ['PTTL', bytes],
+      ['TYPE', bytes],
+    ]);
+    for (const reply of replies) if (reply instanceof ServerError) throw reply;
+    const expiresInMs = Number(replies[0]);
+    return { type: expiresInMs === -2 ? 'none' : String(replies[1]), expiresInMs };
+  } catch (error) {
+    monitor.log.warn(`the expiry of a lock on ${node} could not be read: ${errorMessage(error)}`);
+    return undefined;
   }
 }

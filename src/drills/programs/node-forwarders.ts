@@ -32,8 +32,6 @@ export interface NodeForwarderOptions extends Naming {
  * after the run has ended. They run in our own process, because drills must read the traffic.
  */
 export class NodeForwarders {
-  readonly traffic: TrafficLog;
-  readonly #monitor: ServerAccess;
   readonly #certify: NodeForwarderOptions['certify'];
   readonly #follower: MasterFollower;
   readonly #watcher: string;
@@ -73,13 +71,11 @@ export class NodeForwarders {
   }
 
   private constructor(
-    monitor: ServerAccess,
+    private readonly monitor: ServerAccess,
     topologyId: string,
-    traffic: TrafficLog,
+    readonly traffic: TrafficLog,
     { certify }: NodeForwarderOptions,
   ) {
-    this.traffic = traffic;
-    this.#monitor = monitor;
     this.#certify = certify;
     this.#follower = new MasterFollower(traffic);
     this.#watcher = `forwarders:${topologyId}`;
@@ -107,7 +103,7 @@ export class NodeForwarders {
   async close(): Promise<void> {
     clearInterval(this.#timer);
     this.#unsubscribe();
-    this.#monitor.attention(this.#watcher, undefined);
+    this.monitor.attention(this.#watcher, undefined);
     await this.#listening;
     await Promise.all([...this.#forwarders.values()].map((forwarder) => forwarder.close()));
   }
@@ -138,7 +134,7 @@ export class NodeForwarders {
       connect: () => this.#connect(node),
       onConnection: (connection) =>
         isSentinel ? traffic.options.openSentinel() : new ConnectionLog(traffic, connection),
-      onError: (error) => this.#monitor.log.debug(`forwarder of ${node.name}: ${errorMessage(error)}`),
+      onError: (error) => this.monitor.log.debug(`forwarder of ${node.name}: ${errorMessage(error)}`),
       // An engine closes the connections to a published port when it disconnects the container.
       hidesEndOf: (name) => {
         if (traffic.isDisconnected(name)) this.#partitioned.add(name);
@@ -170,7 +166,7 @@ export class NodeForwarders {
           .catch((error: unknown) => {
             // Another process has the port for now. The next round tries again.
             this.#refusing.add(name);
-            this.#monitor.log.warn(`forwarder of ${name}: ${errorMessage(error)}`);
+            this.monitor.log.warn(`forwarder of ${name}: ${errorMessage(error)}`);
           });
       }
     }
@@ -197,7 +193,7 @@ export class NodeForwarders {
     const at = Date.now();
     const overdue = setTimeout(() => this.traffic.turnAway(name), LATE_REPLY_MS).unref();
     try {
-      return { node: name, stream: await dialForClient(this.#monitor, node, HANDSHAKE_MS) };
+      return { node: name, stream: await dialForClient(this.monitor, node, HANDSHAKE_MS) };
     } catch (error) {
       this.traffic.turnAway(name);
       if (this.traffic.isDisconnected(name))

@@ -18,7 +18,6 @@ import type { ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { Connections } from '../../core/redis/connection-pool';
 import { overNetwork, type Target } from '../../core/redis/dial';
-import { ServerError } from '../../core/redis/reply';
 import { USUAL_FAULT_MS } from '../faults/fault-duration';
 import type { ProgramEvidence } from './evidence';
 import { ExecutedCommands } from './executed-commands';
@@ -78,8 +77,7 @@ async function sampleNode(
   nodes: readonly NodeSnapshot[],
 ): Promise<{ sample: Omit<NodeSample, 'lackingScripts'>; tookMs: number }> {
   const askedAt = Date.now();
-  const replies = await connection.batch(QUESTIONS, ANSWER_MS);
-  for (const reply of replies) if (reply instanceof ServerError) throw reply;
+  const replies = await connection.runAll(QUESTIONS, ANSWER_MS);
   const [clients = '', commands = '', errors = '', replication = '', totals = ''] = replies.map(String);
   const role = parseInfo(replication);
   const stats = parseInfo(commands);
@@ -120,8 +118,6 @@ interface ObserverOptions {
  * own. Nodes that do not respond are tried again.
  */
 export class ProgramObserver {
-  readonly #monitor: ServerAccess;
-  readonly #topologyId: string;
   readonly #throughContainers: boolean;
   readonly #slotsMove: boolean;
   readonly #names: ReadonlySet<string> | undefined;
@@ -140,12 +136,10 @@ export class ProgramObserver {
   #shards: ReadonlyMap<string, number> = new Map();
 
   constructor(
-    monitor: ServerAccess,
-    topologyId: string,
+    private readonly monitor: ServerAccess,
+    private readonly topologyId: string,
     { throughContainers = true, slotsMove = false, followsCommands = false, names }: ObserverOptions = {},
   ) {
-    this.#monitor = monitor;
-    this.#topologyId = topologyId;
     this.#throughContainers = throughContainers;
     this.#slotsMove = slotsMove;
     this.#names = names;
@@ -158,7 +152,7 @@ export class ProgramObserver {
 
   /** Resolves after the first sample, which shows who is connected. Nodes that do not respond are not waited for. */
   async start(): Promise<void> {
-    const topology = this.#monitor.store.get(this.#topologyId);
+    const topology = this.monitor.store.get(this.topologyId);
     // A failover changes the roles of nodes, but not their shards.
     if (topology)
       this.#shards = new Map(
@@ -213,7 +207,7 @@ export class ProgramObserver {
     );
     await Promise.all(
       used.map(async ({ id, name }) => {
-        const target = this.#monitor.targetTo(id);
+        const target = this.monitor.targetTo(id);
         if (!target) return;
         // A connection over the network would not outlast its disconnection.
         const { address: _, published: __, ...inside } = target;
@@ -336,7 +330,7 @@ export class ProgramObserver {
   async #round(): Promise<void> {
     this.#timer = setTimeout(() => void this.#round(), EVERY_MS);
     const now = performance.now();
-    const nodes = this.#monitor.store.get(this.#topologyId)?.nodes ?? [];
+    const nodes = this.monitor.store.get(this.topologyId)?.nodes ?? [];
     for (const { name, container } of nodes) if (container?.state !== 'running') this.#away(name);
     const due = nodes.filter(
       ({ id, intended, container }) =>
@@ -347,7 +341,7 @@ export class ProgramObserver {
 
   /** Never rejects. */
   async #sample({ id, name }: NodeSnapshot, nodes: readonly NodeSnapshot[]): Promise<void> {
-    const target = this.#monitor.targetTo(id);
+    const target = this.monitor.targetTo(id);
     if (!target) return;
     // One sample at a time.
     this.#resting.set(id, Number.POSITIVE_INFINITY);
@@ -359,7 +353,7 @@ export class ProgramObserver {
       if (seen.clients.some(({ blocked, command }) => blocked && !KNOWN_WAITING.has(command)))
         this.#waiting ??= waitingCommands((await connection.batch([['COMMAND']], ANSWER_MS))[0]);
       if (this.#isStopped) return;
-      const scripts = getOrCreate(this.#scripts, id, () => new ScriptCallers(this.#monitor.log));
+      const scripts = getOrCreate(this.#scripts, id, () => new ScriptCallers(this.monitor.log));
       const lackingScripts = await scripts.lacking(seen.refusals.get('NOSCRIPT') ?? 0, connection, target);
       const isUsed = seen.clients.some(isProgram) && !this.#log.succession.isOutdated(name);
       const executed = this.#executed?.take(name, target, isUsed);
@@ -370,7 +364,7 @@ export class ProgramObserver {
       if (this.#isStopped) return;
       // Expected during a failure, and part of what is observed.
       this.#away(name);
-      this.#monitor.log.debug(`programs on ${name}: ${errorMessage(error)}`);
+      this.monitor.log.debug(`programs on ${name}: ${errorMessage(error)}`);
     } finally {
       this.#resting.set(id, performance.now() + restMs);
     }

@@ -1,12 +1,12 @@
 import { formatCount, formatDuration } from '../../core/model/format';
-import type {
-  ChangedWork,
-  ProgramIdentity,
-  ProgramImpact,
-  StoppedWork,
-  StuckLock,
+import {
+  type ChangedWork,
+  OUTCOMES,
+  type ProgramIdentity,
+  type ProgramImpact,
+  type StoppedWork,
+  type StuckLock,
 } from '../../core/model/observed/program-impact';
-import { OUTCOMES } from '../../core/model/observed/program-impact';
 import { TERMINAL_NAME } from '../../core/model/parse/client-list';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { bullQueueOf } from './bullmq';
@@ -136,16 +136,7 @@ export function workTroubles(program: ProgramImpact): Text[] {
 
 /** What happened to a program, in a few words. */
 function programOutcome(program: ProgramImpact): Text {
-  const {
-    outcome,
-    node = '?',
-    ending,
-    refusals,
-    silentMs,
-    hung,
-    missingConnections,
-    suspectedError,
-  } = program;
+  const { outcome, node = '?', hung, missingConnections, suspectedError } = program;
   const missingWork = workList(program.missingWork ?? []);
   const trouble = joinTexts(workTroubles(program), '; ');
   if (outcome === 'idle' && !program.stuckLocks) return text('sent too little, so the effect is unknown');
@@ -154,26 +145,7 @@ function programOutcome(program: ProgramImpact): Text {
       'cannot be told from another program, because servers before Redis 7.2 do not list client libraries',
     );
   if (program.cutShort && !hung) return text('the drill ended too early to tell whether it recovers');
-  if (outcome === 'gone') {
-    const after = formatDuration(silentMs);
-    if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', after);
-    if (ending === 'stopped' && trouble) return text('not back after {0}: {1}', after, trouble);
-    if (ending === 'stopped' && program.missingConsumers)
-      return text('not back after {0}: fewer of its connections send {1} than before', after, missingWork);
-    if (ending === 'stopped') return text('not back after {0}: it no longer sends {1}', after, missingWork);
-    if (ending === 'silent' && program.waited?.some(({ on }) => on === 'oldMaster'))
-      return text('not back after {0}: it still waits for the old master', after);
-    if (ending === 'silent')
-      return text(
-        'not back after {0}: it is connected to {1}, but sends no commands or gets no replies',
-        after,
-        node,
-      );
-    const code = refusals.findLast((refusal) => refusal.node === node)?.code ?? '';
-    const whose = code === 'READONLY' && program.via ? text('the old master') : node;
-    const refused = text('not back after {0}: {1} refuses its commands ({2})', after, whose, code);
-    return program.missingWork?.[0] ? text('{0}, such as {1}', refused, program.missingWork[0]) : refused;
-  }
+  if (outcome === 'gone') return notBack(program, missingWork, trouble);
   if (hung) return text('hung until the fault was undone');
   if (program.unreadable) return text('its traffic could not be analyzed, so the effect is unknown');
   if (suspectedError) return text('may still get {0} errors from {1}', suspectedError, node);
@@ -186,6 +158,28 @@ function programOutcome(program: ProgramImpact): Text {
   return program.pauseMs
     ? text('works, but sends too seldom to show a short interruption')
     : text('not interrupted');
+}
+
+function notBack(program: ProgramImpact, missingWork: Text | string, trouble: Text | undefined): Text {
+  const { node = '?', ending, refusals, silentMs } = program;
+  const after = formatDuration(silentMs);
+  if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', after);
+  if (ending === 'stopped' && trouble) return text('not back after {0}: {1}', after, trouble);
+  if (ending === 'stopped' && program.missingConsumers)
+    return text('not back after {0}: fewer of its connections send {1} than before', after, missingWork);
+  if (ending === 'stopped') return text('not back after {0}: it no longer sends {1}', after, missingWork);
+  if (ending === 'silent' && program.waited?.some(({ on }) => on === 'oldMaster'))
+    return text('not back after {0}: it still waits for the old master', after);
+  if (ending === 'silent')
+    return text(
+      'not back after {0}: it is connected to {1}, but sends no commands or gets no replies',
+      after,
+      node,
+    );
+  const code = refusals.findLast((refusal) => refusal.node === node)?.code ?? '';
+  const whose = code === 'READONLY' && program.via ? text('the old master') : node;
+  const refused = text('not back after {0}: {1} refuses its commands ({2})', after, whose, code);
+  return program.missingWork?.[0] ? text('{0}, such as {1}', refused, program.missingWork[0]) : refused;
 }
 
 function lossCell({ lostWrites, possiblyLostWrites = 0 }: ProgramImpact): Text | string {

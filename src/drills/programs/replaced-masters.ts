@@ -12,8 +12,6 @@ import type { Succession } from './succession';
 
 /** Collects the writes that masters accept after they have been replaced. */
 export class ReplacedMasters {
-  readonly #succession: Succession;
-  readonly #log: Log;
   /** The latest tap of each node, and when it opened (ms since 1970). */
   readonly #current = new Map<string, { readonly tap: WriteTap; since?: number }>();
   readonly #taps: WriteTap[] = [];
@@ -23,14 +21,14 @@ export class ReplacedMasters {
   #isClosed = false;
   #writing: ReadonlySet<string> | undefined;
 
-  constructor(succession: Succession, log: Log) {
-    this.#succession = succession;
-    this.#log = log;
-  }
+  constructor(
+    private readonly succession: Succession,
+    private readonly log: Log,
+  ) {}
 
   get dropped(): DroppedWrites[] {
     return [...this.#taps.flatMap((tap) => tap.dropped), ...this.#unseen].filter(
-      ({ node }) => this.#succession.replacedAt(node) !== undefined,
+      ({ node }) => this.succession.replacedAt(node) !== undefined,
     );
   }
 
@@ -38,7 +36,7 @@ export class ReplacedMasters {
   async follow(node: string, connection: NodeConnection, target: Target): Promise<void> {
     const writing = await this.#writingCommands(node, connection);
     if (!writing || this.#isClosed) return;
-    const tap = new WriteTap(node, writing, () => this.#succession.replacedAt(node));
+    const tap = new WriteTap(node, writing, () => this.succession.replacedAt(node));
     const entry: { tap: WriteTap; since?: number } = { tap };
     this.#current.get(node)?.tap.close();
     this.#current.set(node, entry);
@@ -47,7 +45,7 @@ export class ReplacedMasters {
       await tap.open(target);
       entry.since = Date.now();
     } catch (error) {
-      this.#log.warn(`the writes of each program on ${node} cannot be counted: ${errorMessage(error)}`);
+      this.log.warn(`the writes of each program on ${node} cannot be counted: ${errorMessage(error)}`);
     }
   }
 
@@ -65,7 +63,7 @@ export class ReplacedMasters {
     const isSeen =
       current?.tap.isOpen &&
       current.since !== undefined &&
-      current.since <= Math.max(previous, this.#succession.replacedAt(node) ?? 0);
+      current.since <= Math.max(previous, this.succession.replacedAt(node) ?? 0);
     if (current && !isMaster) {
       this.#current.delete(node);
       setTimeout(() => current.tap.close(), STAYED_MS * 3).unref();
@@ -94,7 +92,7 @@ export class ReplacedMasters {
   /** Stops following the nodes that were not replaced after all. */
   spareTrueMasters(): void {
     for (const [node, { tap }] of this.#current) {
-      if (this.#succession.isOutdated(node)) continue;
+      if (this.succession.isOutdated(node)) continue;
       tap.close();
       this.#current.delete(node);
     }
@@ -110,7 +108,7 @@ export class ReplacedMasters {
     try {
       this.#writing ??= writingCommands(await connection.run(['COMMAND']));
     } catch (error) {
-      this.#log.debug(`commands of ${node}: ${errorMessage(error)}`);
+      this.log.debug(`commands of ${node}: ${errorMessage(error)}`);
     }
     return this.#writing;
   }

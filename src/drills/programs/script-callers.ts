@@ -18,7 +18,6 @@ const REST_MS = 2000;
  * while it keeps answering NOSCRIPT, short samples of its commands are taken.
  */
 export class ScriptCallers {
-  readonly #log: Log;
   /** The digests that each connection was seen to call, by its address. */
   readonly #called = new Map<string, Set<string>>();
   #errors: number | undefined;
@@ -29,9 +28,7 @@ export class ScriptCallers {
   #feed: CommandFeed | undefined;
   #isClosed = false;
 
-  constructor(log: Log) {
-    this.#log = log;
-  }
+  constructor(private readonly log: Log) {}
 
   /**
    * @param errors how often the node has answered NOSCRIPT so far
@@ -79,7 +76,7 @@ export class ScriptCallers {
         await Promise.race([sleep(SAMPLE.ms, undefined, { ref: false }), once(full.signal, 'abort')]);
     } catch (error) {
       this.#isRefused = error instanceof ServerError;
-      this.#log.debug(`scripts on ${target.name}: ${errorMessage(error)}`);
+      this.log.debug(`scripts on ${target.name}: ${errorMessage(error)}`);
     } finally {
       this.#feed?.close();
       this.#feed = undefined;

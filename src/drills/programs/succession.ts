@@ -15,15 +15,12 @@ interface Replacement {
  * has accepted meanwhile.
  */
 export class Succession {
-  readonly #hasSentinels: boolean;
   readonly #last = new Map<string, Pick<NodeSample, 'isMaster' | 'replicationId'>>();
   readonly #away = new Set<string>();
   readonly #replaced = new Map<string, Replacement>();
 
   /** @param hasSentinels only sentinels replace a master that still responds without telling it at once */
-  constructor(hasSentinels: boolean) {
-    this.#hasSentinels = hasSentinels;
-  }
+  constructor(private readonly hasSentinels: boolean) {}
 
   /**
    * When a node was replaced as master, ms since 1970; undefined if it was not, or the new master has stepped down
@@ -51,7 +48,7 @@ export class Succession {
       // Say B replaced A, and now A is promoted again. A stays in #replaced: the writes that it dropped are still lost.
       const old = this.#masterWith(before.replicationId);
       if (old === undefined) return;
-      const isCertain = this.#hasSentinels || this.#away.has(old);
+      const isCertain = this.hasSentinels || this.#away.has(old);
       this.#replaced.set(old, { at, heir: node, isCertain, hasYielded: false });
     } else {
       for (const [old, { heir, hasYielded }] of this.#replaced)

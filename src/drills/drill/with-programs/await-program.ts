@@ -22,29 +22,28 @@ export interface ProgramWait {
   readonly timeoutMs: number;
   /** What the user can do if no program works in time. */
   readonly next: Text;
+  readonly deadline: DrillDeadline | undefined;
+}
+
+/** Where a program is expected to connect. */
+interface Destination {
+  readonly monitor: Application['monitor'];
+  readonly topology: TopologySnapshot;
   /** What passes through us, if the program was given such addresses. It may still dial the nodes. */
   readonly traffic: TrafficLog | undefined;
-  readonly deadline: DrillDeadline | undefined;
-  readonly before: ProgramsBefore;
 }
 
 /** How many connections other programs had before the awaited one was started. Their work says nothing about it. */
-interface ProgramsBefore {
+interface ProgramsBefore extends Destination {
   readonly listed: readonly ConnectedProgram[];
   readonly forwarded: ReadonlyMap<ProgramTraffic, number>;
 }
 
 /** To be called before a program is started. */
-export async function programsBefore(
-  { monitor }: Application,
-  topology: TopologySnapshot,
-  traffic: TrafficLog | undefined,
-): Promise<ProgramsBefore> {
+export async function programsBefore({ monitor, topology, traffic }: Destination): Promise<ProgramsBefore> {
   const listed = await connectedPrograms(monitor, dataNodes(topology).filter(observedRole));
-  return {
-    listed,
-    forwarded: new Map(traffic?.programs.map((program) => [program, program.connections.size])),
-  };
+  const forwarded = new Map(traffic?.programs.map((program) => [program, program.connections.size]));
+  return { monitor, topology, traffic, listed, forwarded };
 }
 
 /** How many connections the nodes listed for a program before the awaited one was started. */
@@ -58,13 +57,8 @@ export function connectionsBefore({ listed }: ProgramsBefore, program: ProgramId
 }
 
 /** Whether a program has connected since `before`. Without `traffic`, only connections that are still open show. */
-export async function hasConnected(
-  app: Application,
-  topology: TopologySnapshot,
-  traffic: TrafficLog | undefined,
-  before: ProgramsBefore,
-): Promise<boolean> {
-  const now = await programsBefore(app, topology, traffic);
+export async function hasConnected(before: ProgramsBefore): Promise<boolean> {
+  const now = await programsBefore(before);
   return (
     [...now.forwarded.keys()].some((one) => !before.forwarded.has(one)) ||
     now.listed.some((one) => connectionsBefore(now, one) > connectionsBefore(before, one))
@@ -82,11 +76,11 @@ export interface StartingProgram {
 
 /** Waits until a program works with a topology. @throws Failure if none does in time; Cancelled */
 export async function awaitProgram(
-  { monitor }: Application,
-  topology: TopologySnapshot,
-  { timeoutMs, next, traffic, deadline, before }: ProgramWait,
+  before: ProgramsBefore,
+  { timeoutMs, next, deadline }: ProgramWait,
   { signal, step }: OperationContext,
 ): Promise<StartingProgram> {
+  const { monitor, topology, traffic } = before;
   const { id, name, nodes } = topology;
   const what = text('Waiting for your program to use {0}', name);
   const observer = new ProgramObserver(monitor, id);

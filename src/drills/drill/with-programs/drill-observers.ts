@@ -8,7 +8,7 @@ import type { ProgramEvidence } from '../../programs/evidence';
 import { forwardedEvidence, releasePrograms } from '../../programs/forwarded/forwarded-evidence';
 import { forwardedPositions, type ProgramPosition } from '../../programs/forwarded/program-positions';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
-import { readKeyState } from '../../programs/key-state';
+import { readKeyState } from '../../programs/forwarding';
 import type { KeyPlace, KeyState } from '../../programs/locks/watched-lock';
 import { AWAY_MS, CALM_MS, ProgramObserver } from '../../programs/observe-programs';
 import type { OldConnections } from '../../programs/old-connections';
@@ -16,25 +16,19 @@ import { wasObserved } from '../../programs/program-impact';
 import type { DrillPlan } from '../plan-drill';
 import { type DrillObserver, DrillPrograms, type DrillTimes, type WatchedFault } from './drill-programs';
 
-type KeyReader = (place: KeyPlace) => Promise<KeyState | undefined>;
-
 /** The programs whose connections pass through us during a drill. */
 export class ForwardedPrograms implements DrillObserver {
   readonly calmMs = 0;
-  readonly #traffic: TrafficLog;
-  readonly #via: 'endpoint' | 'forwarder';
-  readonly #plan: WatchedFault;
-  readonly #readKey: KeyReader;
 
-  constructor(traffic: TrafficLog, via: 'endpoint' | 'forwarder', plan: WatchedFault, readKey: KeyReader) {
-    this.#traffic = traffic;
-    this.#via = via;
-    this.#plan = plan;
-    this.#readKey = readKey;
-  }
+  constructor(
+    private readonly traffic: TrafficLog,
+    private readonly via: 'endpoint' | 'forwarder',
+    protected readonly plan: WatchedFault,
+    private readonly readKey: (place: KeyPlace) => Promise<KeyState | undefined>,
+  ) {}
 
   get hasTakenOver(): boolean {
-    return this.#traffic.recoveredAt <= Date.now();
+    return this.traffic.recoveredAt <= Date.now();
   }
 
   /** Forwarders have seen their programs since they were opened. */
@@ -42,7 +36,7 @@ export class ForwardedPrograms implements DrillObserver {
 
   /** A test may begin its drill right after it has connected. */
   hasIdlePrograms(): boolean {
-    const traffic = this.#traffic;
+    const { traffic } = this;
     const now = Date.now();
     return (
       traffic.hasLateWork(now) ||
@@ -51,34 +45,34 @@ export class ForwardedPrograms implements DrillObserver {
   }
 
   needsWatching(): boolean {
-    const traffic = this.#traffic;
+    const { traffic } = this;
     const now = Date.now();
     return traffic.programs.some((one) => traffic.isSteady(now, [one]) && one.trackers.needsWatching(now));
   }
 
   async beforeFault(): Promise<void> {
-    this.#traffic.beginFault(this.#plan.victim.name, Date.now(), this.#plan.fault);
+    this.traffic.beginFault(this.plan.victim.name, Date.now(), this.plan.fault);
   }
 
   beforeUndoing(wereHeld: boolean): void {
-    releasePrograms(this.#traffic, Date.now(), wereHeld);
+    releasePrograms(this.traffic, Date.now(), wereHeld);
   }
 
   async beforeJudging(): Promise<void> {
-    const overdue = this.#traffic.locks.watched.filter((lock) => lock.isOverdue(Date.now()));
+    const overdue = this.traffic.locks.watched.filter((lock) => lock.isOverdue(Date.now()));
     await Promise.all(
       overdue.map(async (lock) => {
-        lock.observed = await this.#readKey(lock.place);
+        lock.observed = await this.readKey(lock.place);
       }),
     );
   }
 
   evidence(): ProgramEvidence[] {
-    return forwardedEvidence(this.#traffic, this.#via, Date.now());
+    return forwardedEvidence(this.traffic, this.via, Date.now());
   }
 
   positions(): ProgramPosition[] {
-    return forwardedPositions(this.#traffic.programs, Date.now());
+    return forwardedPositions(this.traffic.programs, Date.now());
   }
 
   stop(): void {}
@@ -97,18 +91,16 @@ export interface DrilledEndpoint {
 export class EndpointPrograms extends ForwardedPrograms {
   readonly #endpoint: MasterEndpoint;
   readonly #oldConnections: { readonly usual: OldConnections; readonly drilled: OldConnections };
-  readonly #victim: string;
 
   constructor({ endpoint, oldConnections = endpoint.oldConnections }: DrilledEndpoint, plan: WatchedFault) {
     super(endpoint.traffic, 'endpoint', plan, (place) => endpoint.readKey(place));
     this.#endpoint = endpoint;
     this.#oldConnections = { usual: endpoint.oldConnections, drilled: oldConnections };
-    this.#victim = plan.victim.name;
   }
 
   override beforeFault(): Promise<void> {
     this.#endpoint.oldConnections = this.#oldConnections.drilled;
-    this.#endpoint.victim = this.#victim;
+    this.#endpoint.victim = this.plan.victim.name;
     return super.beforeFault();
   }
 
@@ -122,7 +114,6 @@ export class EndpointPrograms extends ForwardedPrograms {
 class SampledPrograms implements DrillObserver {
   readonly calmMs = CALM_MS;
   readonly #observer: ProgramObserver;
-  readonly #plan: DrillPlan;
   /** Those that the fault affects. */
   readonly #masters: readonly NodeSnapshot[];
   #faultAt: number | undefined;
@@ -131,7 +122,7 @@ class SampledPrograms implements DrillObserver {
   constructor(
     monitor: ServerAccess,
     { id, nodes }: TopologySnapshot,
-    plan: DrillPlan,
+    private readonly plan: DrillPlan,
     names?: ReadonlySet<string>,
   ) {
     this.#observer = new ProgramObserver(monitor, id, {
@@ -139,7 +130,6 @@ class SampledPrograms implements DrillObserver {
       followsCommands: true,
       names,
     });
-    this.#plan = plan;
     const affected = [plan.victim.id, ...plan.neighbors];
     this.#masters = nodes.filter((node) => affected.includes(node.id) && observedRole(node) === 'master');
   }
@@ -161,7 +151,7 @@ class SampledPrograms implements DrillObserver {
   }
 
   async beforeFault(): Promise<void> {
-    const { rescue, fault } = this.#plan;
+    const { rescue, fault } = this.plan;
     if (rescue.kind === 'failover' && silences(fault)) await this.#observer.expectSilence(this.#masters);
     this.#faultAt = Date.now();
     this.#observer.faultBegins(this.#masters.map(({ name }) => name));
@@ -174,7 +164,7 @@ class SampledPrograms implements DrillObserver {
   evidence(isWary: boolean): ProgramEvidence[] {
     const all = this.#observer.evidence(this.#faultAt ?? Date.now(), isWary ? AWAY_MS : undefined);
     // Only a master that continues can still answer.
-    return silences(this.#plan.fault) ? all : all.map((one) => ({ ...one, isLingering: false }));
+    return silences(this.plan.fault) ? all : all.map((one) => ({ ...one, isLingering: false }));
   }
 
   positions(): ProgramPosition[] {

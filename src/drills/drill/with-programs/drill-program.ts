@@ -76,7 +76,7 @@ export async function withWorkingProgram<T>(
   const isEndpoint = front && 'endpoint' in front;
   const traffic = isEndpoint ? front.endpoint.traffic : front?.forwarders.traffic;
   traffic?.forgetEnded(Date.now());
-  const before = await programsBefore(app, topology, traffic);
+  const before = await programsBefore({ monitor: app.monitor, topology, traffic });
   throwIfCancelled(work.signal);
   const plainClient = new PlainClientWatch(app, topology, traffic);
   await plainClient.start();
@@ -90,7 +90,7 @@ export async function withWorkingProgram<T>(
     const untilExit = { ...work, signal: AbortSignal.any([work.signal, exited, plainClient.seen]) };
     const timeoutMs = deadline ? Number.POSITIVE_INFINITY : FIRST_COMMAND_MS;
     const wait = (next: Text, signal: AbortSignal): Promise<StartingProgram> =>
-      awaitProgram(app, topology, { timeoutMs, next, traffic, deadline, before }, { ...work, signal });
+      awaitProgram(before, { timeoutMs, next, deadline }, { ...work, signal });
     if (!load) {
       const first = await workOrUrl(
         (ended) => wait(urlAdvice, AbortSignal.any([untilExit.signal, ended])),
@@ -136,7 +136,7 @@ export async function withWorkingProgram<T>(
   };
   try {
     const isConnected = async (): Promise<boolean> =>
-      (await plainClient.failure(command)) !== undefined || hasConnected(app, topology, traffic, before);
+      (await plainClient.failure(command)) !== undefined || hasConnected(before);
     const starting = await withConnectionHint(
       awaitWork().catch(explainExit),
       program,

@@ -6,18 +6,19 @@ import type { Shape } from '../../../core/model/spec';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import type { ClientLibrary, Fix } from '../../../topologies/connection-code/libraries/client-library';
 import { countRange, workList } from '../program-impact';
+import type { AdvisedClient } from './failed-clients';
 import { oldMasterFixes, otherWaits, reasons, TRACKS_IN_VAIN, tracksMaster } from './waiting-advice';
 
 /** Why a program failed, with the code of its client library that cures it. */
-export function fixesOf(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
+export function fixesOf(client: AdvisedClient): Fix[] {
+  const { program, library } = client;
   const { ending, refusals, node } = program;
   const code =
     ending === 'refused' ? refusals.findLast((one) => one.node === node && !one.doubtful)?.code : undefined;
   const facts = [...losses(program), ...locks(program), ...otherWaits(program), ...tooQuiet(program)];
-  if (ending === 'disconnected') return [...facts, disconnected(program, library)];
-  if (code === 'READONLY' || code === 'MOVED')
-    return [...facts, ...crashed(program, library), ...misdirected(program, library, shape)];
-  const leaving = oldMasterFixes(program, library, shape);
+  if (ending === 'disconnected') return [...facts, disconnected(client)];
+  if (code === 'READONLY' || code === 'MOVED') return [...facts, ...crashed(client), ...misdirected(client)];
+  const leaving = oldMasterFixes(client);
   // The advice of `forgottenState` is a guess. If there is code for a certain cause, the guess is shown only as a detail.
   const isDetail = leaving.some(({ line }) => line);
   return [
@@ -70,7 +71,8 @@ const tooQuiet = ({ outcome, stillRunning }: ProgramImpact): Fix[] =>
       ),
   );
 
-function misdirected(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Fix[] {
+function misdirected(client: AdvisedClient): Fix[] {
+  const { program, library, shape } = client;
   if (program.via === 'endpoint') return [staysOnReplica(library)];
   // Say a healthy node holds a search that needs all shards. CLUSTER SLOTS waits behind it on the same connection,
   // so the client cannot learn of the new master.
@@ -80,7 +82,7 @@ function misdirected(program: ProgramImpact, library: ClientLibrary | undefined,
   // So even as a Sentinel or cluster client, it needs more code to leave a frozen master.
   const needsMore = library?.keepsConnection && shape !== 'replication';
   const first = fixedAddress(library, shape);
-  const more = needsMore ? oldMasterFixes(program, library, shape) : [];
+  const more = needsMore ? oldMasterFixes(client) : [];
   return [first, ...more.map((fix) => ({ ...fix, failure: fix.failure && first.failure }))];
 }
 
@@ -168,12 +170,10 @@ function forgottenState(
 }
 
 /** A refusal may just have been the last reply before a closed connection ended the program. */
-function crashed(program: ProgramImpact, library: ClientLibrary | undefined): Fix[] {
-  if (!program.hasExited || !library?.reconnect) return [];
-  return [disconnected(program, library)];
-}
+const crashed = (client: AdvisedClient): Fix[] =>
+  client.program.hasExited && client.library?.reconnect ? [disconnected(client)] : [];
 
-function disconnected({ via, stillRunning }: ProgramImpact, library: ClientLibrary | undefined): Fix {
+function disconnected({ program: { via, stillRunning }, library }: AdvisedClient): Fix {
   if (via === 'endpoint')
     return {
       why: stillRunning

@@ -1,4 +1,13 @@
 import type { ClientWork, ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { Shape } from '../../../core/model/spec';
+import type { ClientLibrary } from '../../../topologies/connection-code/libraries/client-library';
+
+/** What advice is about: a program with the work of one of its clients, on a topology of some shape. */
+export interface AdvisedClient {
+  readonly program: ProgramImpact;
+  readonly library: ClientLibrary | undefined;
+  readonly shape: Shape;
+}
 
 /**
  * A process may use several client libraries, of which only one has failed.

@@ -7,7 +7,7 @@ import type {
   Fix,
 } from '../../../topologies/connection-code/libraries/client-library';
 import { type FailureKind, isSilence } from '../../../topologies/connection-code/libraries/failure-kinds';
-import { longestWaitSeconds } from './failed-clients';
+import { type AdvisedClient, longestWaitSeconds } from './failed-clients';
 import { OLD_MASTER_SILENT, silenceOf } from './waiting-advice';
 
 /** One setting of a framework, and where it goes. */
@@ -40,29 +40,21 @@ export interface Framework extends CatalogEntry {
   readonly cures: Readonly<Partial<Record<FailureKind, CureStep | readonly CureStep[]>>>;
 }
 
-/** Under which failure a framework lists the cure for one of its client's. */
-function failureFor(
-  { subscribes }: Framework,
-  { failure }: Fix,
-  program: ProgramImpact,
-  shape: Shape,
-): FailureKind | undefined {
-  const isPartOfSilence = failure === 'blocking' || (failure === 'subscription' && subscribes);
-  return isPartOfSilence ? silenceOf(program, shape) : failure;
-}
-
 /** The framework's own settings for the failures that these fixes of its client address. */
 export function frameworkFixes(
   framework: Framework,
   forClient: readonly Fix[],
-  program: ProgramImpact,
-  shape: Shape,
+  { program, shape }: AdvisedClient,
 ): { readonly own: Fix[]; readonly uncured: Fix[] } {
   const stepsFor = (failure: FailureKind | undefined): readonly CureStep[] => {
     const steps = [(failure && framework.cures[failure]) ?? []].flat();
     return steps.filter(({ isNeeded }) => isNeeded?.(program, shape) ?? true);
   };
-  const failureOf = (fix: Fix): FailureKind | undefined => failureFor(framework, fix, program, shape);
+  /** Under which failure the framework lists the cure for one of its client's. */
+  const failureOf = ({ failure }: Fix): FailureKind | undefined => {
+    const isPartOfSilence = failure === 'blocking' || (failure === 'subscription' && framework.subscribes);
+    return isPartOfSilence ? silenceOf(program, shape) : failure;
+  };
   const waitSeconds = longestWaitSeconds(program);
   const own = [...new Set(forClient.map(failureOf))].flatMap((failure) => {
     const why = isSilence(failure)

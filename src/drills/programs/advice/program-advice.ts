@@ -11,7 +11,7 @@ import {
 import { isUnnamed, programTitle } from '../program-impact';
 import { type Recognized, recognize } from './catalog';
 import { fixesOf } from './causes';
-import { failedClients, longestWaitSeconds } from './failed-clients';
+import { type AdvisedClient, failedClients, longestWaitSeconds } from './failed-clients';
 import { type Framework, frameworkFixes, withoutClientCode } from './framework';
 import { withJavaImports } from './java-imports';
 import { SPRING_BOOT } from './spring-boot-advice';
@@ -64,9 +64,10 @@ export function stepsFor(
   shape: Shape,
   { library, framework, lookalikes }: Recognized,
 ): Step[] {
-  const fixes = fixesOf(program, library, shape);
+  const client = { program, library, shape };
+  const fixes = fixesOf(client);
   const alternatives = lookalikes.flatMap((other) => {
-    const { own } = frameworkFixes(other, fixes, program, shape);
+    const { own } = frameworkFixes(other, fixes, client);
     // What follows its code says what that code does not cure.
     const first = own.findIndex(({ line }) => line);
     const steps = first < 0 ? [] : own.slice(first).filter(({ line, why }) => line || !why);
@@ -78,11 +79,11 @@ export function stepsFor(
   });
   // Spring Boot creates Jedis's pool too, which leaves no place for Jedis's own code.
   if (!framework && program.builtWith === SPRING_BOOT.title && library?.title === 'Jedis')
-    return clientSteps(withoutClientCode(SPRING_BOOT, fixes), library, program);
-  if (!framework) return [...stepsWithoutFramework(fixes, library, program), ...alternatives];
-  const { own, uncured } = frameworkFixes(framework, fixes, program, shape);
+    return clientSteps(withoutClientCode(SPRING_BOOT, fixes), client);
+  if (!framework) return [...stepsWithoutFramework(fixes, client), ...alternatives];
+  const { own, uncured } = frameworkFixes(framework, fixes, client);
   const { clientPlace } = framework;
-  const rest = clientSteps(clientPlace ? uncured : withoutClientCode(framework, uncured), library, program);
+  const rest = clientSteps(clientPlace ? uncured : withoutClientCode(framework, uncured), client);
   const first = rest.find(({ line }) => line);
   const placed = rest.map((step) =>
     step === first && clientPlace ? { ...step, sentences: [clientPlace, ...step.sentences] } : step,
@@ -102,16 +103,13 @@ const frameworkStep = (fix: Fix, framework: Framework): Step => ({
   sentences: [...(fix.how ? [fix.how] : []), ...(fix.line ? untested(fix, framework) : [])],
 });
 
-function stepsWithoutFramework(
-  fixes: readonly Fix[],
-  library: ClientLibrary | undefined,
-  program: ProgramImpact,
-): Step[] {
-  const indirect = library ? indirectFixes(fixes, library, program) : [];
+function stepsWithoutFramework(fixes: readonly Fix[], client: AdvisedClient): Step[] {
+  const { program, library } = client;
+  const indirect = indirectFixes(fixes, client);
   // They replace only the option, which comes first. Further code is needed either way.
   const [, further] = fixes.filter(({ line }) => line);
   const at = further ? fixes.indexOf(further) : fixes.length;
-  const steps = clientSteps([...fixes.slice(0, at), ...indirect, ...fixes.slice(at)], library, program);
+  const steps = clientSteps([...fixes.slice(0, at), ...indirect, ...fixes.slice(at)], client);
   const first = steps.find(({ line }) => line) ?? steps.find(({ sentences }) => sentences.length > 0);
   const remarks = [
     ...(library && first?.line ? clientOnlyRemarks(library, indirect) : []),
@@ -122,11 +120,7 @@ function stepsWithoutFramework(
   );
 }
 
-function clientSteps(
-  fixes: readonly Fix[],
-  library: ClientLibrary | undefined,
-  program: ProgramImpact,
-): Step[] {
+function clientSteps(fixes: readonly Fix[], { program, library }: AdvisedClient): Step[] {
   const first = fixes.find(({ line }) => line);
   return fixes.flatMap((fix): Step[] => {
     const { why, how, line, failure, isDetail } = fix;

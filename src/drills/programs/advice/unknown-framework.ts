@@ -3,16 +3,13 @@
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { type Text, text } from '../../../core/model/text';
 import type { ClientLibrary, Fix } from '../../../topologies/connection-code/libraries/client-library';
+import type { AdvisedClient } from './failed-clients';
 
 /** The forms of the advised options that reach the client through most libraries. One of them is enough. */
-export function indirectFixes(
-  fixes: readonly Fix[],
-  { indirect = [] }: ClientLibrary,
-  { via }: ProgramImpact,
-): Fix[] {
+export function indirectFixes(fixes: readonly Fix[], { program, library }: AdvisedClient): Fix[] {
   // They all connect to one address, and must not replace a client for sentinels or a cluster.
-  if (via !== 'endpoint') return [];
-  return indirect.flatMap(({ carries, how, line }) => {
+  if (program.via !== 'endpoint') return [];
+  return (library?.indirect ?? []).flatMap(({ carries, how, line }) => {
     const option = fixes.find((fix) => fix.line && carries.test(fix.line));
     return option?.line ? [{ how, line: line(option.line), failure: option.failure }] : [];
   });

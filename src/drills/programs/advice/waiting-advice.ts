@@ -2,11 +2,11 @@ import { formatDuration } from '../../../core/model/format';
 import type { ProgramImpact, WaitedWork, WorkKind } from '../../../core/model/observed/program-impact';
 import type { Shape } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
-import type { ClientLibrary, Fix } from '../../../topologies/connection-code/libraries/client-library';
+import type { Fix } from '../../../topologies/connection-code/libraries/client-library';
 import type { FailureKind } from '../../../topologies/connection-code/libraries/failure-kinds';
 import { MAX_FAULT_MS } from '../../faults/fault-duration';
 import { workList } from '../program-impact';
-import { endlessWaits, longestWaitSeconds } from './failed-clients';
+import { type AdvisedClient, endlessWaits, longestWaitSeconds } from './failed-clients';
 
 /** With a longer wait time, a client that needs two attempts does not recover within the usual hold. ms */
 const LONGEST_WAIT_MS = 5000;
@@ -58,14 +58,11 @@ export function silenceOf({ via }: ProgramImpact, shape: Shape): FailureKind {
 }
 
 /** What makes a program leave a master that has stopped answering. */
-export function oldMasterFixes(
-  program: ProgramImpact,
-  library: ClientLibrary | undefined,
-  shape: Shape,
-): Fix[] {
+export function oldMasterFixes(client: AdvisedClient): Fix[] {
+  const { program, library, shape } = client;
   const left = workLeftBehind(program);
   if (left.length === 0) return [];
-  const fixes = fixesFor(left, program, library, shape).map((fix) => ({
+  const fixes = fixesFor(left, client).map((fix) => ({
     failure: silenceOf(program, shape),
     ...fix,
   }));
@@ -81,12 +78,8 @@ const TCP_UNTESTED = text(
   'this drill cannot show the effect of TCP keep-alive or TCP_USER_TIMEOUT, because its proxy acknowledges every packet. If the program sets them, keep them: they detect a dead machine or network, though not a frozen server.',
 );
 
-function fixesFor(
-  left: readonly WaitedWork[],
-  program: ProgramImpact,
-  library: ClientLibrary | undefined,
-  shape: Shape,
-): Fix[] {
+function fixesFor(left: readonly WaitedWork[], client: AdvisedClient): Fix[] {
+  const { program, library, shape } = client;
   const ofKind = (wanted: WorkKind): WaitedWork[] => left.filter(({ kind }) => kind === wanted);
   const leave = program.via === 'endpoint' || shape === 'replication' ? undefined : library?.leave[shape];
   const tracking = leave && !tracksMaster(program, shape) ? [{ why: OLD_MASTER_SILENT, line: leave }] : [];
@@ -96,37 +89,34 @@ function fixesFor(
   const subscriptions = ofKind('subscription');
   // To subscribe again, a client asks the sentinels anyway, but it relies on the slots that it knows.
   if (subscriptions.length === left.length)
-    return [...(shape === 'cluster' ? tracking : []), ...subscriptionFixes(subscriptions, program, library)];
+    return [...(shape === 'cluster' ? tracking : []), ...subscriptionFixes(subscriptions, client)];
 
   const fixes = [
     ...tracking,
     // A client has one timeout.
     // If it sends both BLPOP and GET, we advise only the longer one for BLPOP, which covers GET too.
-    ...(blocking.length > 0 ? blockingFixes(blocking, program, library) : commandFixes(program, library)),
+    ...(blocking.length > 0 ? blockingFixes(blocking, client) : commandFixes(client)),
     ...(blocking.length > 0 && ofKind('command').length > 0 && !library?.defaultTimeout
       ? [{ how: text('If another client sends its ordinary commands, change that one too.') }]
       : []),
-    ...reconnectFixes(program, library),
+    ...reconnectFixes(client),
   ];
-  const resubscribing = subscriptionFixes(subscriptions, program, library).filter(
+  const resubscribing = subscriptionFixes(subscriptions, client).filter(
     ({ line }) => !line || !fixes.some((fix) => 'line' in fix && fix.line === line),
   );
   return [
-    ...(fixes.length > 0 ? fixes : [{ why: nothingToAdd(program, library, shape), failure: undefined }]),
+    ...(fixes.length > 0 ? fixes : [{ why: nothingToAdd(client), failure: undefined }]),
     ...resubscribing,
   ];
 }
 
-function subscriptionFixes(
-  waited: readonly WaitedWork[],
-  program: ProgramImpact,
-  library: ClientLibrary | undefined,
-): Fix[] {
+function subscriptionFixes(waited: readonly WaitedWork[], client: AdvisedClient): Fix[] {
+  const { program, library } = client;
   if (waited.length === 0) return [];
   const why = text('a subscription does not notice that the old master no longer responds.');
   const failure = 'subscription';
   const { how, line, needsTimeout, sharesClient, isForChannels } = library?.subscription ?? {};
-  const timeout = timeoutOf(program, library);
+  const timeout = timeoutOf(client);
   const subscribed = waited.flatMap(({ work }) => work ?? program.work ?? []);
   const isOther = isForChannels && subscribed.some((work) => /^[PS]SUBSCRIBE/.test(work));
   const hasTimeout = sharesClient && seenTimeout(program) !== undefined;
@@ -143,12 +133,13 @@ function subscriptionFixes(
   ];
 }
 
-const usualTimeout = ({ via }: ProgramImpact, library: ClientLibrary | undefined): string | undefined =>
-  via === 'endpoint' ? library?.endpoint?.timeout : library?.timeout;
+const usualTimeout = ({ program, library }: AdvisedClient): string | undefined =>
+  program.via === 'endpoint' ? library?.endpoint?.timeout : library?.timeout;
 
 /** Longer than every wait that the drill has seen: the traffic does not show which connections share their options. */
-function timeoutOf(program: ProgramImpact, library: ClientLibrary | undefined): string | undefined {
-  const usual = usualTimeout(program, library);
+function timeoutOf(client: AdvisedClient): string | undefined {
+  const { program, library } = client;
+  const usual = usualTimeout(client);
   const waitSeconds = longestWaitSeconds(program);
   if (!usual || waitSeconds === 0 || library?.defaultTimeout) return usual;
   return library?.blocking?.timeout?.(waitSeconds) ?? usual;
@@ -164,9 +155,10 @@ function seenTimeout(program: ProgramImpact): number | undefined {
 }
 
 /** The timeout for ordinary commands, unless the program has one. */
-function commandFixes(program: ProgramImpact, library: ClientLibrary | undefined): Fix[] {
+function commandFixes(client: AdvisedClient): Fix[] {
+  const { program, library } = client;
   const { waited, behavior } = program;
-  const line = timeoutOf(program, library);
+  const line = timeoutOf(client);
   // Traffic cannot prove a timeout that keeps its connection: further commands may come from another thread.
   const hasTimeout = library?.keepsConnection
     ? !line
@@ -196,11 +188,8 @@ function slowRecovery(program: ProgramImpact): Fix[] {
   return [{ how }];
 }
 
-function blockingFixes(
-  waited: readonly WaitedWork[],
-  program: ProgramImpact,
-  library: ClientLibrary | undefined,
-): Fix[] {
+function blockingFixes(waited: readonly WaitedWork[], client: AdvisedClient): Fix[] {
+  const { program, library } = client;
   const { timeout, graceMs, shortWait } = library?.blocking ?? {};
   const failure = 'blocking';
   // No timeout is longer than a wait without a limit, and some libraries have none for blocking commands.
@@ -228,7 +217,7 @@ function blockingFixes(
     return shortening.length > 0 ? shortening : [{ why }];
   }
   const waitSeconds = Math.max(SHORT_WAIT_MS / 1000, longestWaitSeconds(program));
-  const usual = usualTimeout(program, library);
+  const usual = usualTimeout(client);
   const line = usual && (timeout?.(waitSeconds) ?? usual);
   const why = text('{0} keeps waiting for the old master, which no longer responds.', names);
   const general = text(
@@ -257,7 +246,7 @@ function waitsTooLong({ work, blockMs }: WaitedWork): Text {
       );
 }
 
-function reconnectFixes({ via }: ProgramImpact, library: ClientLibrary | undefined): Fix[] {
+function reconnectFixes({ program: { via }, library }: AdvisedClient): Fix[] {
   const line = library?.endpoint?.onTimeout;
   if (via !== 'endpoint' || !library || !line) return [];
   const why = text(
@@ -268,7 +257,7 @@ function reconnectFixes({ via }: ProgramImpact, library: ClientLibrary | undefin
 }
 
 /** The advice for a program that failed although it already has every option that would be advised. */
-function nothingToAdd(program: ProgramImpact, library: ClientLibrary | undefined, shape: Shape): Text {
+function nothingToAdd({ program, library, shape }: AdvisedClient): Text {
   const closesAfterMs = seenTimeout(program);
   if (closesAfterMs === undefined && library?.defaultTimeout)
     return text(

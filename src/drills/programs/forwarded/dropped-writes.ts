@@ -48,8 +48,6 @@ interface Writer {
 
 /** Counts the writes of each connection to a replaced master. A script counts as one. */
 export class WriteTally {
-  readonly #node: string;
-  readonly #isWrite: (command: string) => boolean;
   readonly #clients = new Map<string, ListedClient>();
   /** By address. */
   readonly #writers = new Map<string, Writer>();
@@ -57,10 +55,10 @@ export class WriteTally {
   #caller: string | undefined;
   #firstAt: number | undefined;
 
-  constructor(node: string, isWrite: (command: string) => boolean) {
-    this.#node = node;
-    this.#isWrite = isWrite;
-  }
+  constructor(
+    private readonly node: string,
+    private readonly isWrite: (command: string) => boolean,
+  ) {}
 
   /**
    * @param isInFlight whether the server began it before it was replaced, and only answered afterwards
@@ -73,7 +71,7 @@ export class WriteTally {
     if (caller === undefined) return false;
     const known = this.#writers.get(caller);
     if (known && name === 'wait') known.waits = true;
-    if (!this.#isWrite(name)) return false;
+    if (!this.isWrite(name)) return false;
     this.#caller = undefined;
     const writer = known ?? { at, writes: 0, inFlight: 0 };
     writer.writes++;
@@ -94,7 +92,7 @@ export class WriteTally {
   get dropped(): DroppedWrites[] {
     return [...this.#writers].flatMap(([address, writer]): DroppedWrites[] => {
       const client = this.#clients.get(address);
-      const found = { node: this.#node, at: writer.at, writes: writer.writes, inFlight: writer.inFlight };
+      const found = { node: this.node, at: writer.at, writes: writer.writes, inFlight: writer.inFlight };
       if (client)
         return isProgram(client)
           ? [{ ...found, program: identityOf(client), acknowledgment: acknowledgmentOf(writer) }]

@@ -3,7 +3,7 @@ import type { NewError, ProgramEvidence, ProgramState, WorkEvidence } from '../e
 import { LATE_REPLY_MS } from '../exchange';
 import type { Workload } from '../work/workload';
 import { LostWrites } from './forwarded-losses';
-import { hasClientMoved, hasCompanionMoved, hasFewerConnections, waitsOn } from './forwarded-waits';
+import { hasClientMoved, hasCompanionMoved, ownEvidence, type ProgramView, waitsOn } from './forwarded-waits';
 import { LeftConnection } from './left-connection';
 import { commandPattern, type PatternTracker } from './pattern-trackers';
 import type { ProgramTraffic } from './program-traffic';
@@ -16,12 +16,13 @@ import type { TrafficLog } from './traffic-log';
  */
 export function releasePrograms(log: TrafficLog, now: number, wereHeld: boolean): void {
   for (const program of log.programs) {
+    const view = { log, program, now };
     program.pace.countSilence(now);
-    program.atRelease = wereHeld ? situationOf(log, program, now) : undefined;
+    program.atRelease = wereHeld ? situationOf(view) : undefined;
     // Every client asks for the slots once the old master redirects it.
-    program.behavior = behaviorOf(log, program, now);
+    program.behavior = behaviorOf(view);
     for (const connection of program.connections) {
-      const waits = waitsOn(log, program, connection, now);
+      const waits = waitsOn(view, connection);
       if (!waits[0]?.goesOnElsewhere) continue;
       const wasShortLived = waits[0].since - connection.firstUsedAt < LATE_REPLY_MS;
       connection.left = new LeftConnection(waits, connection.isPaused === true, wasShortLived);
@@ -40,7 +41,7 @@ export const forwardedEvidence = (
   log.programs.map((program) => {
     const { identity, atRelease, left, pace, isUnreadable, behavior } = program;
     const workloads = [...program.workloads.values()];
-    const situation = situationOf(log, program, now);
+    const situation = situationOf({ log, program, now });
     const hung = left.flatMap(({ wasAwaited, waits }) => (wasAwaited ? waits : []));
     const outageMs = Math.max(0, ...situation.work.map(({ outage }) => outage.ms));
     const gaps = workloads.filter(({ isExpected }) => isExpected).map(({ usualGapMs }) => usualGapMs);
@@ -82,7 +83,8 @@ export const forwardedEvidence = (
     };
   });
 
-function situationOf(log: TrafficLog, program: ProgramTraffic, now: number): ProgramState {
+function situationOf(view: ProgramView): ProgramState {
+  const { log, program, now } = view;
   const connections = log.connectionsOf(program);
   const trackers = program.trackers.all;
   const blocked = connections.flatMap((connection) => {
@@ -97,17 +99,15 @@ function situationOf(log: TrafficLog, program: ProgramTraffic, now: number): Pro
   const work = [
     ...[...program.workloads.values()].map((workload) => {
       const regular = trackers.filter((one) => one.workload === workload && one.baseline);
-      return workloadEvidence(log, program, workload, regular, now);
+      return workloadEvidence(view, workload, regular);
     }),
-    ...trackers.flatMap(
-      (tracker) => trackerEvidence(log, program, tracker, blocked.includes(tracker), now) ?? [],
-    ),
+    ...trackers.flatMap((tracker) => trackerEvidence(view, tracker, blocked.includes(tracker)) ?? []),
     ...program.channels.evidence(subscribed, now, log.recoveredAt),
   ];
   const silent = program.pace.overdue(now);
   return {
     work: work.map((one) => ({ ...one, connectedTo: connections[0]?.node })),
-    waits: connections.flatMap((connection) => waitsOn(log, program, connection, now)),
+    waits: connections.flatMap((connection) => waitsOn(view, connection)),
     silentWork: silent && commandPattern(silent.example),
   };
 }
@@ -117,12 +117,11 @@ function situationOf(log: TrafficLog, program: ProgramTraffic, now: number): Pro
  * too rare by themselves.
  */
 function workloadEvidence(
-  log: TrafficLog,
-  program: ProgramTraffic,
+  view: ProgramView,
   workload: Workload,
   regular: readonly PatternTracker[],
-  now: number,
 ): WorkEvidence {
+  const { log, program, now } = view;
   const { recoveredAt } = log;
   const { waits, shard, troubleSince, node, refusal } = workload;
   const isBehind = workload.isBehind(recoveredAt) || workload.servedAt < recoveredAt;
@@ -154,7 +153,7 @@ function workloadEvidence(
     isInTrouble: troubleSince !== undefined && workload.servedAt < recoveredAt,
     hasClientMoved: refusal
       ? refusal.code === 'NOSCRIPT' || !isRefusal(refusal.code)
-      : hasClientMoved(log, program, workload),
+      : hasClientMoved(view, workload),
     outage: workload.longestOutage,
     connectedTo: undefined,
   };
@@ -171,13 +170,12 @@ function errorOf({ refusal, isExpected, waits }: Workload, recoveredAt: number):
 
 /** The evidence for one command and key pattern; undefined if that is new since the fault, and gets no errors. */
 function trackerEvidence(
-  log: TrafficLog,
-  program: ProgramTraffic,
+  view: ProgramView,
   tracker: PatternTracker,
   isBlocked: boolean,
-  now: number,
 ): WorkEvidence | undefined {
-  const own = tracker.evidence(now, log.recoveredAt, hasFewerConnections(log, program, tracker));
+  const { log, program, now } = view;
+  const own = ownEvidence(view, tracker);
   // A client that reconnects after READONLY loses one command, and UNBLOCKED only ends a wait.
   const isPast =
     own.error?.weight !== 'lasting' &&
@@ -198,7 +196,7 @@ function trackerEvidence(
   };
 }
 
-function behaviorOf(log: TrafficLog, program: ProgramTraffic, now: number): ClientBehavior {
+function behaviorOf({ log, program, now }: ProgramView): ClientBehavior {
   const keepsSending = [...program.connections].some(
     (one) => !log.isCurrent(one) && one.usedAt - (one.unanswered()[0]?.sentAt ?? one.usedAt) >= LATE_REPLY_MS,
   );

@@ -1,4 +1,4 @@
-import type { Wait } from '../evidence';
+import type { Wait, WorkEvidence } from '../evidence';
 import { type ForwardedCommand, LATE_REPLY_MS } from '../exchange';
 import { SUBSCRIPTIONS } from '../work/work-kinds';
 import type { Workload } from '../work/workload';
@@ -18,26 +18,29 @@ const HELD_BACK_MS = 3000;
  */
 const MAX_COMMANDS = 200;
 
-/** Whether fewer connections send a tracked command than before the fault. */
-export const hasFewerConnections = (
-  log: TrafficLog,
-  program: ProgramTraffic,
-  tracker: PatternTracker,
-): boolean =>
-  tracker.connectionsBefore > 1 &&
-  [...program.connections].filter((one) => (one.trackers.get(tracker) ?? 0) >= log.recoveredAt).length <
-    tracker.connectionsBefore;
+/** One program's traffic at one moment. */
+export interface ProgramView {
+  readonly log: TrafficLog;
+  readonly program: ProgramTraffic;
+  /** ms since 1970 */
+  readonly now: number;
+}
+
+/** What a tracked command shows by itself, given whether fewer connections send it than before the fault. */
+export function ownEvidence({ log, program, now }: ProgramView, tracker: PatternTracker): WorkEvidence {
+  const hasFewerConnections =
+    tracker.connectionsBefore > 1 &&
+    [...program.connections].filter((one) => (one.trackers.get(tracker) ?? 0) >= log.recoveredAt).length <
+      tracker.connectionsBefore;
+  return tracker.evidence(now, log.recoveredAt, hasFewerConnections);
+}
 
 /** What waits on one connection of a program, beyond what is usual. */
-export function waitsOn(
-  log: TrafficLog,
-  program: ProgramTraffic,
-  connection: TrafficConnection,
-  now: number,
-): Wait[] {
+export function waitsOn(view: ProgramView, connection: TrafficConnection): Wait[] {
+  const { log, program, now } = view;
   const { node, waitsIn } = connection;
   const unanswered = connection.unanswered();
-  if (log.isCurrent(connection)) return heldBack(log, connection, unanswered[0], now);
+  if (log.isCurrent(connection)) return heldBack(view, node, unanswered[0]);
   const overdue = unanswered
     .slice(0, MAX_COMMANDS)
     .filter((command) => log.kinds.blocks(command) || now - command.sentAt >= LATE_REPLY_MS);
@@ -47,7 +50,7 @@ export function waitsOn(
   if (commands.length + subscriptions.length === 0) {
     // A client that has moved on may go on checking the old master. That only matters while its work is missing.
     const stranded = [...program.workloads.values()].filter(
-      (one) => one.isExpected && one.isBehind(log.recoveredAt) && !hasClientMoved(log, program, one),
+      (one) => one.isExpected && one.isBehind(log.recoveredAt) && !hasClientMoved(view, one),
     );
     const since = overdue[0]?.sentAt;
     return since === undefined
@@ -55,15 +58,13 @@ export function waitsOn(
       : stranded.map((one) => ({ ...place, ...exampleOf(one), since, goesOnElsewhere: false }));
   }
   const isInUse = now - connection.usedAt < IN_USE_MS;
-  const goesOnElsewhere = !isInUse && hasMovedOn(log, program, connection, commands, now);
+  const goesOnElsewhere = !isInUse && hasMovedOn(view, connection, commands);
   return [
     ...commands.map((command): Wait => {
       const { sentAt: since, blockMs } = command;
       const tracker = log.trackerOf(connection, command);
-      const [work, kind] = [
-        tracker?.label ?? commandPattern(command),
-        tracker?.kind ?? 'subscription',
-      ] as const;
+      const work = tracker?.label ?? commandPattern(command);
+      const kind = tracker?.kind ?? 'subscription';
       return { ...place, work, kind, blockMs, since, goesOnElsewhere };
     }),
     ...subscriptions.map((one) => ({ ...place, ...exampleOf(one), since: 0, goesOnElsewhere })),
@@ -84,32 +85,26 @@ export const hasCompanionMoved = ({ recoveredAt }: TrafficLog, tracker: PatternT
   );
 
 /** Like `hasCompanionMoved`, for all regular commands of a workload. */
-export function hasClientMoved(log: TrafficLog, { trackers }: ProgramTraffic, workload: Workload): boolean {
-  const own = trackers.all.filter((one) => one.workload === workload && one.baseline);
+export function hasClientMoved({ log, program }: ProgramView, workload: Workload): boolean {
+  const own = program.trackers.all.filter((one) => one.workload === workload && one.baseline);
   return own.length > 0 && own.every((one) => hasCompanionMoved(log, one));
 }
 
-function heldBack(
-  log: TrafficLog,
-  connection: TrafficConnection,
-  oldest: ForwardedCommand | undefined,
-  now: number,
-): Wait[] {
-  if (!oldest || log.kinds.blocks(oldest) || log.isBroken(connection.node)) return [];
+function heldBack({ log, now }: ProgramView, node: string, oldest: ForwardedCommand | undefined): Wait[] {
+  if (!oldest || log.kinds.blocks(oldest) || log.isBroken(node)) return [];
   if (now - Math.max(oldest.sentAt, log.recoveredAt) < HELD_BACK_MS) return [];
   const work = commandPattern(oldest);
   const since = oldest.sentAt;
-  return [{ work, kind: 'command', on: 'healthyNode', node: connection.node, since, goesOnElsewhere: false }];
+  return [{ work, kind: 'command', on: 'healthyNode', node, since, goesOnElsewhere: false }];
 }
 
 /** Whether the work that waits on an old connection is served in full on others. */
 function hasMovedOn(
-  log: TrafficLog,
-  program: ProgramTraffic,
+  view: ProgramView,
   connection: TrafficConnection,
   commands: readonly ForwardedCommand[],
-  now: number,
 ): boolean {
+  const { log, program } = view;
   const current = [...program.connections].filter((one) => log.isCurrent(one));
   const areReplaced = [...connection.waitsIn].every(
     (workload) =>
@@ -126,11 +121,7 @@ function hasMovedOn(
     )
     .find(({ length }) => length > 0);
   return (regular ?? waiting).every((tracker) => {
-    const { servedAgain, change } = tracker.evidence(
-      now,
-      log.recoveredAt,
-      hasFewerConnections(log, program, tracker),
-    );
+    const { servedAgain, change } = ownEvidence(view, tracker);
     return servedAgain !== 'never' && change !== 'slower';
   });
 }

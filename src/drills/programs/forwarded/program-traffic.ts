@@ -105,11 +105,8 @@ export interface Naming {
 /** Decides which program a connection and its work belong to. */
 export class TrafficPrograms {
   readonly #programs = new Map<string, ProgramTraffic>();
-  readonly #naming: Naming;
 
-  constructor(naming: Naming) {
-    this.#naming = naming;
-  }
+  constructor(private readonly naming: Naming) {}
 
   get all(): ProgramTraffic[] {
     return [...this.#programs.values()];
@@ -176,7 +173,7 @@ export class TrafficPrograms {
   }
 
   #identityOf({ name, library, host }: TrafficConnection): ProgramIdentity {
-    const { command, isOneProgram, user = '' } = this.#naming;
+    const { command, isOneProgram, user = '' } = this.naming;
     return {
       ...identityOf({ name: isOneProgram ? '' : name, library, user, host }),
       ...(command && { command }),
@@ -184,6 +181,6 @@ export class TrafficPrograms {
   }
 
   #keyOf(connection: TrafficConnection): string {
-    return this.#naming.isOneProgram ? '' : programKey(this.#identityOf(connection));
+    return this.naming.isOneProgram ? '' : programKey(this.#identityOf(connection));
   }
 }

@@ -35,7 +35,6 @@ const withoutTokens = (name: string): string =>
 export class WatchedLock {
   /** Set once the server has been asked. */
   observed: KeyState | undefined;
-  readonly #cycle: LockCycle;
   /** The programs that have asked for it since the recovery. */
   readonly #users = new Set<object>();
   #hold: Hold | undefined;
@@ -48,15 +47,14 @@ export class WatchedLock {
 
   constructor(
     public place: KeyPlace,
-    cycle: LockCycle,
+    private readonly cycle: LockCycle,
     faultAt: number,
   ) {
-    this.#cycle = cycle;
     this.#freeAt = faultAt;
   }
 
   add(step: KeyStep, program: object, at: number, recoveredAt: number): void {
-    const { take, release } = this.#cycle;
+    const { take, release } = this.cycle;
     if (step.action === 'delete' || isSameStep(step, release)) {
       this.#noteFree(at);
       this.#wasReleased = at >= recoveredAt;
@@ -96,7 +94,7 @@ export class WatchedLock {
   }
 
   get #overdueMs(): number {
-    return overdueAfterMs(this.#cycle.longestHoldMs);
+    return overdueAfterMs(this.cycle.longestHoldMs);
   }
 
   #stuckFor(program: object, now: number): StuckLock | undefined {
@@ -106,7 +104,7 @@ export class WatchedLock {
     if (!isDenied && this.#holder !== program) return undefined;
     const { type = 'string', expiresInMs } = this.observed ?? {};
     const hasJustExpired =
-      type === 'none' && this.#cycle.take.action === 'create' && now - hold.lastAt <= this.#overdueMs;
+      type === 'none' && this.cycle.take.action === 'create' && now - hold.lastAt <= this.#overdueMs;
     // A queue's push and pop scripts alternate just as lock and unlock do. But the key of a lock is a string or a hash.
     if (type !== 'string' && type !== 'hash' && !hasJustExpired) return undefined;
     const whenHeld = isDenied && hold.reentries > 1 ? 'monopolized' : 'held';

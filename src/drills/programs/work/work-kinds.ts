@@ -25,17 +25,15 @@ export const isScript = (command: string): boolean => SCRIPT.test(command);
 
 /** Sorts commands into kinds of work, which fail separately. */
 export class WorkKinds {
-  readonly #writing: ReadonlySet<string>;
-  readonly #waiting: ReadonlySet<string>;
   readonly #kinds = new Map<string, string | undefined>();
   /** For each slot, the first slot of its master. That stays the same in a failover. Undefined outside a cluster. */
   #shards: Uint16Array | undefined;
 
   /** Takes the names of the commands that write, and of those that can wait for data. */
-  constructor(writing: ReadonlySet<string>, waiting: ReadonlySet<string>) {
-    this.#waiting = waiting;
-    this.#writing = writing;
-  }
+  constructor(
+    private readonly writing: ReadonlySet<string>,
+    private readonly waiting: ReadonlySet<string>,
+  ) {}
 
   /** Notes that one master of a cluster serves these slots. */
   assignSlots(slots: readonly SlotRange[]): void {
@@ -57,7 +55,7 @@ export class WorkKinds {
 
   /** Whether the server may hold the reply back until there is data. */
   blocks({ name, blocks }: ForwardedCommand): boolean {
-    return blocks || (this.#waiting.has(name) && !waitsOnRequest(name));
+    return blocks || (this.waiting.has(name) && !waitsOnRequest(name));
   }
 
   /**
@@ -71,11 +69,11 @@ export class WorkKinds {
   }
 
   isWrite({ name }: Pick<ForwardedCommand, 'name'>): boolean {
-    return this.#writing.has(name);
+    return this.writing.has(name);
   }
 
   mayWrite({ name }: ForwardedCommand): boolean {
-    return this.#writing.has(name) || (SCRIPT.test(name) && !name.endsWith('_ro'));
+    return this.writing.has(name) || (SCRIPT.test(name) && !name.endsWith('_ro'));
   }
 
   #kindOf(command: string): string | undefined {
@@ -83,6 +81,6 @@ export class WorkKinds {
     if (SUBSCRIBE.test(command)) return SUBSCRIPTIONS;
     if (SCRIPT.test(command)) return 'script';
     if (command === 'exec') return 'transaction';
-    return this.#writing.has(command) ? 'write' : 'read';
+    return this.writing.has(command) ? 'write' : 'read';
   }
 }

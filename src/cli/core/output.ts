@@ -36,7 +36,6 @@ const SILENT_MS = 15_000;
 
 /** Prints results on standard output, and everything else on standard error. */
 export class Output {
-  readonly #options: OutputOptions;
   /** Progress is for people who wait, and one line that is written over. */
   readonly #isWatched = process.stderr.isTTY === true && !process.env.CI;
   #hasProgress = false;
@@ -51,19 +50,18 @@ export class Output {
   /** Aborted when nobody reads the results any more. */
   readonly closed: AbortSignal = this.#closing.signal;
 
-  constructor(options: OutputOptions) {
-    this.#options = options;
+  constructor(private readonly options: OutputOptions) {
     process.stdout.on('error', () => this.#closing.abort());
   }
 
   /** Prints a command's result: as JSON if asked for, otherwise as text. */
   result(data: unknown, lines: string | readonly string[]): void {
-    this.#print(this.#options.json ? JSON.stringify(data, null, 2) : [lines].flat().join('\n'));
+    this.#print(this.options.json ? JSON.stringify(data, null, 2) : [lines].flat().join('\n'));
   }
 
   /** Prints one of many results. As JSON, it takes one line. */
   partialResult(data: unknown, lines: readonly string[]): void {
-    this.#print(this.#options.json ? JSON.stringify(data) : lines.join('\n'));
+    this.#print(this.options.json ? JSON.stringify(data) : lines.join('\n'));
   }
 
   #print(words: string): void {
@@ -104,7 +102,7 @@ export class Output {
    * request can take long, for example while a server hangs in a DNS lookup.
    */
   breakSilence(): void {
-    if (this.#options.json && !this.#options.verbose && !this.#isWatched) return;
+    if (this.options.json && !this.options.verbose && !this.#isWatched) return;
     const begin = performance.now();
     this.#printedAt = begin;
     this.#silenceTimer = setInterval(() => {
@@ -112,7 +110,7 @@ export class Output {
       if (now - this.#printedAt < SILENT_MS) return;
       const still = `Still working after ${Math.round((now - begin) / 1000)} s`;
       const line = this.#latest ? `${still}: ${say(this.#latest)}` : still;
-      if (this.#isWatched && !this.#options.verbose) this.#showProgress(line);
+      if (this.#isWatched && !this.options.verbose) this.#showProgress(line);
       else this.note(`${SIGNS.pending} ${line}`);
     }, 1000).unref();
   }
@@ -124,13 +122,13 @@ export class Output {
 
   /** Whether progress gets lines of its own. Not with JSON, which scripts may read from both outputs together. */
   get #needsLines(): boolean {
-    return !this.#options.json && !this.#options.verbose && !this.#isWatched;
+    return !this.options.json && !this.options.verbose && !this.#isWatched;
   }
 
   step(what: Text): void {
     this.#latest = what;
     this.#tell(say(what));
-    if (!this.#options.verbose && this.#isWatched) this.#showProgress(say(what));
+    if (!this.options.verbose && this.#isWatched) this.#showProgress(say(what));
   }
 
   #showProgress(words: string): void {
@@ -163,7 +161,7 @@ export class Output {
 
   /** @param topology what the command is about, for the commands that help */
   failure(error: unknown, topology: string | undefined): void {
-    if (this.#options.json) this.result({ error: plainFailure(error) }, '');
+    if (this.options.json) this.result({ error: plainFailure(error) }, '');
     else this.note(failureLines(error, topology).join('\n'));
   }
 
@@ -176,7 +174,7 @@ export class Output {
   });
 
   #tell(message: string): void {
-    if (!this.#options.verbose) return;
+    if (!this.options.verbose) return;
     // A wait reports itself several times a second, with nothing new but its duration.
     const gist = message.replace(/\b[\d.]+ (?:ms|s|min)\b/g, '');
     if (this.#told?.has(gist)) return;

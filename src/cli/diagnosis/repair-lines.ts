@@ -75,30 +75,36 @@ const editLines = (edits: readonly Text[]): string[] =>
         ...joinedByNodes(edits, () => true).flatMap((edit) => sentenceLines(say(edit), '  ')),
       ];
 
-/** Splits the findings that remain into those whose cause the patch removes, and the others. */
-function sortOut(
-  remaining: readonly Finding[],
-  { next, failure }: FileOutcome,
-): { patched: Finding[]; left: Finding[] } {
+/** What a repair has left, or would leave. */
+interface Aftermath {
+  readonly call: RepairCall;
+  readonly files: FileOutcome;
+  readonly examined: TopologySnapshot;
+  readonly remaining: readonly Finding[];
+  /** Those that stay only until the patch takes effect. Their own advice would not help. */
+  readonly patched: readonly Finding[];
+  /** The others that remain. */
+  readonly left: readonly Finding[];
+}
+
+function aftermathOf(repair: RepairPreview | RepairResult, files: FileOutcome, call: RepairCall): Aftermath {
+  const { remaining, examined } = repair;
+  const { next, failure } = files;
   const causes = remaining.filter(
     (finding) => next?.patch && !failure && isLeftToPatch(finding, next.problems),
   );
   const patched = remaining.filter((one) => causes.some(({ id }) => id === one.id || id === one.causedBy));
-  return { patched, left: remaining.filter((finding) => !patched.includes(finding)) };
+  const left = remaining.filter((finding) => !patched.includes(finding));
+  return { call, files, examined, remaining, patched, left };
 }
 
 /**
  * The outcome if nothing was repaired on the running servers.
  * @param result of the attempt, which may have changed them; undefined for a plan
  */
-function unrepairedOutcome(
-  remaining: readonly Finding[],
-  files: FileOutcome,
-  result?: RepairResult,
-): string[] {
+function unrepairedOutcome({ files, remaining, patched, left }: Aftermath, result?: RepairResult): string[] {
   const attempt = result?.summary;
   const { next, written, isDone } = files;
-  const { patched, left } = sortOut(remaining, files);
   if (written) {
     const changed = `Changed ${fileNames(written)}`;
     if (!isDone) return outcomeLines('warning', `${changed}, but problems remain.`);
@@ -129,7 +135,7 @@ function unrepairedOutcome(
     : sentenceLines(`${offer} Nothing has been changed.`);
 }
 
-function fileLines(files: FileOutcome, { isBrief }: RepairCall): string[] {
+function fileLines({ files, call: { isBrief } }: Aftermath): string[] {
   const { next, written, failure, writes } = files;
   if (!next) return writes ? ['No patch was applied: these containers name no Compose file.'] : [];
   if (written) {
@@ -155,12 +161,7 @@ function fileLines(files: FileOutcome, { isBrief }: RepairCall): string[] {
   ];
 }
 
-/** @param patched the findings that stay until the patch takes effect; their own advice would not help */
-function fixedLines(
-  patched: readonly Finding[],
-  { next, written }: FileOutcome,
-  examined: TopologySnapshot,
-): string[] {
+function fixedLines({ patched, files: { next, written }, examined }: Aftermath): string[] {
   if (!written) return causeLines('The patch would fix', withoutSymptoms(patched), examined);
   const fixed = next?.problems.filter(({ isPatched }) => isPatched) ?? [];
   return fixed.flatMap(({ what }) => sentenceLines(`Fixed in the files: ${say(what)}`, '  '));
@@ -184,14 +185,10 @@ function effectLines(patch: Patch): string[] {
  * A state that the repair leaves to another command, as a sentence and as that command.
  * @param hasFindings whether the result tells of any, which then include the nodes that have crashed
  */
-function stateOf(
-  examined: TopologySnapshot,
-  hasFindings: boolean,
-  name: string,
-): { lines: string[]; next: string[] } {
+function stateOf({ examined, call }: Aftermath, hasFindings: boolean): { lines: string[]; next: string[] } {
   const state = leftByRepair(examined);
   if (!state || (hasFindings && state.remedies.includes('openDashboard'))) return { lines: [], next: [] };
-  const [sentence = '', command] = failureLines(state, name);
+  const [sentence = '', command] = failureLines(state, call.name);
   return {
     lines: outcomeLines('warning', command ? say(state.what) : sentence),
     next: command ? ['', command] : [],
@@ -199,14 +196,10 @@ function stateOf(
 }
 
 /** The last lines, if no plan is waiting for --yes. */
-function ending(
-  files: FileOutcome,
-  remaining: readonly Finding[],
-  examined: TopologySnapshot,
-  call: RepairCall,
-): string[] {
+function ending(aftermath: Aftermath): string[] {
+  const { files, remaining, call } = aftermath;
   const { next, written, failure } = files;
-  const state = stateOf(examined, remaining.length > 0, call.name);
+  const state = stateOf(aftermath, remaining.length > 0);
   if (written) return [...state.lines, ...effectLines(written)];
   if (next?.patch && !failure)
     return [...state.lines, ...nextCommand('To apply it', 'repair', call.name, ...ignoring(call), '--write')];
@@ -214,19 +207,11 @@ function ending(
   return [...state.lines, ...(state.next.length > 0 ? state.next : check)];
 }
 
-const leftLines = (
-  left: readonly Finding[],
-  examined: TopologySnapshot,
-  { name, isBrief }: RepairCall,
-): string[] => findingLines(left, { ...examined, name }, { isBrief });
+const leftLines = ({ left, examined, call: { name, isBrief } }: Aftermath): string[] =>
+  findingLines(left, { ...examined, name }, { isBrief });
 
 /** The plans for one cause on several nodes, as one. */
-function planLines(
-  alike: readonly FindingPlan[],
-  what: Text,
-  examined: TopologySnapshot,
-  call: RepairCall,
-): string[] {
+function planLines(alike: readonly FindingPlan[], what: Text, { examined, call }: Aftermath): string[] {
   const steps = stepLines(alike.flatMap(({ plan }) => shownSteps(plan))).map((line) => `  ${say(line)}`);
   const hidden = call.cutsPlans && steps.length > MAX_BRIEF_STEPS + 1 ? steps.splice(MAX_BRIEF_STEPS) : [];
   const strategies = alike.flatMap((one) => one.strategies);
@@ -246,21 +231,21 @@ function planLines(
 
 const losesData = ({ plan }: FindingPlan): boolean => plan.losses !== undefined;
 
-function allPlanLines({ plans, examined }: RepairPreview, call: RepairCall): string[] {
-  const { nodes } = examined;
+function allPlanLines({ plans }: RepairPreview, aftermath: Aftermath): string[] {
+  const { nodes } = aftermath.examined;
   return groupBy(plans, losesData).flatMap((some) =>
     groupAlike(
       some.map(({ finding }) => finding),
       nodes,
     ).flatMap((findings) => {
       const alike = some.filter(({ finding }) => findings.includes(finding));
-      return planLines(alike, sayOnce(findings, nodes), examined, call);
+      return planLines(alike, sayOnce(findings, nodes), aftermath);
     }),
   );
 }
 
 /** The command that carries out the plans. It accepts a loss only if it would do nothing otherwise. */
-function agreeingLines({ plans, nextStart }: RepairPreview, files: FileOutcome, call: RepairCall): string[] {
+function agreeingLines({ plans, nextStart }: RepairPreview, { files, call }: Aftermath): string[] {
   const needsLoss = plans.every(losesData);
   const options = [
     ...(call.finding === undefined ? [] : [shellWord(call.finding)]),
@@ -283,22 +268,17 @@ function agreeingLines({ plans, nextStart }: RepairPreview, files: FileOutcome, 
 
 /** For a repair that has only been planned. The files may have been patched, if the servers need nothing first. */
 export function previewLines(preview: RepairPreview, files: FileOutcome, call: RepairCall): string[] {
-  const { plans, remaining, examined, remarks, nextStart } = preview;
-  const { patched, left } = sortOut(remaining, files);
-  const fixed = fixedLines(patched, files, examined);
+  const { plans, remarks, nextStart } = preview;
+  const aftermath = aftermathOf(preview, files, call);
+  const { left } = aftermath;
+  const fixed = fixedLines(aftermath);
   const rest = [
     ...(left.length > 0 && plans.length > 0 ? ['', 'This cannot be repaired automatically:'] : []),
-    ...leftLines(left, examined, call).slice(plans.length > 0 ? 1 : 0),
+    ...leftLines(aftermath).slice(plans.length > 0 ? 1 : 0),
     ...remarkLines(remarks),
-    ...fileLines(files, call),
+    ...fileLines(aftermath),
   ];
-  if (plans.length === 0)
-    return [
-      ...unrepairedOutcome(remaining, files),
-      ...fixed,
-      ...rest,
-      ...ending(files, remaining, examined, call),
-    ];
+  if (plans.length === 0) return [...unrepairedOutcome(aftermath), ...fixed, ...rest, ...ending(aftermath)];
   const startsNodes = plans.some(({ plan }) =>
     plan.steps.some(({ kind }) => ['start', 'rebuild', 'finishCreation'].includes(kind)),
   );
@@ -307,20 +287,19 @@ export function previewLines(preview: RepairPreview, files: FileOutcome, call: R
       ? `Changed ${fileNames(files.written)}. The running servers have not been changed, but can be repaired:`
       : `${left.length > 0 ? 'Part of this' : 'This'} can be repaired. Nothing has been changed.`,
     ...fixed,
-    ...allPlanLines(preview, call),
+    ...allPlanLines(preview, aftermath),
     ...rest,
     ...editLines(guessedEdits(plans, nextStart)),
-    ...(startsNodes ? [] : stateOf(examined, true, call.name).lines),
+    ...(startsNodes ? [] : stateOf(aftermath, true).lines),
     ...(files.written ? ['', say(afterPatch(files.written))] : []),
-    ...agreeingLines(preview, files, call),
+    ...agreeingLines(preview, aftermath),
   ];
 }
 
-function repairedOutcome(result: RepairResult, files: FileOutcome, { finding }: RepairCall): string[] {
-  const { resolved, summary, remaining, needsEdits } = result;
+function repairedOutcome({ files, call, patched, left }: Aftermath, result: RepairResult): string[] {
+  const { resolved, summary, needsEdits } = result;
   const { next, written } = files;
-  const { patched, left } = sortOut(remaining, files);
-  const subject = finding === undefined ? 'the running servers' : 'this finding';
+  const subject = call.finding === undefined ? 'the running servers' : 'this finding';
   const what = `Repaired ${subject}${written ? `, and changed ${fileNames(written)}` : ''}`;
   if (!resolved && written && patched.length > 0 && left.length === 0)
     return outcomeLines(
@@ -335,18 +314,16 @@ function repairedOutcome(result: RepairResult, files: FileOutcome, { finding }: 
 
 /** For a repair that has run. */
 export function resultLines(result: RepairResult, files: FileOutcome, call: RepairCall): string[] {
-  const { remaining, examined, unchecked, remarks, edits, isPatchRevised } = result;
+  const { examined, unchecked, remarks, edits, isPatchRevised } = result;
   const repaired = result.repaired.map(({ finding }) => finding);
   const causes = call.isBrief ? withoutSymptoms(repaired) : repaired;
-  const { patched, left } = sortOut(remaining, files);
+  const aftermath = aftermathOf(result, files, call);
   const lasts = call.isBrief && files.written && files.isDone;
   return [
-    ...(repaired.length > 0
-      ? repairedOutcome(result, files, call)
-      : unrepairedOutcome(remaining, files, result)),
+    ...(repaired.length > 0 ? repairedOutcome(aftermath, result) : unrepairedOutcome(aftermath, result)),
     ...causeLines('Repaired', causes, examined),
-    ...fixedLines(patched, files, examined),
-    ...leftLines(left, examined, call),
+    ...fixedLines(aftermath),
+    ...leftLines(aftermath),
     ...remarkLines(unchecked),
     ...joinedRemarkLines(
       remarks.filter((remark) => !(lasts && isAboutSaving(remark))),
@@ -355,8 +332,8 @@ export function resultLines(result: RepairResult, files: FileOutcome, call: Repa
     ...(isPatchRevised && files.next?.patch
       ? sentenceLines('The repair has changed what the files need, so the patch differs from its preview.')
       : []),
-    ...fileLines(files, call),
+    ...fileLines(aftermath),
     ...editLines(edits),
-    ...ending(files, remaining, examined, call),
+    ...ending(aftermath),
   ];
 }

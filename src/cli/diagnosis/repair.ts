@@ -68,11 +68,10 @@ export function addCommands(program: Command): void {
           ignore: options.ignore,
         };
         const { dryRun, verbose } = invocation.options;
-        const writes = options.write === true && !dryRun;
         const call = { ...request, name, isBrief: !verbose, cutsPlans: !verbose && !dryRun };
         return isAgreed(invocation)
-          ? repair(invocation, call, await repairTopology(app, id, request, operation), writes)
-          : preview(invocation, call, await planRepairs(app, id, request), writes);
+          ? repair(invocation, call, await repairTopology(app, id, request, operation))
+          : preview(invocation, call, await planRepairs(app, id, request));
       }),
     );
 }
@@ -117,6 +116,9 @@ interface RepairOptions extends StrategyOptions, IgnoreOptions {
   readonly write?: true;
 }
 
+const writesFiles = ({ command, options }: Invocation): boolean =>
+  command.opts<RepairOptions>().write === true && !options.dryRun;
+
 /** JSON has no place for what the text says about stopped nodes and unfinished topologies. */
 function noteState({ out, options }: Invocation, topology: TopologySnapshot, { name }: RepairCall): void {
   const state = options.json && leftByRepair(topology);
@@ -124,12 +126,8 @@ function noteState({ out, options }: Invocation, topology: TopologySnapshot, { n
 }
 
 /** @returns false if nothing can be done about a problem, or if the files were to be changed and one is left */
-async function preview(
-  invocation: Invocation,
-  call: RepairCall,
-  planned: RepairPreview,
-  writes: boolean,
-): Promise<boolean> {
+async function preview(invocation: Invocation, call: RepairCall, planned: RepairPreview): Promise<boolean> {
+  const writes = writesFiles(invocation);
   const { plans, remaining, examined, nextStart } = planned;
   const plain = (finding: Finding) => plainFinding(finding, examined.nodes, inCommands);
   // The servers come first: their repair backs up what the patch would let them overwrite.
@@ -153,13 +151,8 @@ async function preview(
 }
 
 /** @returns whether no problem is left, in the files too if they were to be changed */
-async function repair(
-  invocation: Invocation,
-  call: RepairCall,
-  result: RepairResult,
-  writes: boolean,
-): Promise<boolean> {
-  const files = await fileOutcome(invocation, result.nextStart, writes);
+async function repair(invocation: Invocation, call: RepairCall, result: RepairResult): Promise<boolean> {
+  const files = await fileOutcome(invocation, result.nextStart, writesFiles(invocation));
   noteState(invocation, result.examined, call);
   invocation.out.result(
     { ...plainRepair(result, inCommands), ...files.data },

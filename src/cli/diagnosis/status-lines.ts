@@ -5,15 +5,13 @@ import { describeInRow, describeNode } from '../../core/model/health/describe';
 import { splitOf } from '../../core/model/health/sides';
 import { isToldIn } from '../../core/model/health/topology-health';
 import { someNames } from '../../core/model/node-names';
-import type { ClientAccess, ClientPlace } from '../../core/model/observed/client-access';
-import { CLIENT_PLACES } from '../../core/model/observed/client-access';
+import { CLIENT_PLACES, type ClientAccess, type ClientPlace } from '../../core/model/observed/client-access';
 import type { NextStart } from '../../core/model/observed/next-start';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { Finding } from '../../core/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, sourceCan } from '../../core/model/sources';
-import type { Text } from '../../core/model/text';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/group-by';
 import {
   accessAnswer,

@@ -9,7 +9,7 @@ import { programsOutcome } from '../../drills/programs/programs-outcome';
 import type { Invocation } from '../core/invocation';
 import { say } from '../core/output';
 import { wrapCode, wrapText } from '../core/wrap-lines';
-import { plainPrograms } from './plain-programs';
+import { plainPrograms } from './plain-drill';
 
 export interface ReportOptions {
   /** Whether to wait for the user's programs and report on them. Not by default: one may be waiting for this command. */

@@ -21,7 +21,7 @@ import { say } from '../core/output';
 import { isRandomName } from '../topologies/arguments/topology-fields';
 import { adviceLines } from './client-report';
 import { junitXml } from './junit';
-import { programLabel } from './plain-programs';
+import { programLabel } from './plain-drill';
 
 export interface Limits {
   /** The longest that the user's programs may be interrupted, ms. If set, they must also survive. */

@@ -16,7 +16,7 @@ import { SIGNS, say } from '../core/output';
 import { wrapText } from '../core/wrap-lines';
 import { briefFixLines, evidenceLines, fixLines, verdictLines } from './client-report';
 import { type Expectation, scriptEffects } from './drill-expectations';
-import { programLabel } from './plain-programs';
+import { programLabel } from './plain-drill';
 
 const expectationLines = ({ what, failure, subject = what, passed = what }: Expectation): string[] =>
   failure === undefined

@@ -17,8 +17,7 @@ import { adviceLines } from './client-report';
 import { type Expectation, expectationsOf, junitReport, programExpectations } from './drill-expectations';
 import { drillLines, programReportLines, requestNotes, withVerboseHint } from './drill-lines';
 import { junitXml } from './junit';
-import { plainDrill } from './plain-drill';
-import { plainPrograms } from './plain-programs';
+import { plainDrill, plainPrograms } from './plain-drill';
 import type { TimedOptions, VerdictOptions } from './verdict-options';
 
 /** A program must not fail for lack of time that its limit allows. ms */

@@ -12,7 +12,7 @@ import { certificateFolder } from '../core/application';
 import type { Invocation } from '../core/invocation';
 import { changingCommand, orNode, withChoices } from '../core/options';
 import { showPlans } from '../core/plans';
-import { performOnNodes } from '../topologies/arguments/node-arguments';
+import { onNodes } from '../topologies/arguments/node-arguments';
 import { startInBackground } from '../topologies/run/run-program';
 import { drillOperation, faultMsOf, giveVerdict } from './drill-verdict';
 import { faultDuration, type VerdictOptions, withVerdictOptions } from './verdict-options';
@@ -67,24 +67,24 @@ export function addCommands(program: Command): void {
     );
   withVerdictOptions(command)
     .option('--compare', 'compare with the previous drill on this topology')
-    .action((name: string, given: string | undefined, options: DrillOptions) => {
-      if (options.scriptTimeout !== undefined && options.script === undefined)
+    .hook('preAction', () => {
+      const { script, scriptTimeout } = command.opts<DrillOptions>();
+      if (scriptTimeout !== undefined && script === undefined)
         command.error("error: option '--script-timeout' needs '--script <file>'");
-      return performOnNodes(
-        command,
-        { name, nodes: [given ?? []].flat() },
-        async (invocation, topology, [node]) => {
-          const request = { node, fault: options.fault, holdMs: faultMsOf(options) };
-          const runbook = await runbookOf(invocation, topology, options);
-          const proposal = await proposeDrill(invocation.app, topology, request, undefined, runbook);
-          if (invocation.options.dryRun) return showPlans(invocation, proposal);
-          const beganAt = Date.now();
-          const report = await proposal.run(drillOperation(invocation, options), invocation.operation.step);
-          const hasPassed = await giveVerdict(invocation, topology, report, { ...options, beganAt });
-          // For the exit code of an interrupted command.
-          if (report.script?.ending === 'canceled' && !invocation.deadline?.aborted) throw new Cancelled();
-          return hasPassed;
-        },
-      );
-    });
+    })
+    .action(
+      onNodes(async (invocation, topology, [node]) => {
+        const options = command.opts<DrillOptions>();
+        const request = { node, fault: options.fault, holdMs: faultMsOf(options) };
+        const runbook = await runbookOf(invocation, topology, options);
+        const proposal = await proposeDrill(invocation.app, topology, request, undefined, runbook);
+        if (invocation.options.dryRun) return showPlans(invocation, proposal);
+        const beganAt = Date.now();
+        const report = await proposal.run(drillOperation(invocation, options), invocation.operation.step);
+        const hasPassed = await giveVerdict(invocation, topology, report, { ...options, beganAt });
+        // For the exit code of an interrupted command.
+        if (report.script?.ending === 'canceled' && !invocation.deadline?.aborted) throw new Cancelled();
+        return hasPassed;
+      }),
+    );
 }

@@ -69,23 +69,11 @@ export async function runWithDrill(
     const more = report.run ? runExpectations(file, report.run, limits.maxProgramOutage) : [];
     return giveVerdict(invocation, topology, report, limits, more);
   }
-  const report = await withWorkingProgram(
-    app,
-    topology,
-    program,
-    work,
-    async ({ steady, through, finish }) => {
-      await steady;
-      const found = await drillFailover(
-        app,
-        topology,
-        { ...through, endpoint: front.endpoint },
-        holdMs,
-        work,
-      );
-      return finish(found);
-    },
-  );
+  const report = await withWorkingProgram(app, topology, program, work, async (working) => {
+    await working.steady;
+    const through = { ...working.through, endpoint: front.endpoint };
+    return working.finish(await drillFailover(app, topology, through, holdMs, work));
+  });
   const more = runExpectations(file, report.run, limits.maxProgramOutage);
   return giveFailoverVerdict(invocation, topology.name, report, limits, more);
 }

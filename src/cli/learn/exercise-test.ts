@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { type ExercisePlan, nameNodes, wordsText } from '../../core/model/exercise-plan';
-import { Failure } from '../../core/model/failure';
+import { Failure, onFailure } from '../../core/model/failure';
 import { formatDuration } from '../../core/model/format';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { Spec } from '../../core/model/spec';
@@ -80,10 +80,7 @@ async function testFile(invocation: Invocation, read: ExerciseFile, attempt = 1)
   const spec = await withPortsForRun(app, read.spec, {}, []);
   const tested = await out
     .showSlowSteps(() => testExercise(app, read.plan, spec, operation))
-    .catch((error: unknown) => {
-      if (error instanceof Failure) return error;
-      throw error;
-    });
+    .catch(onFailure((failure) => failure));
   const isPortTaken = tested instanceof Failure && tested.remedies.includes('choosePorts');
   if (isPortTaken && attempt < ATTEMPTS) return testFile(invocation, read, attempt + 1);
   return resultOf({ ...read, spec }, tested);

@@ -31,7 +31,7 @@ import { ACCEPT_LOSS, DRY_RUN, sampleCommand, whole } from '../core/options';
 import { say } from '../core/output';
 import { plainPlan, planLines, showPlans, unchanged } from '../core/plans';
 import { programLines } from '../drills/client-report';
-import { plainPrograms } from '../drills/plain-programs';
+import { plainPrograms } from '../drills/plain-drill';
 import { field, forShape, type SpecOptions } from './arguments/spec-options';
 import { usualClients } from './arguments/topology-fields';
 

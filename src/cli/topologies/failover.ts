@@ -10,11 +10,11 @@ import { failoverOutcome, proposeFailover } from '../../topologies/failover/fail
 import { patchHint, startWarningLines } from '../compose/next-start-lines';
 import { inCommands } from '../core/advice';
 import { theMasters, UsageError } from '../core/arguments/usage-error';
-import type { CommonOptions } from '../core/invocation';
+import type { Invocation } from '../core/invocation';
 import { ACCEPT_LOSS, changingCommand, orNode } from '../core/options';
 import { checked, showPlans } from '../core/plans';
 import { type ReportOptions, reporting, withClientReport } from '../drills/client-report';
-import { performOnNodes } from './arguments/node-arguments';
+import { onNodes } from './arguments/node-arguments';
 
 export function addCommands(program: Command): void {
   withClientReport(
@@ -32,38 +32,34 @@ export function addCommands(program: Command): void {
     )
     .option('--yes', 'if the master is lost, promote a replica without the writes that it lacks')
     .option(...ACCEPT_LOSS)
-    .action(
-      (name: string, given: string | undefined, options: ReportOptions & CommonOptions, command: Command) =>
-        performOnNodes(
-          command,
-          { name, nodes: [given ?? []].flat() },
-          async (invocation, topology, [node]) => {
-            if (node === undefined) assertOneMaster(topology, name);
-            const proposal = proposeFailover(invocation.app, topology, { node, mayPromote: true });
-            if (options.dryRun) return showPlans(invocation, await checked(invocation, proposal));
-            if (proposal.promotes !== undefined && !options.yes && !options.acceptLoss)
-              throw new Failure(text('The master of {0} is unavailable', topology.name), {
-                next: text(
-                  'Add --yes to promote {0} to master. Writes that it has not received will be lost.',
-                  proposal.promotes,
-                ),
-              });
-            const { operation, print } = reporting(invocation, topology, options);
-            const result = await proposal.run(operation);
-            const next = await nextStartAfter(invocation.app, topology);
-            print(
-              { ...plainFailover(result, inCommands), nextStart: next && plainNextStart(next, inCommands) },
-              [
-                failoverOutcome(result),
-                ...[
-                  ...startWarningLines(next),
-                  ...patchHint(next, node === given ? name : topology.name),
-                ].map((line) => text('{0}', line)),
-              ],
-            );
-          },
-        ),
-    );
+    .action(onNodes(failOver));
+}
+
+async function failOver(
+  invocation: Invocation,
+  topology: TopologySnapshot,
+  [node]: readonly string[],
+): Promise<void> {
+  const { command, app, options } = invocation;
+  const [name, given] = command.processedArgs as [string, string | undefined];
+  if (node === undefined) assertOneMaster(topology, name);
+  const proposal = proposeFailover(app, topology, { node, mayPromote: true });
+  if (options.dryRun) return showPlans(invocation, await checked(invocation, proposal));
+  if (proposal.promotes !== undefined && !options.yes && !options.acceptLoss)
+    throw new Failure(text('The master of {0} is unavailable', topology.name), {
+      next: text(
+        'Add --yes to promote {0} to master. Writes that it has not received will be lost.',
+        proposal.promotes,
+      ),
+    });
+  const { operation, print } = reporting(invocation, topology, command.opts<ReportOptions>());
+  const result = await proposal.run(operation);
+  const next = await nextStartAfter(app, topology);
+  const warnings = [...startWarningLines(next), ...patchHint(next, node === given ? name : topology.name)];
+  print({ ...plainFailover(result, inCommands), nextStart: next && plainNextStart(next, inCommands) }, [
+    failoverOutcome(result),
+    ...warnings.map((line) => text('{0}', line)),
+  ]);
 }
 
 /** @throws UsageError */

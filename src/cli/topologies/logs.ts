@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { NodeSnapshot } from '../../core/model/snapshot';
+import type { TopologySnapshot } from '../../core/model/snapshot';
 import { selectContainerNodes } from '../../core/select-node';
 import {
   followNodeLogs,
@@ -10,7 +10,7 @@ import {
 } from '../../topologies/nodes/node-logs';
 import { type Invocation, READS } from '../core/invocation';
 import { orNode, readingCommand, whole } from '../core/options';
-import { performOnNodes } from './arguments/node-arguments';
+import { onNodes } from './arguments/node-arguments';
 
 interface LogsOptions {
   readonly tail: number;
@@ -25,28 +25,24 @@ export function addCommands(program: Command): void {
     )
     .option('-n, --tail <n>', 'how many of the last lines of each', whole, LOG_LINES)
     .option('-f, --follow', 'keep printing until the nodes stop')
-    .action((name: string | undefined, nodes: string[], options: LogsOptions, command: Command) =>
-      performOnNodes(
-        command,
-        { name, nodes },
-        (invocation, topology, wanted) => logs(invocation, selectContainerNodes(topology, wanted), options),
-        READS,
-      ),
-    );
+    .action(onNodes(logs, READS));
 }
 
 async function logs(
-  { app, out, operation: { signal } }: Invocation,
-  nodes: readonly NodeSnapshot[],
-  { tail, follow }: LogsOptions,
+  invocation: Invocation,
+  topology: TopologySnapshot,
+  wanted: readonly string[],
 ): Promise<void> {
+  const { command, app, out, operation } = invocation;
+  const { tail, follow } = command.opts<LogsOptions>();
+  const nodes = selectContainerNodes(topology, wanted);
   const lines = (log: NodeLog): string[] => logLines(log, nodes.length > 1);
   if (follow) {
     out.allowSilence();
-    return followNodeLogs(app, nodes, tail, AbortSignal.any([signal, out.closed]), (log) =>
+    return followNodeLogs(app, nodes, tail, AbortSignal.any([operation.signal, out.closed]), (log) =>
       out.partialResult(log, lines(log)),
     );
   }
-  const all = await readNodeLogs(app, nodes, tail, signal);
+  const all = await readNodeLogs(app, nodes, tail, operation.signal);
   out.result(all, all.flatMap(lines));
 }

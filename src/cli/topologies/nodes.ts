@@ -9,7 +9,7 @@ import type { Invocation } from '../core/invocation';
 import { ACCEPT_LOSS, changingCommand, orNode } from '../core/options';
 import { say } from '../core/output';
 import { showPlans } from '../core/plans';
-import { performOnNodes, performOnSomeNodes } from './arguments/node-arguments';
+import { onNodes, onSomeNodes } from './arguments/node-arguments';
 
 const ACTIONS: readonly (readonly [action: NodeActionName, description: string, sample: string])[] = [
   ['start', 'start nodes that were stopped or killed', 'shop --wait'],
@@ -26,18 +26,18 @@ export function addCommands(program: Command): void {
     const which =
       'names of nodes, containers or Compose services, or master, replica or sentinel for the first with that role';
     const needsNode = action === 'kill' || action === 'pause';
-    const performOnWanted = needsNode ? performOnSomeNodes : performOnNodes;
+    const onWanted = needsNode ? onSomeNodes : onNodes;
     added
       .argument('[node...]', needsNode ? which : `${which}; all if omitted`)
       .option('--wait', 'then wait until clients can use the topology, for example after a failover')
       .option(...ACCEPT_LOSS)
-      .action((name: string, given: string[], { wait }: { wait?: true }, command: Command) =>
-        performOnWanted(command, { name, nodes: given }, async (invocation, topology, wanted) => {
+      .action(
+        onWanted(async (invocation, topology, wanted) => {
           const { app, out, operation, options } = invocation;
           const proposal = await proposeNodeAction(app, topology, action, wanted, operation.signal);
           if (options.dryRun) return showPlans(invocation, proposal);
           const { nodes, summary, remarks } = await out.showSlowSteps(() => proposal.run(operation));
-          if (wait)
+          if (added.opts().wait)
             await out
               .showSlowSteps(() => waitUntilUsable(invocation, topology))
               .catch((error: unknown) => {

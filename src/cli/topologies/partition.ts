@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
 import { nextCommand } from '../core/advice';
-import { performOn } from '../core/find-topology';
+import { onTopology } from '../core/find-topology';
 import { ACCEPT_LOSS, changingCommand, orNode } from '../core/options';
 import { say } from '../core/output';
 import { checked, showPlans } from '../core/plans';
-import { performOnSomeNodes } from './arguments/node-arguments';
+import { onSomeNodes } from './arguments/node-arguments';
 
 export function addCommands(program: Command): void {
   orNode(
@@ -19,8 +19,8 @@ export function addCommands(program: Command): void {
       '[node...]',
       'the nodes on one side: their names, or master, replica or sentinel for the first with that role',
     )
-    .action((name: string, given: string[], _: unknown, command: Command) =>
-      performOnSomeNodes(command, { name, nodes: given }, async (invocation, topology, wanted) => {
+    .action(
+      onSomeNodes(async (invocation, topology, wanted) => {
         const { app, out, operation, options } = invocation;
         const proposal = proposePartition(app, topology, wanted);
         if (options.dryRun) return showPlans(invocation, await checked(invocation, proposal));
@@ -31,8 +31,8 @@ export function addCommands(program: Command): void {
 
   changingCommand(program, 'heal shop', 'end a partition, and back up what an old master discards')
     .option(...ACCEPT_LOSS)
-    .action((name: string, _: unknown, command: Command) =>
-      performOn(command, name, async (invocation, topology) => {
+    .action(
+      onTopology(async (invocation, topology) => {
         const { app, out, operation, options } = invocation;
         const proposal = proposeHeal(app, topology);
         if (options.dryRun) return showPlans(invocation, await checked(invocation, proposal));

@@ -23,7 +23,7 @@ import {
 } from '../core/options';
 import { say } from '../core/output';
 import { checked, plainPlan, planLines, showPlans, unchanged } from '../core/plans';
-import { performOnSomeNodes } from './arguments/node-arguments';
+import { onSomeNodes } from './arguments/node-arguments';
 import { checkMasters } from './arguments/wrong-nodes';
 
 export function addCommands(program: Command): void {
@@ -55,16 +55,13 @@ export function addCommands(program: Command): void {
     .argument('[node]', 'its name')
     .option(...YES)
     .option(...ACCEPT_LOSS)
-    .action((name: string, given: string | undefined, { strategy, way }: StrategyOptions, command: Command) =>
-      performOnSomeNodes(
-        command,
-        { name, nodes: [given ?? []].flat() },
-        async (invocation, found, [node]) => {
-          const { app, operation } = invocation;
-          const topology = await loadedTopology(app, found, 'removeNode', operation, node);
-          return removeNode(invocation, proposeNodeRemovals(app, topology, node, strategy ?? way));
-        },
-      ),
+    .action(
+      onSomeNodes(async (invocation, found, [node]) => {
+        const { command, app, operation } = invocation;
+        const { strategy, way } = command.opts<StrategyOptions>();
+        const topology = await loadedTopology(app, found, 'removeNode', operation, node);
+        return removeNode(invocation, proposeNodeRemovals(app, topology, node, strategy ?? way));
+      }),
     );
 }
 

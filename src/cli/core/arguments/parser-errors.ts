@@ -1,5 +1,4 @@
-import type { Command } from 'commander';
-import { type Argument, InvalidArgumentError, type Option } from 'commander';
+import { type Argument, type Command, InvalidArgumentError, type Option } from 'commander';
 import { MASK } from '../../../core/model/mask';
 import { closestWord } from '../../../core/model/util/closest-word';
 import { forExample, sampleOf, shownChoices } from '../options';

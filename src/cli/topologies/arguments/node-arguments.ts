@@ -16,10 +16,10 @@ interface Operands {
   readonly nodes: readonly string[];
 }
 
-type Work = (
+type Work<Nodes = readonly string[]> = (
   invocation: Invocation,
   topology: TopologySnapshot,
-  nodes: readonly string[],
+  nodes: Nodes,
 ) => Promise<unknown>;
 
 /** The topology of a node. @throws UsageError if several have one of that name */
@@ -62,34 +62,39 @@ export async function workOnNodes(invocation: Invocation, operands: Operands, wo
   }
 }
 
-/** Like `performOn`, with the nodes that were named. */
-export const performOnNodes = (
+/** Commander passes an optional node as a word, and several as a list. */
+type Action = (
+  name: string | undefined,
+  given: string | string[] | undefined,
+  options: unknown,
   command: Command,
-  operands: Operands,
-  work: Work,
-  traits?: Traits,
-): Promise<void> =>
-  perform(command, operands.name, (invocation) => workOnNodes(invocation, operands, work), traits);
+) => Promise<void>;
 
-/** Like {@link performOnNodes}, for a command that does nothing without a node. */
-export async function performOnSomeNodes(
-  command: Command,
-  operands: Operands,
-  work: (
-    invocation: Invocation,
-    topology: TopologySnapshot,
-    nodes: readonly [string, ...string[]],
-  ) => Promise<unknown>,
-): Promise<void> {
-  let hasNode = operands.nodes.length > 0;
-  await performOnNodes(command, operands, (invocation, topology, [first, ...more]) => {
-    if (first === undefined) throw nodeNeeded(command, topology);
-    hasNode = true;
-    return work(invocation, topology, [first, ...more]);
-  });
-  // A missing node is a usage error, also if the topology was not found.
-  if (!hasNode && process.exitCode === FAILED) process.exitCode = MISUSED;
-}
+/** The action of a command whose arguments are a topology and nodes. */
+export const onNodes =
+  (work: Work, traits?: Traits): Action =>
+  (name, given = [], _, command) =>
+    perform(
+      command,
+      name,
+      (invocation) => workOnNodes(invocation, { name, nodes: [given].flat() }, work),
+      traits,
+    );
+
+/** Like {@link onNodes}, for a command that does nothing without a node. */
+export const onSomeNodes =
+  (work: Work<readonly [string, ...string[]]>): Action =>
+  async (name, given = [], options, command) => {
+    let hasNode = [given].flat().length > 0;
+    const action = onNodes((invocation, topology, [first, ...more]) => {
+      if (first === undefined) throw nodeNeeded(command, topology);
+      hasNode = true;
+      return work(invocation, topology, [first, ...more]);
+    });
+    await action(name, given, options, command);
+    // A missing node is a usage error, also if the topology was not found.
+    if (!hasNode && process.exitCode === FAILED) process.exitCode = MISUSED;
+  };
 
 function nodeNeeded(command: Command, { name, nodes }: TopologySnapshot): UsageError {
   return new UsageError(text('“{0}” needs a node', command.name()), {

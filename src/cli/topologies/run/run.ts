@@ -268,19 +268,12 @@ async function run(
     const { canForwardPort } = await loadObservers();
     freesFirstPort = await canForwardPort(app, spec);
   }
-  const request = {
-    spec,
-    password,
-    ports,
-    freesFirstPort,
-    seed: seed && { ...seed, onLoaded: onNote },
-  };
+  const loading = seed && { ...seed, onLoaded: onNote };
+  const request = { spec, password, ports, freesFirstPort, seed: loading };
   if (drill !== undefined) out.phase(text('Preparing the topology'));
   const topology = options.reuse
     ? await reuseOrCreate(app, { ...request, anyName: !options.set?.name, onNote }, operation)
-    : await createTemporary(app, spec, ports, operation, password, request.seed, {
-        freesFirstPort,
-      });
+    : await createTemporary(app, spec, ports, operation, password, loading, { freesFirstPort });
   let code = 0;
   let opened: OpenEndpoint | undefined;
   let forwarded: ForwardedNodes | undefined;

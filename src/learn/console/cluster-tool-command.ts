@@ -84,12 +84,10 @@ export function splitAddress(address: string): { readonly host: string; readonly
 /** Replaces the node ids in a call. */
 export function withIds(call: ToolCall, replace: (id: string) => string): ToolCall {
   const each = (ids: string): string => (ids === 'all' ? ids : ids.split(',').map(replace).join());
-  const inOption = (name: string, value: string): string =>
-    WITH_IDS.test(name)
-      ? each(value)
-      : name === '--cluster-weight'
-        ? value.replace(/^[^=]+/, replace)
-        : value;
+  const inOption = (name: string, value: string): string => {
+    if (WITH_IDS.test(name)) return each(value);
+    return name === '--cluster-weight' ? value.replace(/^[^=]+/, replace) : value;
+  };
   return {
     ...call,
     operands: call.action === 'del-node' ? call.operands.map(replace) : call.operands,

@@ -36,10 +36,8 @@ export async function runClusterTool(
   const shown = (line: string): string => {
     // biome-ignore lint/suspicious/noControlCharactersInRegex: redis-cli colors its output if TERM is set
     const plain = terminalText(line.replace(/\x1b\[[\d;]*m|\r/g, ''));
-    return maskSecrets([...passwords].reduce((all, one) => all.replaceAll(one, MASK), plain)).slice(
-      0,
-      MAX_LINE,
-    );
+    const masked = [...passwords].reduce((all, one) => all.replaceAll(one, MASK), plain);
+    return maskSecrets(masked).slice(0, MAX_LINE);
   };
   const output = new Writable({
     write(piece: Buffer, _, done) {

@@ -78,22 +78,13 @@ const byCode: Explanation = (rejected) => {
   const { error, node, topology, line, keys } = rejected;
   const moved = redirectionIn(error, node, topology);
   if (moved) {
-    const there = moved.to?.name ?? moved.address;
-    return moved.kind === 'ASK'
-      ? warning(
-          text('Slot {0} is moving to {1}: send ASKING there, and then this command.', moved.slot, there),
-          moved.to,
-          'ASKING',
-        )
-      : warning(
-          text(
-            'The key is in slot {0}, which belongs to {1}. Send the command to that node.',
-            moved.slot,
-            there,
-          ),
-          moved.to,
-          line,
-        );
+    const { kind, slot, to } = moved;
+    const there = to?.name ?? moved.address;
+    const what =
+      kind === 'ASK'
+        ? text('Slot {0} is moving to {1}: send ASKING there, and then this command.', slot, there)
+        : text('The key is in slot {0}, which belongs to {1}. Send the command to that node.', slot, there);
+    return warning(what, to, kind === 'ASK' ? 'ASKING' : line);
   }
   switch (error.split(' ', 1)[0]) {
     case 'CROSSSLOT':
@@ -253,13 +244,9 @@ const punctuation: Explanation = ({ words, line, error, node }) => {
       plain,
     );
   const comment = words.findIndex((word) => /^(#|\/\/)/.test(word));
-  return comment > 0 && /wrong number|syntax|unknown subcommand/i.test(error)
-    ? warning(
-        text('The server does not recognize comments, and reads them as extra arguments.'),
-        node,
-        joinWords(words.slice(0, comment)),
-      )
-    : undefined;
+  if (comment <= 0 || !/wrong number|syntax|unknown subcommand/i.test(error)) return undefined;
+  const what = text('The server does not recognize comments, and reads them as extra arguments.');
+  return warning(what, node, joinWords(words.slice(0, comment)));
 };
 
 const notACommand: Explanation = ({ words, line, error, node, list }) => {
@@ -275,13 +262,9 @@ const notACommand: Explanation = ({ words, line, error, node, list }) => {
   const isSetting = /^(requirepass|masterauth|maxmemory|appendonly|appendfsync|[a-z]+(-[a-z]+)+)$/i.test(
     words[0] ?? '',
   );
-  return isSetting && words.length === 2 && node.intended !== 'sentinel'
-    ? warning(
-        text('That looks like a line for redis.conf. On a running server, use CONFIG SET.'),
-        node,
-        `CONFIG SET ${line}`,
-      )
-    : undefined;
+  if (!isSetting || words.length !== 2 || node.intended === 'sentinel') return undefined;
+  const what = text('That looks like a line for redis.conf. On a running server, use CONFIG SET.');
+  return warning(what, node, `CONFIG SET ${line}`);
 };
 
 const slots: Explanation = ({ words, error, node, topology, list }) => {
@@ -311,16 +294,12 @@ const slots: Explanation = ({ words, error, node, topology, list }) => {
   }
   if (/out of range slot/.test(error)) return warning(text('Slots are whole numbers from 0 to 16383.'));
   const busy = /Slot (\d+) is already busy/.exec(error)?.[1];
-  return busy === undefined
-    ? undefined
-    : warning(
-        text(
-          'Slot {0} already has an owner, so none of these slots was assigned. Note that a range includes both its first and its last slot.',
-          busy,
-        ),
-        node,
-        'CLUSTER NODES',
-      );
+  if (busy === undefined) return undefined;
+  const what = text(
+    'Slot {0} already has an owner, so none of these slots was assigned. Note that a range includes both its first and its last slot.',
+    busy,
+  );
+  return warning(what, node, 'CLUSTER NODES');
 };
 
 const replicate: Explanation = ({ words, error, node, topology }) => {
@@ -366,14 +345,10 @@ const replicate: Explanation = ({ words, error, node, topology }) => {
       id && `CLUSTER REPLICATE ${id}`,
     );
   }
-  return /must be empty/.test(error) && ownSlots(node).length > 0
-    ? warning(
-        text(
-          '{0} has slots, so it must stay a master. Choose a node without slots as the replica.',
-          node.name,
-        ),
-      )
-    : undefined;
+  if (!/must be empty/.test(error) || ownSlots(node).length === 0) return undefined;
+  return warning(
+    text('{0} has slots, so it must stay a master. Choose a node without slots as the replica.', node.name),
+  );
 };
 
 const address: Explanation = ({ words, error, node, topology }) => {
@@ -491,11 +466,7 @@ const spelling: Explanation = ({ words, error, node, list }) => {
       typed,
       names.filter((name) => name.split(' ').length === count),
     );
-  return meant
-    ? warning(
-        text('{0} has no such command. The most similar command is {1}.', node.name, meant),
-        node,
-        joinWords([...meant.split(' '), ...words.slice(count)]),
-      )
-    : undefined;
+  if (!meant) return undefined;
+  const what = text('{0} has no such command. The most similar command is {1}.', node.name, meant);
+  return warning(what, node, joinWords([...meant.split(' '), ...words.slice(count)]));
 };

@@ -106,14 +106,8 @@ function unreached(
     silence ??
     deadEnd ??
     text('the cause is not known yet; the suggested command gives more details');
-  return {
-    note: warning(
-      notConnected(node, host, port, why),
-      node,
-      wrong?.meant ? commands.correct(addressWords(wrong.meant)) : commands.inspect,
-    ),
-    patienceMs: wrong ? DOUBTFUL_MS : USUAL_MS,
-  };
+  const instead = wrong?.meant ? commands.correct(addressWords(wrong.meant)) : commands.inspect;
+  return (wrong ? doubtful : pending)(warning(notConnected(node, host, port, why), node, instead));
 }
 
 const meet: FollowUp = (now) => {
@@ -143,7 +137,8 @@ const link: FollowUp = (now) => {
     );
   const { masterHost, masterPort } = facts;
   const master = masterOf(node, topology);
-  const name = master?.name ?? `${masterHost}:${masterPort}`;
+  const given = `${masterHost}:${masterPort}`;
+  const name = master?.name ?? given;
   const correct = (address: string): string =>
     topology.shape === 'cluster' ? 'CLUSTER NODES' : `REPLICAOF ${address}`;
   // A later command must not make this one look right.
@@ -155,36 +150,24 @@ const link: FollowUp = (now) => {
   // Sentinels would undo a promotion.
   const chosen = sentinelsMaster(topology);
   const undo = chosen ? correct(addressWords(chosen)) : 'REPLICAOF NO ONE';
-  if (master === node || (masterPort === node.port && isLocalhost(masterHost)))
-    return settled(
-      warning(
-        text(
-          'Despite the OK, {0} cannot replicate itself: undo this, then type your command on another node.',
-          node.name,
-        ),
-        node,
-        undo,
-      ),
+  if (master === node || (masterPort === node.port && isLocalhost(masterHost))) {
+    const what = text(
+      'Despite the OK, {0} cannot replicate itself: undo this, then type your command on another node.',
+      node.name,
     );
-  if (isInLoop(node, topology))
-    return doubtful(
-      warning(
-        text(
-          '{0} is in a loop of replicas that replicate each other, so there is no master to accept writes.',
-          node.name,
-        ),
-        node,
-        undo,
-      ),
+    return settled(warning(what, node, undo));
+  }
+  if (isInLoop(node, topology)) {
+    const what = text(
+      '{0} is in a loop of replicas that replicate each other, so there is no master to accept writes.',
+      node.name,
     );
+    return doubtful(warning(what, node, undo));
+  }
   if (facts.syncInProgress)
     return pending(info(text('{0} has begun to copy the data of {1}.', node.name, name)));
   if (master && masterOf(master, topology) === master) {
-    const why = text(
-      '{0} is configured to replicate itself ({1})',
-      master.name,
-      `${masterHost}:${masterPort}`,
-    );
+    const why = text('{0} is configured to replicate itself ({1})', master.name, given);
     return settled(warning(notConnected(node, masterHost, masterPort, why), master, undo));
   }
   if (facts.link !== 'up')
@@ -205,26 +188,20 @@ const link: FollowUp = (now) => {
 };
 
 const promotion: FollowUp = ({ node, topology }) => {
-  if (observedRole(node) !== 'master')
-    return pending(
-      warning(
-        text(
-          'Despite the OK, {0} has not become a master. For that, its current master and a majority of all masters must respond.',
-          node.name,
-        ),
-      ),
+  if (observedRole(node) !== 'master') {
+    const what = text(
+      'Despite the OK, {0} has not become a master. For that, its current master and a majority of all masters must respond.',
+      node.name,
     );
+    return pending(warning(what));
+  }
   const chosen = sentinelsMaster(topology);
-  return settled(
-    chosen && chosen !== node
-      ? warning(
-          text(
-            'The sentinels still consider {0} the master and will undo this change. Use SENTINEL FAILOVER instead.',
-            chosen.name,
-          ),
-        )
-      : info(text('{0} is now a master.', node.name)),
+  if (!chosen || chosen === node) return settled(info(text('{0} is now a master.', node.name)));
+  const what = text(
+    'The sentinels still consider {0} the master and will undo this change. Use SENTINEL FAILOVER instead.',
+    chosen.name,
   );
+  return settled(warning(what));
 };
 
 const monitor: FollowUp = (now) => {
@@ -253,30 +230,22 @@ const monitor: FollowUp = (now) => {
     const what = text('{0} monitors {1}, which is a replica, instead of the master.', node.name, master.name);
     return settled(warning(what, node, root ? correct(addressWords(root)) : remove));
   }
-  if (name !== wanted)
-    return settled(
-      warning(
-        text('This exercise needs the master to be monitored under the name {0}.', wanted),
-        node,
-        correct(`${view.masterIp} ${view.masterPort}`),
-      ),
+  if (name !== wanted) {
+    const what = text('This exercise needs the master to be monitored under the name {0}.', wanted);
+    return settled(warning(what, node, correct(`${view.masterIp} ${view.masterPort}`)));
+  }
+  if (view.quorum > count) {
+    const what = text(
+      '{0} has a quorum of {1}, which {2} sentinels can never reach.',
+      node.name,
+      view.quorum,
+      count,
     );
-  return settled(
-    view.quorum > count
-      ? warning(
-          text(
-            '{0} has a quorum of {1}, which {2} sentinels can never reach.',
-            node.name,
-            view.quorum,
-            count,
-          ),
-          node,
-          joinWords(['SENTINEL', 'SET', name, 'quorum', `${quorum}`]),
-        )
-      : isCommand(words, 'SENTINEL SET')
-        ? info(text('Each sentinel has its own settings, so this changed only {0}.', node.name))
-        : info(text('{0} now monitors {1}.', node.name, master?.name ?? view.masterIp)),
-  );
+    return settled(warning(what, node, joinWords(['SENTINEL', 'SET', name, 'quorum', `${quorum}`])));
+  }
+  if (isCommand(words, 'SENTINEL SET'))
+    return settled(info(text('Each sentinel has its own settings, so this changed only {0}.', node.name)));
+  return settled(info(text('{0} now monitors {1}.', node.name, master?.name ?? view.masterIp)));
 };
 
 const sentinelFailover: FollowUp = ({ words, node, topology }, before) => {
@@ -285,39 +254,25 @@ const sentinelFailover: FollowUp = ({ words, node, topology }, before) => {
   );
   const master = view && nodeAt(topology, view.masterIp, view.masterPort);
   const hasChanged = old?.masterIp !== view?.masterIp || old?.masterPort !== view?.masterPort;
-  return hasChanged && master && observedRole(master) === 'master'
-    ? settled(info(text('{0} is now a master.', master.name)))
-    : {
-        note: warning(text('Despite the OK, the failover has not finished. Activity shows its progress.')),
-        patienceMs: 2 * USUAL_MS,
-      };
+  if (hasChanged && master && observedRole(master) === 'master')
+    return settled(info(text('{0} is now a master.', master.name)));
+  const note = warning(text('Despite the OK, the failover has not finished. Activity shows its progress.'));
+  return { note, patienceMs: 2 * USUAL_MS };
 };
 
 /** The replica goes on claiming the slots. If its config epoch is the higher one, it even takes them from its master. */
-const slotsOnReplica: FollowUp = ({ words, node }) =>
-  settled(
-    warning(
-      text(
-        'Despite the OK, these slots are not served: {0} is a replica, and only masters serve slots. Remove them from this node, and then assign them on a master.',
-        node.name,
-      ),
-      node,
-      joinWords([
-        'CLUSTER',
-        isCommand(words, 'CLUSTER ADDSLOTS') ? 'DELSLOTS' : 'DELSLOTSRANGE',
-        ...words.slice(2),
-      ]),
-    ),
+const slotsOnReplica: FollowUp = ({ words, node }) => {
+  const what = text(
+    'Despite the OK, these slots are not served: {0} is a replica, and only masters serve slots. Remove them from this node, and then assign them on a master.',
+    node.name,
   );
+  const release = isCommand(words, 'CLUSTER ADDSLOTS') ? 'DELSLOTS' : 'DELSLOTSRANGE';
+  return settled(warning(what, node, joinWords(['CLUSTER', release, ...words.slice(2)])));
+};
 
 const twoSlots: FollowUp = ({ words, node }) => {
   const first = Number(words[2]);
   const last = Number(words[3]);
-  return settled(
-    warning(
-      text('This assigned only the two slots {0} and {1}, not those between them.', first, last),
-      node,
-      `CLUSTER ADDSLOTSRANGE ${first + 1} ${last - 1}`,
-    ),
-  );
+  const what = text('This assigned only the two slots {0} and {1}, not those between them.', first, last);
+  return settled(warning(what, node, `CLUSTER ADDSLOTSRANGE ${first + 1} ${last - 1}`));
 };

@@ -1,7 +1,6 @@
 import { distance } from 'fastest-levenshtein';
 import { isSecretName, MASK, maskArguments, maskSecrets } from '../../core/model/mask';
-import type { TypedReply } from '../../core/model/parse/typed-command';
-import { decode, isCommand } from '../../core/model/parse/typed-command';
+import { decode, isCommand, type TypedReply } from '../../core/model/parse/typed-command';
 import { joinWords, splitLine } from './command-line';
 
 /** A typed line as it may be shown and stored. */

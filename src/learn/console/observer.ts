@@ -29,16 +29,13 @@ interface KeyState {
 
 /** Finds out what a console's commands are and did. It only reads, and never on the user's own connections. */
 export class Observer {
-  readonly #monitor: EngineMonitor;
   /** By node id. The monitor's connections must stay in database 0. */
   readonly #connections = new Connections();
   /** By the server's run id. */
   readonly #lists = new Map<string, readonly ListedCommand[]>();
   #isClosed = false;
 
-  constructor(monitor: EngineMonitor) {
-    this.#monitor = monitor;
-  }
+  constructor(private readonly monitor: EngineMonitor) {}
 
   /** The commands that a node has; none if it does not tell, in which case the user's command will show why. */
   async commands(node: NodeSnapshot): Promise<readonly ListedCommand[]> {
@@ -73,14 +70,14 @@ export class Observer {
       this.#stateOf(at, topology.shape === 'cluster', database, key);
     const source = await stateAt(node);
     if (!source) return [{ node: node.name, seen: 'unknown' }];
-    const until = this.#monitor.now() + CATCH_UP_MS;
+    const until = this.monitor.now() + CATCH_UP_MS;
     const seenOn = async (replica: NodeSnapshot): Promise<KeyStop['seen']> => {
       for (; ; await sleep(100)) {
         const copy = await stateAt(replica);
         if (!copy) return 'unknown';
         if (copy.history === source.history && copy.offset >= source.offset)
           return copy.exists ? 'copied' : 'absent';
-        if (this.#monitor.now() > until) return 'behind';
+        if (this.monitor.now() > until) return 'behind';
       }
     };
     const replicas = topology.nodes.filter(
@@ -105,10 +102,10 @@ export class Observer {
 
   /** Takes the time that a person would take between two commands, where a cluster needs it. @throws Failure */
   async awaitGossip(typed: Typed, signal: AbortSignal): Promise<void> {
-    const until = this.#monitor.now() + GOSSIP_MS;
-    for (let now = typed; awaitsGossip(now) && !signal.aborted && this.#monitor.now() < until;) {
+    const until = this.monitor.now() + GOSSIP_MS;
+    for (let now = typed; awaitsGossip(now) && !signal.aborted && this.monitor.now() < until;) {
       await sleep(200);
-      const topology = await this.#monitor.query(typed.topology.id);
+      const topology = await this.monitor.query(typed.topology.id);
       now = { ...typed, topology, node: existing(topology.nodes.find(({ id }) => id === typed.node.id)) };
     }
   }
@@ -117,11 +114,11 @@ export class Observer {
   async effect(typed: Typed): Promise<Note | undefined> {
     const { words, node: before } = typed;
     const followUp = followUpOf(typed);
-    for (const began = this.#monitor.now(); followUp && !this.#isClosed; await sleep(400)) {
-      const topology = await this.#monitor.query(typed.topology.id);
+    for (const began = this.monitor.now(); followUp && !this.#isClosed; await sleep(400)) {
+      const topology = await this.monitor.query(typed.topology.id);
       const node = existing(topology.nodes.find((one) => one.id === before.id));
       const { note, patienceMs } = followUp({ words, node, topology }, before);
-      if (this.#monitor.now() - began < patienceMs) continue;
+      if (this.monitor.now() - began < patienceMs) continue;
       return observedRole(node)
         ? note
         : warning(text('The effect was not checked: {0}', text('{0} is not responding', node.name)));
@@ -155,10 +152,10 @@ export class Observer {
 
   /** Undefined if the node does not answer, which callers show as unknown. */
   async #ask<T>(node: NodeSnapshot, ask: (connection: NodeConnection) => Promise<T>): Promise<T | undefined> {
-    const target = this.#monitor.targetTo(node.id);
+    const target = this.monitor.targetTo(node.id);
     if (!target || this.#isClosed) return undefined;
     return ask(this.#connections.to(node.id, target)).catch((error: unknown) => {
-      this.#monitor.log.warn(`console, asking ${node.name}: ${errorMessage(error)}`);
+      this.monitor.log.warn(`console, asking ${node.name}: ${errorMessage(error)}`);
       return undefined;
     });
   }

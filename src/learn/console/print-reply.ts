@@ -1,5 +1,4 @@
-import type { TypedReply } from '../../core/model/parse/typed-command';
-import { decode, isCommand } from '../../core/model/parse/typed-command';
+import { decode, isCommand, type TypedReply } from '../../core/model/parse/typed-command';
 import { terminalText } from '../../core/model/quoting';
 import { subcommands } from './command-line';
 

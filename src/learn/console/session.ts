@@ -224,6 +224,7 @@ export class ConsoleSession {
     const { node, topology } = attempt;
     this.#target(node);
     const exclusive = call.action === 'call' ? needsLock(call.operands) : !onlyReads(call);
+    const effects = { exclusive, leavesNothing: onlyReads(call) };
     let entry = begun;
     let output: Partial<ConsoleEntry> = {};
     let shownAt = 0;
@@ -234,16 +235,12 @@ export class ConsoleSession {
       entry = this.#transcript.update(entry, output);
     };
     try {
-      const code = await this.#operate(
-        attempt,
-        { exclusive, leavesNothing: onlyReads(call) },
-        async (own) => {
-          await own.proveLock?.();
-          attempt.isSent = true;
-          const run = { call, node, topology, passwords: this.#passwords, signal: own.signal, onOutput };
-          return runClusterTool(this.#app.monitor, run);
-        },
-      );
+      const code = await this.#operate(attempt, effects, async (own) => {
+        await own.proveLock?.();
+        attempt.isSent = true;
+        const run = { call, node, topology, passwords: this.#passwords, signal: own.signal, onOutput };
+        return runClusterTool(this.#app.monitor, run);
+      });
       await this.#app.monitor.askAll(this.#id);
       const note = code === 0 ? undefined : warning(text('redis-cli exited with code {0}.', code));
       return this.#transcript.update(entry, { ...output, state: code === 0 ? 'done' : 'failed', note });
@@ -292,18 +289,14 @@ export class ConsoleSession {
       !this.#mayWrite &&
       !(call && onlyReads(call)) &&
       mayWrite(words, await this.#observer.commands(node));
-    const remarks = [
-      ...(loss ? [loss] : []),
-      ...(stopping?.warnings ?? []),
-      ...(isFirstWrite
-        ? [
-            text(
-              '{0} was created elsewhere. If you confirm, later writes from this console are allowed too.',
-              topology.name,
-            ),
-          ]
-        : []),
-    ];
+    const remarks = [...(loss ? [loss] : []), ...(stopping?.warnings ?? [])];
+    if (isFirstWrite)
+      remarks.push(
+        text(
+          '{0} was created elsewhere. If you confirm, later writes from this console are allowed too.',
+          topology.name,
+        ),
+      );
     if (remarks.length === 0) return;
     const shown = masked.line.length > 60 ? `${masked.line.slice(0, 60)}…` : masked.line;
     await this.#confirm(text('Run “{0}” on {1}?', shown, node.name), remarks);
@@ -357,11 +350,8 @@ export class ConsoleSession {
       attempt.isSent = false;
       redirections.push({ ...moved, from: node });
       node = moved.to;
-      connection = getOrCreate(
-        this.#detours,
-        `${attempt.node.name} ${node.name}`,
-        () => new ConsoleConnection(),
-      );
+      const detour = `${attempt.node.name} ${node.name}`;
+      connection = getOrCreate(this.#detours, detour, () => new ConsoleConnection());
       if (await connection.openLike(own, this.#target(node), signal)) continue;
       redirections.pop();
       attempt.unfollowed = text('{0} does not accept the login that you typed here.', node.name);
@@ -508,7 +498,5 @@ function withoutReply({ words, node, isSent, redirections }: Attempt, error: unk
   );
 }
 
-function causeOf(error: unknown): Text | string {
-  if (!(error instanceof Failure)) return errorMessage(error);
-  return withCause(error);
-}
+const causeOf = (error: unknown): Text | string =>
+  error instanceof Failure ? withCause(error) : errorMessage(error);

@@ -27,18 +27,16 @@ export interface StreamSource extends Typed {
 
 /** A running SUBSCRIBE or MONITOR, which keeps its entry up to date until it ends. */
 export class ConsoleStream {
-  readonly #source: StreamSource;
-  readonly #transcript: Transcript;
   readonly #tail = new StreamTail();
   readonly #pollers: Set<string>;
-  #entry: ConsoleEntry;
   #gathering: NodeJS.Timeout | undefined;
   #isOverdue = false;
 
-  constructor(source: StreamSource, transcript: Transcript, entry: ConsoleEntry) {
-    this.#source = source;
-    this.#transcript = transcript;
-    this.#entry = entry;
+  constructor(
+    private readonly source: StreamSource,
+    private readonly transcript: Transcript,
+    private entry: ConsoleEntry,
+  ) {
     this.#pollers = new Set(source.pollers);
   }
 
@@ -48,7 +46,7 @@ export class ConsoleStream {
    * @throws ConnectionLost, NotRedis, Cancelled before the first reply
    */
   start(stop: AbortController): Promise<ConsoleEntry | ReadReply> {
-    const { connection, command } = this.#source;
+    const { connection, command } = this.source;
     const limit = setTimeout(() => {
       this.#isOverdue = true;
       stop.abort();
@@ -76,7 +74,7 @@ export class ConsoleStream {
   }
 
   #add({ reply, isCut }: ReadReply): void {
-    const { words, masked, passwords } = this.#source;
+    const { words, masked, passwords } = this.source;
     const sender = reply.kind === 'status' ? senderOf(reply.value) : undefined;
     if (sender && reply.kind === 'status') {
       if (reply.value.endsWith(`"SETNAME" "${OWN_CLIENT_NAME}"`)) this.#pollers.add(sender);
@@ -93,8 +91,8 @@ export class ConsoleStream {
     clearTimeout(this.#gathering);
     this.#gathering = undefined;
     const { lines, dropped } = this.#tail;
-    this.#entry = this.#transcript.update(this.#entry, { reply: lines, stream: { dropped }, ...change });
-    return this.#entry;
+    this.entry = this.transcript.update(this.entry, { reply: lines, stream: { dropped }, ...change });
+    return this.entry;
   }
 
   #finish(error: unknown): void {
@@ -106,7 +104,7 @@ export class ConsoleStream {
     if (error === undefined)
       return info(text('Stopped at the limit of {0} messages.', STREAM_LIMITS.messages));
     if (this.#isOverdue) return info(text('Stopped at the limit of {0} minutes.', STREAM_LIMITS.minutes));
-    const { node, masked } = this.#source;
+    const { node, masked } = this.source;
     if (error instanceof ConnectionLost)
       return warning(
         text(

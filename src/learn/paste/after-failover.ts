@@ -25,14 +25,8 @@ export function afterFailover(
     hasFailedOver(topology) &&
     observedRole(ours) === 'master' &&
     promotedInText(matched, paste, setting, ours);
-  const swap = new Map(
-    theirs
-      ? [
-          [ours.name, theirs],
-          [theirs.name, ours],
-        ]
-      : [],
-  );
+  const swap = new Map<string, NodeSnapshot>();
+  if (theirs) swap.set(ours.name, theirs).set(theirs.name, ours);
   const servers = matched.map((server) => ({
     ...server,
     node: swap.get(server.node?.name ?? '') ?? server.node,

@@ -8,13 +8,9 @@ export type Server = readonly Alias[];
 function kindOf(alias: Alias): string | undefined {
   if (isRole(alias) || isUnread(alias)) return undefined;
   if (isId(alias)) return `id ${alias.length}`;
-  return alias.startsWith(':')
-    ? 'port'
-    : /^[\d.]+:/.test(alias)
-      ? 'ip'
-      : alias.includes(':')
-        ? 'host'
-        : 'name';
+  if (alias.startsWith(':')) return 'port';
+  if (/^[\d.]+:/.test(alias)) return 'ip';
+  return alias.includes(':') ? 'host' : 'name';
 }
 
 /** Whether two servers are certainly not the same. A name and an address may well be those of one. */

@@ -6,8 +6,7 @@ import { type Alias, aliasOfAddress, type Fact, isNodeId, isUnread, splitAlias }
 import { PASTE_LIMITS } from './lines';
 import type { Mention } from './match-servers';
 import type { Paste } from './paste';
-import type { PastedCommand } from './pasted-command';
-import { masterNamedBy } from './pasted-command';
+import { masterNamedBy, type PastedCommand } from './pasted-command';
 import { argumentIn } from './rewrite-command';
 import { suitsSentinel } from './sentinel-files';
 

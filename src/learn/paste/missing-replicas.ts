@@ -25,23 +25,20 @@ export function missingReplicas({ commands, shownReplicas }: PastePlan, topology
     monitors.length === 0 &&
     topology.nodes.flatMap(viewsOf).length === 0 &&
     ticked.some(({ line }) => /^sentinel /i.test(line));
-  return [
-    ...(isUnmonitored
-      ? [
-          text(
-            'The text asks the sentinels, but does not show their setup. Connect the replicas and monitor the master first.',
-          ),
-        ]
-      : []),
-    ...spare
-      .filter(({ id }) => shownReplicas.some((one) => one.id === id))
-      .map(({ name }) =>
-        text('The text expects {0} to be a replica, but no ticked command makes it one.', name),
+  const warnings: Text[] = [];
+  if (isUnmonitored)
+    warnings.push(
+      text(
+        'The text asks the sentinels, but does not show their setup. Connect the replicas and monitor the master first.',
       ),
-    ...nodes
-      .filter((one) => spare.length > 0 && isTarget(monitors, one) && !hasReplica(one))
-      .map(({ name }) =>
-        text('No ticked command gives {0} a replica, so the sentinels cannot fail over.', name),
-      ),
-  ];
+    );
+  for (const { id, name } of spare)
+    if (shownReplicas.some((one) => one.id === id))
+      warnings.push(text('The text expects {0} to be a replica, but no ticked command makes it one.', name));
+  for (const node of nodes)
+    if (spare.length > 0 && isTarget(monitors, node) && !hasReplica(node))
+      warnings.push(
+        text('No ticked command gives {0} a replica, so the sentinels cannot fail over.', node.name),
+      );
+  return warnings;
 }

@@ -24,10 +24,7 @@ export function stepsOf(
     const own = /^select +(\d+)$/i.exec(line)?.[1];
     selected.set(node.name, Number(own ?? database ?? before));
     const needsSelect = own === undefined && database !== undefined && database !== before;
-    return [...(needsSelect ? [`SELECT ${database}`] : []), line].map((one) => ({
-      command,
-      node,
-      line: one,
-    }));
+    const lines = needsSelect ? [`SELECT ${database}`, line] : [line];
+    return lines.map((one) => ({ command, node, line: one }));
   });
 }

@@ -1,7 +1,5 @@
 import { isCommand } from '../../core/model/parse/typed-command';
-import type { Alias } from './aliases';
-import { addressAlias } from './aliases';
-
+import { type Alias, addressAlias } from './aliases';
 import type { FileOrigin } from './config-file';
 import type { Role } from './headings';
 

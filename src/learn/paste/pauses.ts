@@ -104,15 +104,8 @@ export function roleMismatch(
   const pause = { id, before: at, quote: command.line, node, isMismatch: true } as const;
   if (role === expected) {
     const spare = links.spareFor(node, command.shownReplicas ?? 0);
-    return (
-      spare && {
-        ...pause,
-        why: notReplica(spare),
-        node: spare,
-        action: 'type',
-        line: `REPLICAOF ${addressWords(node)}`,
-      }
-    );
+    const line = `REPLICAOF ${addressWords(node)}`;
+    return spare && { ...pause, why: notReplica(spare), node: spare, action: 'type', line };
   }
   if (expected === 'master' && WRITE.test(command.words[0] ?? '') && !isRejected) return undefined;
   const why =

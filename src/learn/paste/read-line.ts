@@ -19,11 +19,10 @@ import {
   SETTING,
   SHELL_PROMPT,
 } from './line-patterns';
-import { looksLikeCommand } from './looks-like-command';
+import { endsSentence, isUnfinished, looksLikeCommand, soundsLikeProse } from './looks-like-command';
 import { readBare, readInput, readPrompted } from './read-redis-lines';
 import { followLoop, readShellLine, start } from './read-shell-lines';
 import type { Reading, Why } from './reading';
-import { endsSentence, isUnfinished, soundsLikeProse } from './sentences';
 import { readServerStart, startsServer } from './server-start';
 import { splitComment } from './split-comment';
 
@@ -99,12 +98,13 @@ function take(reading: Reading, line: string): Why {
   if (
     PROGRAMS.test(program) ||
     (!mark && /^\S+ .* --(?:slave|replica)of /.test(program) && /^[$./]/.test(program))
-  )
-    return readShellLine(reading, program, {
-      mayBeComment: mark === '#' && !reading.hasRootPrompts,
-      hasPrompt: mark !== undefined,
-      mayBeProse: !mark && isSentenceAboutCli(withAsciiSyntax(program), continues),
-    });
+  ) {
+    if (mark === '#' && !reading.hasRootPrompts)
+      return readShellLine(reading, program, { hasPrompt: true, doubt: 'comment' });
+    if (mark) return readShellLine(reading, program, { hasPrompt: true });
+    const mayBeProse = isSentenceAboutCli(withAsciiSyntax(program), continues);
+    return readShellLine(reading, program, { doubt: mayBeProse ? 'prose' : undefined });
+  }
   if (prompt) return readPrompted(reading, unlisted.slice(prompt[0].length), prompt);
   const heading = headingAlias(line);
   if (heading) {

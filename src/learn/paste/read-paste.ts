@@ -8,8 +8,7 @@ import { hasCodeBlocks, hasRootPrompts, hasSeveralMachines, WIRING } from './lin
 import { isTooLarge, linesOf, PASTE_LIMITS } from './lines';
 import { doubtByList } from './looks-like-command';
 import type { LeftOutLine, Paste } from './paste';
-import type { PastedCommand } from './pasted-command';
-import { masterNamedBy } from './pasted-command';
+import { masterNamedBy, type PastedCommand } from './pasted-command';
 import { readLine } from './read-line';
 import { readComposeService } from './read-shell-lines';
 import type { Reading } from './reading';

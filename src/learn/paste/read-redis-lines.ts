@@ -4,10 +4,9 @@ import { isCommand } from '../../core/model/parse/typed-command';
 import { withAsciiSyntax } from '../console/full-width';
 import type { Where } from './author-session';
 import { COMMENT, SETTING } from './line-patterns';
-import { looksLikeCommand } from './looks-like-command';
+import { looksLikeCommand, soundsLikeProse } from './looks-like-command';
 import type { PastedCommand } from './pasted-command';
 import type { HereDocument, Reading, Why } from './reading';
-import { soundsLikeProse } from './sentences';
 import { REMARK, splitComment } from './split-comment';
 import { withVariables } from './variables';
 

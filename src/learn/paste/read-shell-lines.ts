@@ -37,21 +37,13 @@ interface ShellPrompt {
   readonly machine?: string | undefined;
   readonly shell?: Shell | undefined;
   readonly hasPrompt?: boolean;
-  readonly mayBeComment?: boolean;
-  readonly mayBeProse?: boolean;
+  /** Set if the line may be no call at all. */
+  readonly doubt?: 'comment' | 'prose' | undefined;
 }
 
-export function readShellLine(
-  reading: Reading,
-  line: string,
-  {
-    machine,
-    shell = shellOf(line),
-    hasPrompt = false,
-    mayBeComment = false,
-    mayBeProse = false,
-  }: ShellPrompt,
-): Why {
+export function readShellLine(reading: Reading, line: string, prompt: ShellPrompt): Why {
+  const { machine, shell = shellOf(line), hasPrompt = false } = prompt;
+  const mayBeComment = prompt.doubt === 'comment';
   const { author, file, transcript } = reading;
   transcript.noteProgram(inspectedBy(line, shell));
   if (machine) author.readShellPrompt(machine);
@@ -90,13 +82,7 @@ export function readShellLine(
     author.openUnread(line);
     return split ? 'variable' : 'quote';
   }
-  const doubt = isAmbiguous(plain, shell)
-    ? 'quotes'
-    : mayBeComment
-      ? 'comment'
-      : mayBeProse
-        ? 'prose'
-        : undefined;
+  const doubt = isAmbiguous(plain, shell) ? 'quotes' : prompt.doubt;
   const count = transcript.commands.length;
   const isCliCall = ({ words }: ShellCommand): boolean => words.some(({ value }) => isCli(value));
   const reasons = split.commands

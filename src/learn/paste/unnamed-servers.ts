@@ -15,8 +15,7 @@ import {
   unplacedAlias,
 } from './aliases';
 import { DEFAULT_ADDRESS, IMPLIED } from './author-session';
-import type { Role } from './headings';
-import { headingAlias } from './headings';
+import { headingAlias, type Role } from './headings';
 import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';
 
 /** For all other commands, one node of a cluster is as good as another. */

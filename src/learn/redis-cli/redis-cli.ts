@@ -84,18 +84,13 @@ export async function runRedisCli(
   const cluster = topology.shape === 'cluster';
   const entrance = await cliLoginOf(monitor, topology, node);
   const command = entrance ? foundCliCommand(node, cluster, entrance, READING) : cliCommand(node, cluster);
+  const words = [...command, ...args];
   const firstInput = entrance?.login && `${entrance.login.password}\n`;
   const engine = await monitor.connect();
   const { stdin, signal } = streams;
   const run = async (isLocal: boolean, input: Readable | undefined): Promise<number> => {
     const { id, release } = await cliContainerOf(engine, node, isLocal, signal);
-    return execWithStreams(
-      engine,
-      id,
-      [...command, ...args],
-      { ...streams, stdin: input },
-      firstInput,
-    ).finally(release);
+    return execWithStreams(engine, id, words, { ...streams, stdin: input }, firstInput).finally(release);
   };
   const misled = !staysInContainer && (await isRedirectedToLoopback(engine, topology, node, args, signal));
   return misled && stdin && readsCommands(args) ? runInTurns(stdin, signal, run) : run(!misled, stdin);

@@ -1,6 +1,5 @@
 import { capabilities } from '../../core/model/capabilities';
-import type { StepId } from '../../core/model/exercise-steps';
-import { MASTER_NAME } from '../../core/model/exercise-steps';
+import { MASTER_NAME, type StepId } from '../../core/model/exercise-steps';
 import { isBeingDemoted } from '../../core/model/health/node-health';
 import {
   countSlots,
@@ -30,7 +29,7 @@ import {
 } from '../../core/model/topology';
 import { allotSlots } from '../../topologies/create/cluster-config';
 import { nodeRef, type RedisCommand, replicaOfCommand } from '../../topologies/failover/failover-plan';
-import { hasOwnKey } from '../exercises/goals/copied-keys';
+import { withoutOwnKey } from '../exercises/goals/copied-keys';
 import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf, SENTINEL_SETTINGS } from '../exercises/goals/nodes';
 import { isReached } from '../exercises/goals/progress';
 import { failedMaster, isShort } from '../exercises/goals/sentinel-goals';
@@ -75,16 +74,12 @@ const followFirst: Stage = (snapshot) => {
 };
 
 const write: Stage = (snapshot) =>
-  mastersOf(snapshot)
-    .filter((node) => !hasOwnKey(node, snapshot))
-    .map((node) =>
-      send(node, 'SET', keysOf(node) === 0 ? 'greeting' : `greeting:${keysOf(node) + 1}`, 'hello'),
-    );
+  withoutOwnKey(snapshot).map((node) =>
+    send(node, 'SET', keysOf(node) === 0 ? 'greeting' : `greeting:${keysOf(node) + 1}`, 'hello'),
+  );
 
 const writeNewKey: Stage = (snapshot) =>
-  mastersOf(snapshot)
-    .filter((node) => !hasOwnKey(node, snapshot))
-    .map((node) => send(node, 'SET', `greeting:${keysOf(node) + 1}`, 'hello'));
+  withoutOwnKey(snapshot).map((node) => send(node, 'SET', `greeting:${keysOf(node) + 1}`, 'hello'));
 
 const monitor: Stage = (snapshot) => {
   const master = rightfulMaster(snapshot);
@@ -195,12 +190,9 @@ const releaseSurplus: Stage = (snapshot) => {
 /** A node does not tell the others that it has released slots, and they refuse to take what they think is still owned. */
 const forgetReleased: Stage = (snapshot) => {
   const { unserved } = slotOwners(snapshot);
-  return snapshot.nodes.flatMap((node) =>
-    release(
-      node,
-      peersOf(node).flatMap(({ slots }) => slotsInBoth(slots, unserved)),
-    ),
-  );
+  const releasedFor = (node: NodeSnapshot): SlotRange[] =>
+    peersOf(node).flatMap(({ slots }) => slotsInBoth(slots, unserved));
+  return snapshot.nodes.flatMap((node) => release(node, releasedFor(node)));
 };
 
 const assignSlots: Stage = (snapshot) =>

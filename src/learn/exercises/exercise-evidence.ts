@@ -1,11 +1,38 @@
 import { randomUUID } from 'node:crypto';
-import { builtInSteps } from '../../core/model/exercise-steps';
-import { errorMessage } from '../../core/model/failure';
+import { readLogTail } from '../../core/docker/containers/logs';
+import { readFile } from '../../core/docker/files/files';
+import type { Seen } from '../../core/model/exercise-progress';
+import { builtInSteps, MASTER_NAME } from '../../core/model/exercise-steps';
+import { errorMessage, existing } from '../../core/model/failure';
+import { NEVER } from '../../core/model/operation-context';
+import { decode } from '../../core/model/parse/typed-command';
+import { includesSlot } from '../../core/model/slot-ranges';
+import { keySlot } from '../../core/model/slots/key-slot';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import {
+  containerOf,
+  dataNodes,
+  mastersOf,
+  observedRole,
+  ownSlots,
+  sentinelNodes,
+} from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/cache';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { Probes } from './exercise-probes';
-import { EVIDENCE, type EvidenceId, evidenceIn, hasFailedOver, isObservable } from './goals/evidence';
+import { timeLimits } from '../../core/time-limits';
+import { settleAll } from '../../topologies/nodes/wait';
+import { joinWords, splitLine } from '../console/command-line';
+import { type ConsoleEntry, hasWorked } from '../console/entry';
+import {
+  EVIDENCE,
+  type EvidenceId,
+  evidenceIn,
+  hasFailedOver,
+  isObservable,
+  REPLICATION_FIELDS,
+} from './goals/evidence';
 import { layoutOf } from './goals/layout';
+import { Clients, excerpt } from './runner/clients';
 import { type Monitor, type Transcript, transcriptOf } from './transcript';
 
 interface Collection {
@@ -66,4 +93,143 @@ async function record(
       ...(i === 0 && { layout: layoutOf(topology) }),
     });
   collected.add(id);
+}
+
+const CLUSTER_FIELDS = /^cluster_(state|slots_(assigned|ok|fail)|known_nodes|size):/;
+
+/** Of CLUSTER SLOTS, the ranges and addresses: all but the third and fourth item of each node. */
+const SLOT_LINES = /^(?! +[34]\) ["(])/;
+
+/** Only listed directives and events are kept, and none of them can hold a password. */
+const DIRECTIVES =
+  /^(port|protected-mode|dir|sentinel (monitor|down-after-milliseconds|failover-timeout|parallel-syncs|known-\w+)) /;
+
+const EVENTS =
+  / [#*] [+-](monitor|slave|sentinel|[so]down|new-epoch|try-failover|vote-for-leader|elected-leader|(selected|promoted)-slave|slave-reconf-done|failover-(end|abort)\S*|switch-master) /;
+
+const LOG_LINES = 5000;
+
+const allShow = (seen: readonly Seen[], expected: RegExp): boolean =>
+  seen.every(({ reply }) => reply.some((line) => expected.test(line)));
+
+const ifAllShow = (seen: Seen[], expected: RegExp): Seen[] => (allShow(seen, expected) ? seen : []);
+
+/** Asks the servers of an exercise for evidence, and changes nothing on them. */
+class Probes {
+  constructor(
+    private readonly monitor: Monitor,
+    private readonly topology: TopologySnapshot,
+    private readonly entries: readonly ConsoleEntry[],
+  ) {}
+
+  /** Empty unless the replies bear out what the report says of them. @throws Failure, NoRoute, NoReply, Cancelled */
+  async observe(id: EvidenceId): Promise<Seen[]> {
+    const masters = mastersOf(this.topology);
+    const replicas = this.topology.nodes.filter((node) => observedRole(node) === 'replica');
+    const sentinels = sentinelNodes(this.topology);
+    const first = masters.slice(0, 1);
+    const roles = (): Promise<Seen[]> =>
+      this.#ask([...masters, ...replicas], 'INFO replication', REPLICATION_FIELDS);
+    switch (id) {
+      case 'unlinked':
+        return ifAllShow(await roles(), /^role:master$/);
+      case 'linked':
+      case 'rejoined':
+        return ifAllShow(
+          await roles(),
+          new RegExp(`^(connected_slaves:${replicas.length}|master_link_status:up)$`),
+        );
+      case 'copied':
+      case 'copiedAgain':
+        return this.#readKey([...masters, ...replicas]);
+      case 'refused':
+        // XX sets only a key that exists, so not even a writable replica stores this one.
+        return ifAllShow(await this.#ask(replicas, `SET probe:${randomUUID().slice(0, 8)} 1 XX`), /READONLY/);
+      case 'config':
+        return ifAllShow([await this.#readConfig(existing(sentinels[0]))], /^sentinel monitor/);
+      case 'quorum':
+        return ifAllShow(await this.#ask(sentinels, `SENTINEL CKQUORUM ${MASTER_NAME}`), /^OK/);
+      case 'log':
+        return ifAllShow(await Promise.all(sentinels.map((node) => this.#readLog(node))), /\+switch-master/);
+      case 'promoted': {
+        const named = await this.#ask(
+          sentinels.slice(0, 1),
+          `SENTINEL GET-MASTER-ADDR-BY-NAME ${MASTER_NAME}`,
+        );
+        const seen = await roles();
+        return allShow(seen.slice(0, 1), /^role:master$/) ? [...seen, ...named] : [];
+      }
+      case 'alone':
+        return ifAllShow(await this.#ask(first, 'CLUSTER INFO', CLUSTER_FIELDS), /known_nodes:1$/);
+      case 'clusterInfo':
+        return ifAllShow(await this.#ask(first, 'CLUSTER INFO', CLUSTER_FIELDS), /state:ok$/);
+      case 'clusterNodes': {
+        const seen = await this.#ask(first, 'CLUSTER NODES');
+        // News of a replica takes a moment to reach the other nodes.
+        return seen[0]?.reply.filter((line) => / slave /.test(line)).length === replicas.length ? seen : [];
+      }
+      case 'slots':
+        return ifAllShow(await this.#ask(first, 'CLUSTER SLOTS', SLOT_LINES), /\(integer\)/);
+      case 'redirected':
+        return this.#redirect(masters);
+      case 'spread':
+        return ifAllShow(await this.#ask(dataNodes(this.topology), 'DBSIZE'), /^\(integer\) [1-9]/);
+    }
+  }
+
+  /** The key that was last written in the console, or else any. */
+  async #readKey(nodes: readonly NodeSnapshot[]): Promise<Seen[]> {
+    const written = this.entries.findLast(
+      (entry) => entry.by !== 'check' && hasWorked(entry) && (entry.path || /^set /i.test(entry.line)),
+    );
+    const typed = joinWords((splitLine(written?.line ?? '') ?? []).slice(1, 2).map(decode));
+    const [any] = await this.#ask(nodes.slice(0, 1), 'RANDOMKEY');
+    for (const key of [typed, any?.isCut ? '' : any?.reply[0]].filter(Boolean)) {
+      const exists = await this.#ask(nodes, `EXISTS ${key}`);
+      if (!allShow(exists, /^\(integer\) 1$/)) continue;
+      const values = await this.#ask(nodes, `GET ${key}`);
+      if (!allShow(values, /^"/)) return exists;
+      if (values.every(({ reply }) => reply[0] === values[0]?.reply[0])) return values;
+    }
+    return [];
+  }
+
+  /** A node redirects by the key's name, so none has to be written. */
+  async #redirect(masters: readonly NodeSnapshot[]): Promise<Seen[]> {
+    const key = 'user:1';
+    const slot = keySlot(key);
+    const owners = masters.filter((node) => includesSlot(ownSlots(node), slot));
+    const other = masters.filter((node) => !owners.includes(node)).slice(0, 1);
+    const seen = [
+      ...(await this.#ask(other, `CLUSTER KEYSLOT ${key}`)),
+      ...(await this.#ask([...other, ...owners], `GET ${key}`)),
+    ];
+    return seen[1]?.reply[0]?.startsWith('(error) MOVED') ? seen : [];
+  }
+
+  async #readConfig(node: NodeSnapshot): Promise<Seen> {
+    const { id, name } = containerOf(node);
+    const path = '/data/sentinel.conf';
+    const lines = (await readFile(await this.monitor.connect(), id, path))?.toString().split('\n') ?? [];
+    return {
+      node: '',
+      line: `docker exec ${name} cat ${path}`,
+      reply: lines.filter((line) => DIRECTIVES.test(line)),
+    };
+  }
+
+  async #readLog(node: NodeSnapshot): Promise<Seen> {
+    const { id, name } = containerOf(node);
+    const log = await readLogTail(await this.monitor.connect(), id, LOG_LINES);
+    const events = log.split(/\r?\n/).filter((line) => EVENTS.test(line));
+    const end = events.findLastIndex((line) => line.includes('+switch-master'));
+    return { node: '', line: `docker logs ${name}`, reply: events.slice(0, end + 1) };
+  }
+
+  async #ask(nodes: readonly NodeSnapshot[], line: string, kept = /(?:)/): Promise<Seen[]> {
+    const clients = new Clients(this.monitor, timeLimits.reply, NEVER);
+    const sent = nodes.map((node) => clients.send(node, existing(splitLine(line))));
+    const answers = await settleAll(sent).finally(() => clients.close());
+    return answers.map(({ seen }) => excerpt({ ...seen, reply: seen.reply.filter((one) => kept.test(one)) }));
+  }
 }

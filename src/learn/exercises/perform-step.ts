@@ -81,12 +81,8 @@ async function perform(
   const recordDocker = (verb: string, { container, name }: NodeSnapshot): void =>
     record('', `docker ${verb} ${container?.name ?? name}`);
   const stopped = actions.filter(({ kind }) => kind === 'start').map(({ node }) => node);
-  if (stopped.length > 0)
-    await startNodes(
-      monitor,
-      stopped.map(({ id }) => id),
-      operation,
-    );
+  const ids = stopped.map(({ id }) => id);
+  if (ids.length > 0) await startNodes(monitor, ids, operation);
   for (const node of stopped) recordDocker('start', node);
   for (const action of actions) {
     if (action.kind !== 'command') continue;
@@ -99,12 +95,10 @@ async function perform(
       if (command[0] === 'SHUTDOWN') {
         await stopNodes(monitor, [node.id], operation);
         recordDocker('stop', node);
-      } else
-        record(
-          node.name,
-          joinWords(command),
-          String(await (await monitor.connectionTo(node.id)).run(command)),
-        );
+      } else {
+        const connection = await monitor.connectionTo(node.id);
+        record(node.name, joinWords(command), String(await connection.run(command)));
+      }
     } catch (error) {
       throw explained(what, error);
     }

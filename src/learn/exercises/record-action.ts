@@ -21,17 +21,13 @@ export async function recordingAction<T>(
   // Sentinels may have reacted by the time that a stop is confirmed.
   const begunAt = monitor.now();
   const result = await act();
-  for (const { node, topology } of own)
+  for (const { node, topology } of own) {
+    const line = `docker ${verb} ${node.container?.name ?? node.name}`;
+    const step = steps.get(topology.id);
     transcriptOf(monitor, topology.id).add(
-      {
-        by: 'action',
-        step: steps.get(topology.id),
-        node: '',
-        line: `docker ${verb} ${node.container?.name ?? node.name}`,
-        state: 'done',
-        reply: [],
-      },
+      { by: 'action', step, node: '', line, state: 'done', reply: [] },
       begunAt,
     );
+  }
   return result;
 }

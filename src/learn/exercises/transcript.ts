@@ -38,8 +38,6 @@ const isInConsole = ({ by }: ConsoleEntry): boolean => by !== 'check' && by !== 
  * because they may hold real data.
  */
 export class Transcript {
-  readonly #monitor: Monitor;
-  readonly #id: string;
   #shown: readonly ConsoleEntry[] = [];
   #unstored: readonly ConsoleEntry[] = [];
   #modes: ConsoleNews['modes'] = {};
@@ -48,12 +46,12 @@ export class Transcript {
   readonly #changed = new Emitter<ConsoleNews>();
   readonly onChange = this.#changed.subscribe;
 
-  constructor(monitor: Monitor, topologyId: string) {
-    this.#monitor = monitor;
-    this.#id = topologyId;
-  }
+  constructor(
+    private readonly monitor: Monitor,
+    private readonly id: string,
+  ) {}
 
-  add(entry: Omit<ConsoleEntry, 'id' | 'revision' | 'at'>, at: number = this.#monitor.now()): ConsoleEntry {
+  add(entry: Omit<ConsoleEntry, 'id' | 'revision' | 'at'>, at: number = this.monitor.now()): ConsoleEntry {
     return this.#put({ ...entry, id: randomUUID().slice(0, 13), revision: 0, at });
   }
 
@@ -68,31 +66,31 @@ export class Transcript {
 
   /** Tells the listeners about all entries, for a page that was just loaded. @throws Failure */
   async replay(): Promise<void> {
-    if (this.#monitor.store.get(this.#id)?.exercise) this.#show(await this.ofExercise());
+    if (this.monitor.store.get(this.id)?.exercise) this.#show(await this.ofExercise());
     this.#tell(this.#shown);
   }
 
   /** Everything that was recorded during the topology's exercise, in any window. @throws Failure */
   async ofExercise(): Promise<ConsoleEntry[]> {
     await this.flush();
-    const { entries } = await readTranscript(await this.#monitor.connect(), this.#id);
+    const { entries } = await readTranscript(await this.monitor.connect(), this.id);
     return uniteEntries(entries, this.#unstored);
   }
 
   /** Stores what is not stored yet. Never rejects: a failure is shown in the console, and the entries wait for the next try. */
   flush(): Promise<void> {
     this.#writing = this.#writing.then(async () => {
-      const topology = this.#monitor.store.get(this.#id);
+      const topology = this.monitor.store.get(this.id);
       const entries = this.#unstored;
       if (!topology || entries.length === 0) return;
       const before = this.#unsaved;
       try {
-        await writeTranscript(await this.#monitor.connect(), topology, entries);
+        await writeTranscript(await this.monitor.connect(), topology, entries);
         this.#unstored = this.#unstored.filter((entry) => !entries.includes(entry));
         this.#unsaved = undefined;
       } catch (error) {
         this.#unsaved = errorMessage(error);
-        this.#monitor.log.warn(`transcript of ${topology.name}: ${this.#unsaved}`);
+        this.monitor.log.warn(`transcript of ${topology.name}: ${this.#unsaved}`);
       }
       if (this.#unsaved !== before) this.#tell([]);
     });
@@ -135,11 +133,9 @@ async function readTranscript(engine: Engine, topologyId: string): Promise<Store
     const entries = packed && unpackRecords(packed, isConsoleEntry);
     return entries ? [{ name, entries }] : [];
   });
+  const all = read.flatMap(({ entries }) => entries);
   return {
-    entries: uniteEntries(
-      [],
-      read.flatMap(({ entries }) => entries),
-    ),
+    entries: uniteEntries([], all),
     volumes: read.map(({ name }) => name),
     exists: rows.length > read.length,
   };

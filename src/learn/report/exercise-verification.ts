@@ -1,5 +1,4 @@
-import type { Cell } from '../../core/document';
-import { note, type SectionPart, stamp } from '../../core/document';
+import { type Cell, note, type SectionPart, stamp } from '../../core/document';
 import { parseLog } from '../../core/logs/parse-log';
 import type { Shape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';

@@ -1,12 +1,11 @@
 import { stepCount } from '../../core/model/exercise-steps';
-import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { Cancelled, errorMessage } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import { keepResult } from '../../learn/exercises/results';
-import { answerQuestion, askForHelp, runStepActions } from '../../learn/exercises/runner/runner';
-import { watchSteps } from '../../learn/exercises/runner/watch-steps';
+import { answerQuestion, askForHelp, runStepActions, watchSteps } from '../../learn/exercises/runner/runner';
 import type { StepCall } from '../../protocol';
 import type { CommandContext } from '../core/command-context';
-import { failureSentence } from '../core/localize';
+import { errorSentence } from '../core/localize';
 import { runCommand } from '../core/run-command';
 import { beginAgain } from './exercise';
 import { stepStatuses } from './step-statuses';
@@ -32,11 +31,7 @@ export async function runStepCall(context: CommandContext, id: string, call: Ste
     else if (call.action === 'cancel') runs.get(id)?.abort();
     else await runCommand(context, 'redisTopologyLab.startExercise', [id], beginAgain);
   } catch (error) {
-    if (!(error instanceof Cancelled))
-      stepStatuses.update(id, {
-        step,
-        failure: error instanceof Failure ? failureSentence(error) : errorMessage(error),
-      });
+    if (!(error instanceof Cancelled)) stepStatuses.update(id, { step, failure: errorSentence(error) });
     throw error;
   }
 }
@@ -64,9 +59,7 @@ function watch(context: CommandContext, id: string): () => void {
     const progress = store.get(id)?.exercise;
     return progress !== undefined && progress.done >= stepCount(progress);
   };
-  const stopChecking = watchSteps(context, id, (missing) => {
-    if (missing) stepStatuses.update(id, { step: missing.step, missing: missing.what });
-  });
+  const stopChecking = watchSteps(context, id, (step, missing) => stepStatuses.update(id, { step, missing }));
   let wasFinished = isFinished();
   const unsubscribe = store.subscribe(() => {
     if (wasFinished || !isFinished()) return;

@@ -18,7 +18,7 @@ const allKnowEachOther: Check = ({ nodes }) => {
   }
   return ofNodes(
     nodes.filter((node) => !nodes.every((other) => knows(node, other))),
-    (names) => notYet(text('Wait a few seconds for {0} to discover all other nodes.', names)),
+    (names) => text('Wait a few seconds for {0} to discover all other nodes.', names),
   );
 };
 
@@ -56,7 +56,7 @@ const threeMasters: Check = (snapshot) => {
       ),
     );
   return ofNodes(bare, (names) =>
-    notYet(text('Masters without a replica: {0}. Form pairs of one master and one replica.', names)),
+    text('Masters without a replica: {0}. Form pairs of one master and one replica.', names),
   );
 };
 
@@ -103,7 +103,7 @@ const clusterIsUp: Check = (snapshot) =>
         answer.cluster.slotsAssigned < SLOT_COUNT ||
         slotOwners(snapshot).disputed.length > 0,
     ),
-    (names) => notYet(text('Wait a few seconds for {0} to learn who serves each slot.', names)),
+    (names) => text('Wait a few seconds for {0} to learn who serves each slot.', names),
   );
 
 export const slotsAreShared: Check = inTurn(fairShares, allAssigned, clusterIsUp);

@@ -2,7 +2,7 @@ import type { CopiedKeys } from '../../../core/model/exercise-progress';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, keysOf, mastersOf } from '../../../core/model/topology';
-import { type Check, notYet, ofNodes } from './shortcoming';
+import { type Check, ofNodes } from './shortcoming';
 
 /** However many keys a node has when it is next seen as a master. Unlike a replica's count, it changes with no write. */
 const ALL = Number.MAX_SAFE_INTEGER;
@@ -31,18 +31,14 @@ export function copiedKeysIn(snapshot: TopologySnapshot): Readonly<Record<string
   );
 }
 
-/** Whether a master has more keys than it had when it became one. */
-export const hasOwnKey = (master: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
-  keysOf(master) > (copiedKeysIn(snapshot)[master.id]?.count ?? 0);
+/** The masters that have no more keys than they had when they became one. */
+export const withoutOwnKey = (snapshot: TopologySnapshot): NodeSnapshot[] =>
+  mastersOf(snapshot).filter((master) => keysOf(master) <= (copiedKeysIn(snapshot)[master.id]?.count ?? 0));
 
 export const mastersHaveOwnKeys: Check = (snapshot) =>
-  ofNodes(
-    mastersOf(snapshot).filter((master) => !hasOwnKey(master, snapshot)),
-    (names) =>
-      notYet(
-        text(
-          '{0} has been a replica, so its keys may be copies. Write one there with a name that you have not used.',
-          names,
-        ),
-      ),
+  ofNodes(withoutOwnKey(snapshot), (names) =>
+    text(
+      '{0} has been a replica, so its keys may be copies. Write one there with a name that you have not used.',
+      names,
+    ),
   );

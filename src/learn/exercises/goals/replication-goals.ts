@@ -6,6 +6,7 @@ import {
   masterOf,
   mastersOf,
   observedRole,
+  replicationOf,
   rightfulMaster,
   rootMaster,
 } from '../../../core/model/topology';
@@ -21,7 +22,7 @@ function upstreamOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapsho
 }
 
 function badLink(node: NodeSnapshot, snapshot: TopologySnapshot): Shortcoming[] {
-  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const facts = replicationOf(node);
   if (facts?.role !== 'replica' || linkedMaster(node, snapshot)) return [];
   const source = masterOf(node, snapshot);
   const affected = snapshot.nodes.filter((one) => upstreamOf(one, snapshot).includes(node));
@@ -43,20 +44,9 @@ function badLink(node: NodeSnapshot, snapshot: TopologySnapshot): Shortcoming[] 
       ),
       affected,
     );
-  if (observedRole(source) === 'replica') {
-    // If no master is at the top, the mistake is further up. In a loop, its first node speaks for all.
-    const upstream = upstreamOf(node, snapshot);
-    if (!rootMaster(node, snapshot)) {
-      const loop = snapshot.nodes.filter((one) => upstream.includes(one));
-      if (!affected.includes(source) || loop[0] !== node) return [];
-      return mistake(
-        text(
-          'These nodes replicate each other: {0}. Run REPLICAOF NO ONE on the one that should be master.',
-          namesOf(loop),
-        ),
-        affected,
-      );
-    }
+  if (observedRole(source) !== 'replica')
+    return notYet(text('{0} is connecting to {1}. Wait a few seconds.', node.name, source.name));
+  if (rootMaster(node, snapshot))
     return mistake(
       text(
         '{0} replicates {1}, which is itself a replica. Use the address on the master’s card.',
@@ -65,8 +55,17 @@ function badLink(node: NodeSnapshot, snapshot: TopologySnapshot): Shortcoming[] 
       ),
       affected,
     );
-  }
-  return notYet(text('{0} is connecting to {1}. Wait a few seconds.', node.name, source.name));
+  // If no master is at the top, the mistake is further up. In a loop, its first node speaks for all.
+  const upstream = upstreamOf(node, snapshot);
+  const loop = snapshot.nodes.filter((one) => upstream.includes(one));
+  if (!affected.includes(source) || loop[0] !== node) return [];
+  return mistake(
+    text(
+      'These nodes replicate each other: {0}. Run REPLICAOF NO ONE on the one that should be master.',
+      namesOf(loop),
+    ),
+    affected,
+  );
 }
 
 const hasMaster: Check = (snapshot) =>
@@ -88,7 +87,7 @@ const oneMaster: Check = (snapshot) => {
   const master = rightfulMaster(snapshot);
   if (!master) return noReplica(snapshot);
   const others = mastersOf(snapshot).filter((node) => node !== master);
-  return ofNodes(others, (names) => notYet(text('Make {0} a replica of {1} too.', names, master.name)));
+  return ofNodes(others, (names) => text('Make {0} a replica of {1} too.', names, master.name));
 };
 
 export const allReplicate: Check = inTurn(allRespond, hasMaster, linksAreUp, oneMaster);
@@ -97,7 +96,7 @@ export const keysAreCopied: Check = (snapshot) =>
   mastersOf(snapshot).flatMap((master) =>
     ofNodes(
       replicasOf(master, snapshot).filter((replica) => keysOf(replica) < keysOf(master)),
-      (names) => notYet(text('Not all keys of {0} have reached {1}. Wait a moment.', master.name, names)),
+      (names) => text('Not all keys of {0} have reached {1}. Wait a moment.', master.name, names),
     ),
   );
 
@@ -105,9 +104,7 @@ export const mastersHaveKeys: Check = (snapshot) =>
   ofNodes(
     mastersOf(snapshot).filter((master) => keysOf(master) === 0),
     (names) =>
-      notYet(
-        snapshot.shape === 'cluster'
-          ? text('There is no key on {0} yet. Write more keys with different names.', names)
-          : text('There is no key on the master, {0}. Click that node, and write a key.', names),
-      ),
+      snapshot.shape === 'cluster'
+        ? text('There is no key on {0} yet. Write more keys with different names.', names)
+        : text('There is no key on the master, {0}. Click that node, and write a key.', names),
   );

@@ -1,6 +1,6 @@
 import { MASTER_NAME } from '../../../core/model/exercise-steps';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
-import { text } from '../../../core/model/text';
+import { type Text, text } from '../../../core/model/text';
 import {
   dataNodes,
   isAt,
@@ -11,18 +11,9 @@ import {
   sentinelNodes,
   viewsOf,
 } from '../../../core/model/topology';
-import { hasOwnKey } from './copied-keys';
+import { withoutOwnKey } from './copied-keys';
 import { SENTINEL_SETTINGS, SHORT_DOWN_AFTER_MS } from './nodes';
-import {
-  allRespond,
-  type Check,
-  inTurn,
-  mistake,
-  notYet,
-  ofNodes,
-  responding,
-  type Shortcoming,
-} from './shortcoming';
+import { allRespond, type Check, inTurn, mistake, notYet, ofNodes, responding } from './shortcoming';
 
 const viewOf = (node: NodeSnapshot): SentinelView | undefined =>
   viewsOf(node).find(({ masterName }) => masterName === MASTER_NAME);
@@ -39,53 +30,47 @@ const sentinelsRespond: Check = (snapshot) => responding(sentinelNodes(snapshot)
 export const allMonitor: Check = (snapshot) =>
   ofNodes(
     failing(snapshot, () => true),
-    (names) => notYet(text('Tell {0} to monitor the master under the name {1}.', names, MASTER_NAME)),
+    (names) => text('Tell {0} to monitor the master under the name {1}.', names, MASTER_NAME),
   );
 
-function wrongView(node: NodeSnapshot, view: SentinelView, snapshot: TopologySnapshot): Shortcoming[] {
-  const { name } = node;
+function wrongView({ name }: NodeSnapshot, view: SentinelView, snapshot: TopologySnapshot): Text | undefined {
   const { masterName, masterIp, masterPort, quorum } = view;
   const master = rightfulMaster(snapshot);
   if (masterName !== MASTER_NAME)
-    return mistake(
-      text(
-        '{0} uses the name “{1}” instead of {2}. Undo that with SENTINEL REMOVE.',
-        name,
-        masterName,
-        MASTER_NAME,
-      ),
-      [node],
+    return text(
+      '{0} uses the name “{1}” instead of {2}. Undo that with SENTINEL REMOVE.',
+      name,
+      masterName,
+      MASTER_NAME,
     );
   if (master && !isAt(master, masterIp, masterPort))
-    return mistake(
-      text(
-        '{0} monitors {1}, but the master is {2}. Undo that with SENTINEL REMOVE, and monitor the master.',
-        name,
-        nodeAt(snapshot, masterIp, masterPort)?.name ?? `${masterIp}:${masterPort}`,
-        master.name,
-      ),
-      [node],
-    );
-  if (quorum === SENTINEL_SETTINGS.quorum) return [];
-  return mistake(
-    text(
-      '{0} has a quorum of {1} instead of 2. Run SENTINEL SET {2} quorum 2 on it.',
+    return text(
+      '{0} monitors {1}, but the master is {2}. Undo that with SENTINEL REMOVE, and monitor the master.',
       name,
-      quorum,
-      MASTER_NAME,
-    ),
-    [node],
+      nodeAt(snapshot, masterIp, masterPort)?.name ?? `${masterIp}:${masterPort}`,
+      master.name,
+    );
+  if (quorum === SENTINEL_SETTINGS.quorum) return undefined;
+  return text(
+    '{0} has a quorum of {1} instead of 2. Run SENTINEL SET {2} quorum 2 on it.',
+    name,
+    quorum,
+    MASTER_NAME,
   );
 }
 
 /** Whether a sentinel monitors a master as the exercise asks. */
 export function monitorsRightly(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   const view = viewOf(node);
-  return view !== undefined && Boolean(view.masterRunId) && wrongView(node, view, snapshot).length === 0;
+  return view !== undefined && Boolean(view.masterRunId) && !wrongView(node, view, snapshot);
 }
 
 const viewsAreRight: Check = (snapshot) =>
-  sentinelNodes(snapshot).flatMap((node) => viewsOf(node).flatMap((view) => wrongView(node, view, snapshot)));
+  sentinelNodes(snapshot).flatMap((node) =>
+    viewsOf(node)
+      .flatMap((view) => wrongView(node, view, snapshot) ?? [])
+      .flatMap((what) => mistake(what, [node])),
+  );
 
 const knowAllNodes: Check = (snapshot) =>
   ofNodes(
@@ -96,7 +81,7 @@ const knowAllNodes: Check = (snapshot) =>
         otherSentinels.length >= sentinelNodes(snapshot).length - 1 &&
         replicas.length >= dataNodes(snapshot).length - 1,
     ),
-    (names) => notYet(text('Wait about ten seconds for {0} to find all other nodes.', names)),
+    (names) => text('Wait about ten seconds for {0} to find all other nodes.', names),
   );
 
 export const masterIsMonitored: Check = inTurn(viewsAreRight, allMonitor, knowAllNodes);
@@ -108,17 +93,16 @@ const notHasty: Check = (snapshot) =>
   ofNodes(
     failing(snapshot, ({ downAfterMs }) => downAfterMs >= SHORT_DOWN_AFTER_MS.min),
     (names) =>
-      mistake(
-        text(
-          'The timeout on {0} is so short that a healthy master may count as down. The unit is milliseconds, so use 5000.',
-          names,
-        ),
+      text(
+        'The timeout on {0} is so short that a healthy master may count as down. The unit is milliseconds, so use 5000.',
+        names,
       ),
+    mistake,
   );
 
 const allShort: Check = (snapshot) =>
   ofNodes(failing(snapshot, isShort), (names) =>
-    notYet(text('The timeout is still above 10 seconds on {0}. Each sentinel has its own setting.', names)),
+    text('The timeout is still above 10 seconds on {0}. Each sentinel has its own setting.', names),
   );
 
 /** The settings stay right while the master is down. */
@@ -162,14 +146,13 @@ export const masterIsReplaced: Check = inTurn(sentinelsRespond, allMonitor, (sna
   const isMaster = namesMaster(snapshot);
   if (failing(snapshot, (view) => view.configEpoch > 0 && isMaster(view)).length === 0) return [];
   const replicas = dataNodes(snapshot).filter((node) => node !== failed);
-  return replicas.some(observedRole)
-    ? notYet(
-        text(
-          '{0} is down. Wait for the sentinels to replace it; after a tied vote, they try again.',
-          failed.name,
-        ),
-      )
-    : responding(replicas);
+  if (!replicas.some(observedRole)) return responding(replicas);
+  return notYet(
+    text(
+      '{0} is down. Wait for the sentinels to replace it; after a tied vote, they try again.',
+      failed.name,
+    ),
+  );
 });
 
 /** Here the sentinels do the work, so nothing that is still missing is a mistake. */
@@ -183,10 +166,6 @@ export const sentinelsAgree: Check = (snapshot) =>
       );
 
 export const hasNewKey: Check = (snapshot) =>
-  ofNodes(
-    mastersOf(snapshot).filter((master) => !hasOwnKey(master, snapshot)),
-    (names) =>
-      notYet(
-        text('The new master, {0}, has no new key. Write one with a name that you have not used.', names),
-      ),
+  ofNodes(withoutOwnKey(snapshot), (names) =>
+    text('The new master, {0}, has no new key. Write one with a name that you have not used.', names),
   );

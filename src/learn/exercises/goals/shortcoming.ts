@@ -25,8 +25,9 @@ export const notYet = (what: Text): Shortcoming[] => [{ what, isMistake: false }
 /** One shortcoming for all of these nodes; none if there are none. */
 export const ofNodes = (
   nodes: readonly NodeSnapshot[],
-  say: (names: Text) => Shortcoming[],
-): Shortcoming[] => (nodes.length > 0 ? say(nameList(nodes.map(({ name }) => name))) : []);
+  say: (names: Text) => Text,
+  kind = notYet,
+): Shortcoming[] => (nodes.length > 0 ? kind(say(nameList(nodes.map(({ name }) => name)))) : []);
 
 /** The result of the first check that fails. Each check may assume that those before it have passed. */
 export const inTurn =
@@ -42,17 +43,13 @@ export const inTurn =
 export function responding(nodes: readonly NodeSnapshot[]): Shortcoming[] {
   const silent = nodes.filter((node) => !observedRole(node));
   const stopped = silent.filter(({ container }) => container?.state === 'exited');
-  return stopped.length > 0
-    ? ofNodes(stopped, (names) =>
-        notYet(
-          text('Stopped: {0}. Use {1} on the card of each stopped node.', names, userAction('startNode')),
-        ),
-      )
-    : ofNodes(silent, (names) =>
-        notYet(
-          text('No reply from {0}. Wait a moment; if a node is paused, unpause it from its menu.', names),
-        ),
-      );
+  if (stopped.length > 0)
+    return ofNodes(stopped, (names) =>
+      text('Stopped: {0}. Use {1} on the card of each stopped node.', names, userAction('startNode')),
+    );
+  return ofNodes(silent, (names) =>
+    text('No reply from {0}. Wait a moment; if a node is paused, unpause it from its menu.', names),
+  );
 }
 
 export const allRespond: Check = ({ nodes }) => responding(nodes);

@@ -16,10 +16,7 @@ const LINKED = {
   commands: /^(replica|slave)of /i,
 } satisfies Partial<StepCheck>;
 
-const HAVE_KEYS = {
-  shows: text('Each master and its replicas have keys.'),
-  commands: /^set /i,
-};
+const COPIED = { shows: text('The master’s keys have reached both replicas.'), commands: /^set /i };
 
 export const STEP_CHECKS: Readonly<Record<StepId, StepCheck>> = {
   firstReplica: {
@@ -32,8 +29,7 @@ export const STEP_CHECKS: Readonly<Record<StepId, StepCheck>> = {
     purpose: text('A second replica holds one more copy of the data, and can share the read load.'),
   },
   write: {
-    ...HAVE_KEYS,
-    shows: text('The master’s keys have reached both replicas.'),
+    ...COPIED,
     purpose: text('Only the master takes writes, and it passes each one on to its replicas.'),
   },
   replicas: { ...LINKED, purpose: text('Sentinels can only promote a node that already has the data.') },
@@ -62,8 +58,7 @@ export const STEP_CHECKS: Readonly<Record<StepId, StepCheck>> = {
     purpose: text('When the old master returns, the sentinels make it a replica of the new one.'),
   },
   writeAgain: {
-    ...HAVE_KEYS,
-    shows: text('The master’s keys have reached both replicas.'),
+    ...COPIED,
     purpose: text('After a failover, writes go to the new master and reach the old one too.'),
   },
   meet: {
@@ -86,7 +81,8 @@ export const STEP_CHECKS: Readonly<Record<StepId, StepCheck>> = {
     commands: /^cluster +addslots|--cluster +(fix|check)/i,
   },
   spread: {
-    ...HAVE_KEYS,
+    shows: text('Each master and its replicas have keys.'),
+    commands: /^set /i,
     purpose: text('A key is stored on the master of its slot; any other node redirects the client there.'),
   },
 };

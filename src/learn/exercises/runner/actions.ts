@@ -1,5 +1,12 @@
 import type { Application } from '../../../core/application';
-import type { ExerciseAction, ExerciseCheck } from '../../../core/model/exercise-plan';
+import {
+  killContainer,
+  pauseContainer,
+  stopContainer,
+  unpauseContainer,
+} from '../../../core/docker/containers/containers';
+import { startServer } from '../../../core/docker/containers/start-server';
+import type { ExerciseAction, ExerciseCheck, NODE_ACTIONS } from '../../../core/model/exercise-plan';
 import type { Seen } from '../../../core/model/exercise-progress';
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
@@ -7,16 +14,18 @@ import { includesSlot } from '../../../core/model/slot-ranges';
 import { keySlot } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf, ownSlots, votingMasters } from '../../../core/model/topology';
+import { containerOf, isPaused, isUp, ownSlots, votingMasters } from '../../../core/model/topology';
+import type { NodeControl } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
 import { poll } from '../../../core/wait';
 import { failWith } from '../../../topologies/nodes/node-handle';
+import { settleAll } from '../../../topologies/nodes/wait';
 import { cutOff, reconnect } from '../../../topologies/partition/cut';
 import { planPartition } from '../../../topologies/partition/plan-partition';
+import { confirmKilled, confirmStarted, confirmStopped } from '../../../topologies/verify/node-states';
 import { type Checked, runChecks } from './checks';
 import { Clients, excerpt } from './clients';
 import { compare, expectsSomething, sendLine } from './commands';
-import { actOnContainers } from './node-actions';
 import { nodesFor } from './plan-nodes';
 
 /** Enough for a failover after a split vote, on a busy machine. ms */
@@ -74,12 +83,8 @@ export class ActionRun {
   async #wait(check: ExerciseCheck): Promise<void> {
     const { signal, step } = this.operation;
     const look = async (): Promise<Checked> => {
-      const checked = await runChecks(
-        this.app,
-        await this.app.monitor.query(this.topologyId),
-        [check],
-        signal,
-      );
+      const topology = await this.app.monitor.query(this.topologyId);
+      const checked = await runChecks(this.app, topology, [check], signal);
       if (checked.missing) step(text('Waiting. {0}', checked.missing));
       return checked;
     };
@@ -122,11 +127,9 @@ export class ActionRun {
     for (const [{ id, name }, own] of shares) {
       const line = `SET ${own[0]} … SET ${own.at(-1)}`;
       const connection = await this.app.monitor.connectionTo(id);
+      const commands = own.map((key) => ['SET', key, value]);
       const replies = await connection
-        .batch(
-          own.map((key) => ['SET', key, value]),
-          REPLY_MS,
-        )
+        .batch(commands, REPLY_MS)
         .catch(failWith(text('{0} did not reply to {1}', name, line)));
       const words = replies.map((reply) => (reply instanceof ServerError ? reply.message : String(reply)));
       const counts = [...Map.groupBy(words, (one) => one.split(' ')[0]).values()].map(
@@ -160,4 +163,37 @@ export class ActionRun {
     await actOnContainers(monitor, action.do, nodes, this.operation);
     tell(line);
   }
+}
+
+/**
+ * Unlike the commands of the same names, these actions protect no data: the loss is the lesson. A node that is in the wanted
+ * state is left alone, since the learner may have been quicker.
+ * @throws Failure, Cancelled
+ */
+async function actOnContainers(
+  monitor: NodeControl,
+  action: Exclude<(typeof NODE_ACTIONS)[number], 'partition'>,
+  nodes: readonly NodeSnapshot[],
+  operation: OperationContext,
+): Promise<void> {
+  const engine = await monitor.connect();
+  await settleAll(
+    nodes.map(async (node) => {
+      const { id } = containerOf(node);
+      if (action === 'kill' && isUp(node)) await killContainer(engine, id, 'SIGKILL');
+      if (action === 'stop' || action === 'restart') await stopContainer(engine, id);
+      if (action === 'restart' || (action === 'start' && !isUp(node))) await startServer(engine, id);
+      if (action === 'pause' && !isPaused(node)) await pauseContainer(engine, id);
+      if (action === 'unpause') await unpauseContainer(engine, id);
+    }),
+  );
+  await monitor.relist();
+  const confirm = {
+    kill: confirmKilled,
+    stop: confirmStopped,
+    start: confirmStarted,
+    restart: confirmStarted,
+  };
+  const ids = nodes.map(({ id }) => id);
+  if (action !== 'pause' && action !== 'unpause') await confirm[action](monitor, ids, operation);
 }

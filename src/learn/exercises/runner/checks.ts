@@ -2,7 +2,7 @@ import type { Application } from '../../../core/application';
 import type { ExerciseCheck } from '../../../core/model/exercise-plan';
 import type { Seen } from '../../../core/model/exercise-progress';
 import { hidesFindings } from '../../../core/model/exercise-steps';
-import { existing, Failure, withCause } from '../../../core/model/failure';
+import { existing, onFailure, withCause } from '../../../core/model/failure';
 import { seriousIn } from '../../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -34,16 +34,13 @@ export async function runChecks(
         'finding' in check
           ? checkFinding(app, topology, check, signal)
           : checkReplies(clients, topology, check);
-      const result = await asked.catch((error: unknown): Checked => {
-        if (!(error instanceof Failure)) throw error;
-        return { missing: withCause(error), seen: [] };
-      });
-      if (result.missing)
+      const result = await asked.catch(onFailure(withCause));
+      if (!Array.isArray(result))
         return {
-          missing: check.missing ? wordsIn(existing(topology.exercise), check.missing) : result.missing,
+          missing: check.missing ? wordsIn(existing(topology.exercise), check.missing) : result,
           seen,
         };
-      seen.push(...result.seen.map(excerpt));
+      seen.push(...result.map(excerpt));
     }
     return { seen };
   } finally {
@@ -51,11 +48,14 @@ export async function runChecks(
   }
 }
 
+/** What shows that a check passes, or else why it does not. */
+type Verdict = Seen[] | Text;
+
 async function checkReplies(
   clients: Clients,
   topology: TopologySnapshot,
   check: Exclude<ExerciseCheck, { finding: string }>,
-): Promise<Checked> {
+): Promise<Verdict> {
   const { on } = check;
   const expected =
     'role' in check
@@ -64,15 +64,12 @@ async function checkReplies(
   const line = 'reply' in check ? check.reply : 'INFO everything';
   const seen: Seen[] = [];
   for (const node of nodesFor(on, topology)) {
-    const compared = compare(
-      await sendLine({ clients, topology, on, isCheck: true }, node, line),
-      expected,
-      topology,
-    );
-    if (compared.differs) return { missing: compared.differs, seen };
+    const answered = await sendLine({ clients, topology, on, isCheck: true }, node, line);
+    const compared = compare(answered, expected, topology);
+    if (compared.differs) return compared.differs;
     seen.push('reply' in check ? compared.seen : { ...compared.seen, line: 'INFO' });
   }
-  return { seen };
+  return seen;
 }
 
 async function checkFinding(
@@ -80,30 +77,18 @@ async function checkFinding(
   topology: TopologySnapshot,
   { finding, present }: Extract<ExerciseCheck, { finding: string }>,
   signal: AbortSignal,
-): Promise<Checked> {
+): Promise<Verdict> {
   const { findings, gaps = [] } = existing(
     await diagnostics.diagnose(topology.id, signal, { evenIfHidden: true }),
   );
   const [found] = finding === 'any' ? seriousIn(findings) : findings.filter(({ rule }) => rule === finding);
-  const shown = (what: Text): Checked => ({ seen: [{ node: '', line: '', reply: [], what }] });
-  if (present)
-    return found
-      ? shown(found.what)
-      : { missing: text('The finding “{0}” has not appeared.', finding), seen: [] };
-  if (found)
-    return {
-      missing: hidesFindings(topology) ? text('The topology still has a problem.') : found.what,
-      seen: [],
-    };
+  if (present && found) return [{ node: '', line: '', reply: [], what: found.what }];
+  if (present) return text('The finding “{0}” has not appeared.', finding);
+  if (found) return hidesFindings(topology) ? text('The topology still has a problem.') : found.what;
   // Most rules are not applied to stopped servers, or across a partition.
   const isUnchecked =
     topology.partition !== undefined ||
     !topology.nodes.some(observedRole) ||
     gaps.some(({ rules }) => rules.some((rule) => rule === finding));
-  if (isUnchecked)
-    return {
-      missing: text('This cannot be checked unless the nodes respond and reach each other.'),
-      seen: [],
-    };
-  return { seen: [] };
+  return isUnchecked ? text('This cannot be checked unless the nodes respond and reach each other.') : [];
 }

@@ -1,7 +1,6 @@
 import type { Seen } from '../../../core/model/exercise-progress';
 import { Cancelled, errorMessage, existing, Failure, throwIfCancelled } from '../../../core/model/failure';
-import type { TypedReply } from '../../../core/model/parse/typed-command';
-import { decode } from '../../../core/model/parse/typed-command';
+import { decode, type TypedReply } from '../../../core/model/parse/typed-command';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { getOrCreate } from '../../../core/model/util/cache';

@@ -10,7 +10,7 @@ import {
   type Seen,
 } from '../../../core/model/exercise-progress';
 import { currentStep, openStep } from '../../../core/model/exercise-steps';
-import { existing, Failure } from '../../../core/model/failure';
+import { errorMessage, existing, Failure } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -99,13 +99,8 @@ async function perform(
   const onSeen = (seen: Seen, isError: boolean): void => {
     all.push(seen);
     const { what: _, ...entry } = seen;
-    if (seen.line)
-      transcriptOf(app.monitor, topology.id).add({
-        ...entry,
-        by,
-        step: progress.done,
-        state: isError ? 'failed' : 'done',
-      });
+    const state = isError ? 'failed' : 'done';
+    if (seen.line) transcriptOf(app.monitor, topology.id).add({ ...entry, by, step: progress.done, state });
   };
   const shown = { doing: wordsIn(progress, step.title), duringPartition: true };
   await runOperation(app, topology, shown, operation, (own) =>
@@ -187,16 +182,51 @@ export async function doExerciseStep(
     const title = wordsIn(progress, step.title);
     const ended = () => ({ severity: 'info' as const, what: text('Done for you: {0}', title) });
     await collectEvidence(app.monitor, topologyId);
-    return runOperation(
-      app,
-      topology,
-      { doing: title, entry: { nodes: [], gathers: [], ended } },
-      operation,
-      (own) => performStep(app.monitor, topologyId, builtIn, own),
+    const shown = { doing: title, entry: { nodes: [], gathers: [], ended } };
+    return runOperation(app, topology, shown, operation, (own) =>
+      performStep(app.monitor, topologyId, builtIn, own),
     );
   }
   if (step.actions && notesOf(progress, 'ran', index).length === 0)
     await runStepActions(app, topologyId, index, operation);
   if (step.solution) await perform(app, open, step.solution, 'lab', operation);
   await awaitStep(app, topologyId, index, operation);
+}
+
+/** A look queries the nodes, which would call for the next one. ms */
+const PAUSE_MS = 500;
+
+/**
+ * Checks the open step whenever the nodes have answered, and so only while somebody looks at the topology.
+ * @returns a function that stops this
+ */
+export function watchSteps(
+  app: Application,
+  topologyId: string,
+  onMissing: (step: number, why: Text) => void,
+): () => void {
+  const { store, log } = app.monitor;
+  const stopped = new AbortController();
+  let notBefore = 0;
+  const look = async (step: number): Promise<void> => {
+    notBefore = Number.POSITIVE_INFINITY;
+    try {
+      const what = await lookAtStep(app, topologyId, stopped.signal);
+      if (what) onMissing(step, what);
+    } catch (error) {
+      if (!stopped.signal.aborted) log.warn(`checking a step of an exercise: ${errorMessage(error)}`);
+    } finally {
+      notBefore = performance.now() + PAUSE_MS;
+    }
+  };
+  const unsubscribe = store.subscribe(() => {
+    const topology = store.get(topologyId);
+    const step = topology && openStep(topology);
+    if (!topology?.exercise || step === undefined || currentStep(topology)) return;
+    if (awaitedOf(topology.exercise) === 'checks' && performance.now() >= notBefore) void look(step);
+  });
+  return () => {
+    unsubscribe();
+    stopped.abort();
+  };
 }

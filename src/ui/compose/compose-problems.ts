@@ -86,11 +86,9 @@ export class ComposeProblems implements Disposable {
         const uri = Uri.file(same[0].place.file);
         const content = JSON.stringify(same);
         this.#shown.set(uri.toString(), content);
-        if (before.get(uri.toString()) !== content)
-          this.#collection.set(
-            uri,
-            same.map((mark) => diagnosticOf(mark, this.manual)),
-          );
+        if (before.get(uri.toString()) === content) continue;
+        const diagnostics = same.map((mark) => diagnosticOf(mark, this.manual));
+        this.#collection.set(uri, diagnostics);
       }
       this.#showStatus(projects);
     } catch (error) {

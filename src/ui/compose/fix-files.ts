@@ -7,8 +7,7 @@ import { Failure } from '../../core/model/failure';
 import type { NextStart, Patch, ServerAtStake } from '../../core/model/observed/next-start';
 import { repairableFindings } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { Text } from '../../core/model/text';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { isRecord } from '../../core/model/util/json';
 import { SHOW_PROBLEMS } from '../command-ids';
 import type { Command, CommandContext } from '../core/command-context';
@@ -141,13 +140,12 @@ async function apply(
 
 async function undo(context: CommandContext, topologyId: string, patch: Patch): Promise<void> {
   const [edited] = unsavedAmong(patch.files.map(({ path }) => path));
-  if (edited)
-    throw new Failure(
-      text('{0} has unsaved changes, so no file was changed', workspace.asRelativePath(edited.uri)),
-      {
-        next: text('Use Undo in its editor.'),
-      },
-    );
+  if (edited) {
+    const name = workspace.asRelativePath(edited.uri);
+    throw new Failure(text('{0} has unsaved changes, so no file was changed', name), {
+      next: text('Use Undo in its editor.'),
+    });
+  }
   const files = patch.files.map((file) => ({ ...file, before: file.after, after: file.before }));
   await writePatch({ files });
   await showWritten(context, topologyId);

@@ -1,17 +1,17 @@
 /** The commands that check and fix a Compose project by its files. They also work without an engine. */
 
-import { Uri, window, workspace } from 'vscode';
+import { EndOfLine, Range, type TextDocument, TextEdit, Uri, WorkspaceEdit, window, workspace } from 'vscode';
 import { afterPatch } from '../../compose/describe-start';
 import { briefPatchCost, costsOf, needsConsent, needsDown, withOurBackup } from '../../compose/lint/cautions';
 import { lintDocument } from '../../compose/lint/lint-document';
 import type { ProjectLint } from '../../compose/lint/lint-project';
 import { type LintFix, withReasons } from '../../compose/lint/lint-result';
 import { isComposeName } from '../../compose/lint/project-of-file';
+import { writePatch } from '../../compose/projects/write-patch';
 import { listAllContainers } from '../../core/docker/containers/containers';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { PatchedFile } from '../../core/model/observed/next-start';
-import type { Text } from '../../core/model/text';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { isRecord } from '../../core/model/util/json';
 import type { Command, CommandContext } from '../core/command-context';
@@ -21,14 +21,13 @@ import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
 import { hasRemoteFolder, RUNS_LOCALLY } from '../core/remote-window';
 import { CheckedProject } from './checked-project';
-import { isComposeDocument, unsavedAmong } from './documents';
-import { editFiles, outdatedFix } from './edit-files';
+import { isComposeDocument, namesOf, unsavedAmong } from './documents';
 import { backUpAndWrite, fixFilesCommand, repairOffers } from './fix-files';
 import { closePreview, showPreview } from './patch-preview';
-import { allowedFix, type OfferedEdit, whyWithheld } from './quick-fixes';
-import { type RunningProject, runningProjects } from './running-project';
-import { saveOffer } from './save-together';
-import { asEdited } from './text-changes';
+import { allowedFix, inUse, type OfferedEdit, type ProjectInUse, whyWithheld } from './quick-fixes';
+import { runningProjects } from './running-project';
+import { hasOwnEdits, saveOffer, trackEdit } from './save-together';
+import { asEdited, textChanges } from './text-changes';
 
 const STATUS_MS = 8000;
 
@@ -36,24 +35,17 @@ const STATUS_MS = 8000;
 export const checkComposeCommand: Command = async (context, [wanted]) => {
   const uri = await chooseFile(wanted);
   const name = workspace.asRelativePath(uri);
-  const project = new CheckedProject(uri.fsPath, context.log);
-  const lint = lintOf(project);
-  const running = runningOf(context, project);
-  const reasons = project.problems.flatMap((problem) => {
-    const why = whyWithheld(project, running, problem);
+  const checked = check(context, uri.fsPath);
+  const lint = lintOf(checked.project);
+  const reasons = checked.project.problems.flatMap((problem) => {
+    const why = whyWithheld(checked, problem);
     return why ? [[problem.id, why] as const] : [];
   });
   if (!(wanted instanceof Uri)) await window.showTextDocument(uri, { preview: false });
   const nameOf = (file: string): string => workspace.asRelativePath(file);
-  await context.showReport(
-    t('Check of {0}', name.replace(/.*[\\/]/, '')),
-    lintDocument(
-      name,
-      withReasons(lint.result, new Map(reasons)),
-      nameOf,
-      lint.upCommand(lint.choice.folder),
-    ),
-  );
+  const result = withReasons(lint.result, new Map(reasons));
+  const report = lintDocument(name, result, nameOf, lint.upCommand(lint.choice.folder));
+  await context.showReport(t('Check of {0}', name.replace(/.*[\\/]/, '')), report);
 };
 
 /** Makes the edit that a code action has offered. Without one, it previews the fix of all problems. */
@@ -65,11 +57,10 @@ export const fixComposeCommand: Command = async (context, [wanted, offered]) => 
   }
   const uri = await chooseFile(wanted);
   if (isOffered(offered)) return edit(context, uri.fsPath, offered);
-  const project = new CheckedProject(uri.fsPath, context.log);
-  lintOf(project);
-  const running = runningOf(context, project);
-  const patching = running.find(({ next }) => next.patch);
-  const fix = allowedFix(project, running, 'all');
+  const checked = check(context, uri.fsPath);
+  lintOf(checked.project);
+  const patching = checked.running.find(({ next }) => next.patch);
+  const fix = allowedFix(checked, 'all');
   if (patching && (!fix || patching.isCurrentIn(uri.fsPath)))
     return fixFilesCommand(context, [patching.topologyId]);
   if (!fix)
@@ -89,21 +80,15 @@ export const fixComposeCommand: Command = async (context, [wanted, offered]) => 
 
 const isOffered = (value: unknown): value is OfferedEdit => isRecord(value) && Array.isArray(value.files);
 
-const runningOf = ({ nextStarts }: CommandContext, project: CheckedProject): RunningProject[] =>
-  runningProjects(nextStarts).filter((one) => one.isOf(project));
+const check = ({ log, nextStarts }: CommandContext, file: string): ProjectInUse =>
+  inUse(new CheckedProject(file, log), runningProjects(nextStarts));
 
 /** @throws Failure */
 function lintOf({ lint, failure, file }: CheckedProject): ProjectLint {
   if (lint) return lint;
-  throw (
-    failure ??
-    new Failure(
-      text(
-        '{0} is only a part of a project, whose other files were not found',
-        workspace.asRelativePath(file),
-      ),
-    )
-  );
+  if (failure) throw failure;
+  const name = workspace.asRelativePath(file);
+  throw new Failure(text('{0} is only a part of a project, whose other files were not found', name));
 }
 
 /** @throws Failure, Cancelled */
@@ -129,12 +114,11 @@ const textsOf = (files: readonly PatchedFile[] = []): string[][] =>
 
 /** Works an edit out again: it also depends on files that it does not change. @throws Failure if it is another by now */
 function current(context: CommandContext, file: string, offered: OfferedEdit) {
-  const project = new CheckedProject(file, context.log);
-  const running = runningOf(context, project);
+  const { project, running } = check(context, file);
   const problem = project.problems.find(({ id }) => 'problemId' in offered && id === offered.problemId);
   const scope = offered.kind === 'all' || offered.kind === 'safe' ? offered.kind : problem;
   if (!scope) throw outdatedFix();
-  const fix = offered.kind === 'accept' ? undefined : allowedFix(project, running, scope);
+  const fix = offered.kind === 'accept' ? undefined : allowedFix({ project, running }, scope);
   const files = offered.kind === 'accept' && problem ? project.accepting(problem) : fix?.files;
   if (!files || !deepEqual(textsOf(files), textsOf(offered.files))) throw outdatedFix();
   return { project, running, fix, files };
@@ -239,3 +223,57 @@ async function hasNoContainers(
 /** Says what a fix costs, before any file is changed. @throws Cancelled */
 const confirmCost = (costs: readonly Text[]): Promise<unknown> =>
   askInDialog(t('Apply this fix?'), costs.map(localize).join('\n\n'), t('Apply'));
+
+const outdatedFix = (): Failure =>
+  new Failure(text('The files have changed since this fix was offered, so nothing was changed'), {
+    next: text('Choose the fix again.'),
+  });
+
+const hasMark = (content: string): boolean => content.startsWith('\uFEFF');
+
+const unsavedObstacle = (documents: readonly TextDocument[]): Failure =>
+  new Failure(text('The Redis fix was not applied, because of unsaved changes in {0}', namesOf(documents)), {
+    next: text('Save them, and choose the Quick Fix.'),
+  });
+
+/**
+ * Changes files as typing would: the edit is unsaved, and can be undone.
+ * @param inputs all files of their project
+ * @param saving the `fileKey` of the file whose saving has asked for the edit
+ * @throws Failure if one of them has changed, or they could not be saved together
+ */
+async function editFiles(
+  files: readonly PatchedFile[],
+  inputs: readonly string[],
+  saving?: string,
+): Promise<void> {
+  const opened = await Promise.all(
+    files.map(async (file) => ({ file, document: await workspace.openTextDocument(Uri.file(file.path)) })),
+  );
+  const documents = opened.map(({ document }) => document);
+  const isSaving = ({ uri }: TextDocument): boolean => uri.toString() === saving;
+  const withOwnEdits = documents.filter((one) => !isSaving(one) && hasOwnEdits(one));
+  if (saving && withOwnEdits.length > 0) throw unsavedObstacle(withOwnEdits);
+  const isEditable = opened.every(
+    ({ file: { before, after }, document }) =>
+      asEdited(document.getText()) === asEdited(before) && hasMark(before) === hasMark(after),
+  );
+  if (!isEditable) {
+    const unsaved = documents.filter((one) => one.isDirty || isSaving(one));
+    if (unsaved.length > 0) throw unsavedObstacle(unsaved);
+    // The editor shows other characters than the file has, as for comments in GBK, and saving would destroy them.
+    return writePatch({ files });
+  }
+  const edit = new WorkspaceEdit();
+  for (const { file, document } of opened) {
+    const edits = textChanges(file).map(({ start, end, text: written }) =>
+      TextEdit.replace(new Range(start.line, start.character, end.line, end.character), written),
+    );
+    const losesCrlf = file.before.includes('\r\n') && !file.after.includes('\r\n');
+    edit.set(document.uri, losesCrlf ? [...edits, TextEdit.setEndOfLine(EndOfLine.LF)] : edits);
+  }
+  await trackEdit(documents, inputs, async () => {
+    // VS Code rejects the edit if a document has a later version than the one that was compared.
+    if (!(await workspace.applyEdit(edit))) throw outdatedFix();
+  });
+}

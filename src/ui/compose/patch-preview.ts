@@ -1,4 +1,5 @@
 /** Shows a patch as a diff, with its reasons between the lines and Apply in the title bar. One at a time. */
+
 import {
   CommentMode,
   CommentThreadCollapsibleState,
@@ -15,7 +16,7 @@ import {
 import { Failure } from '../../core/model/failure';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy, only } from '../../core/model/util/group-by';
 import type { Place } from '../../core/startup/traced';
 import { tellPreviewsPatch } from '../core/context-keys';
 import { joinNames, localize, t } from '../core/localize';
@@ -76,15 +77,10 @@ export async function showPreview(preview: Preview): Promise<void> {
   );
   shown = { preview, parts };
   const title = t('Patch for {0}', joinNames(files.map(({ name }) => name)));
-  const [only, ...others] = files;
-  if (only && others.length === 0)
-    await commands.executeCommand('vscode.diff', Uri.file(only.path), patched(only), title);
-  else
-    await commands.executeCommand(
-      'vscode.changes',
-      title,
-      files.map((file) => [Uri.file(file.path), Uri.file(file.path), patched(file)]),
-    );
+  const file = only(files);
+  const sides = files.map((one) => [Uri.file(one.path), Uri.file(one.path), patched(one)]);
+  if (file) await commands.executeCommand('vscode.diff', Uri.file(file.path), patched(file), title);
+  else await commands.executeCommand('vscode.changes', title, sides);
 }
 
 /** Each stands below the edit that is nearest to its problem, and the cautions below the first. */

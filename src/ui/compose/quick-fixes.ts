@@ -42,19 +42,29 @@ export interface Question {
   readonly context: CodeActionContext;
 }
 
+/** A project's files, with what the checks of its containers have found. */
+export interface ProjectInUse {
+  readonly project: CheckedProject;
+  readonly running: readonly RunningProject[];
+}
+
+export const inUse = (project: CheckedProject, all: readonly RunningProject[]): ProjectInUse => ({
+  project,
+  running: all.filter((one) => one.isOf(project)),
+});
+
 export function codeActions(
   { uri, range, context }: Question,
   projects: readonly CheckedProject[],
   running: readonly RunningProject[],
 ): CodeAction[] {
   const key = uri.toString();
-  const runningOf = (project: CheckedProject) => running.filter((one) => one.isOf(project));
   if (context.only?.intersects(FIX_ALL)) {
     if (isSavedAlong(key)) return [];
     const saving = context.triggerKind === CodeActionTriggerKind.Automatic ? key : undefined;
     return projects
       .filter((one) => one.reads(key))
-      .flatMap((one) => fixSafe(one, runningOf(one), FIX_ALL, saving))
+      .flatMap((one) => fixSafe(inUse(one, running), FIX_ALL, saving))
       .slice(0, 1);
   }
   const isHere = ({ file, line }: Place): boolean =>
@@ -65,12 +75,12 @@ export function codeActions(
   const live = patching.filter((one) => one.isCurrentIn(uri.fsPath));
   const actions = projects.flatMap((project) => {
     const here = project.problems.filter(({ place }) => isHere(place));
-    const own = runningOf(project);
-    const isWhole = here.length > 0 && !own.some((one) => live.includes(one));
+    const own = inUse(project, running);
+    const isWhole = here.length > 0 && !own.running.some((one) => live.includes(one));
     return [
-      ...here.flatMap((problem) => fixOne(project, problem, own, context)),
-      ...(here.length > 0 ? fixSafe(project, own) : []),
-      ...(isWhole ? fixWhole(project, own) : []),
+      ...here.flatMap((problem) => fixOne(own, problem, context)),
+      ...(here.length > 0 ? fixSafe(own) : []),
+      ...(isWhole ? fixWhole(own) : []),
     ];
   });
   actions.sort((a, b) => Number(b.isPreferred === true) - Number(a.isPreferred === true));
@@ -83,21 +93,13 @@ export function codeActions(
   ).map(([one]) => one);
 }
 
-export function allowedFix(
-  project: CheckedProject,
-  running: readonly RunningProject[],
-  scope: FixScope,
-): LintFix | undefined {
+export function allowedFix({ project, running }: ProjectInUse, scope: FixScope): LintFix | undefined {
   const { fix } = project.attempt(scope);
   return fix && running.every((one) => one.allows(fix)) ? fix : undefined;
 }
 
 /** Why a problem has no Quick Fix, although one was tried. */
-export function whyWithheld(
-  project: CheckedProject,
-  running: readonly RunningProject[],
-  problem: LintProblem,
-): Text | undefined {
+export function whyWithheld({ project, running }: ProjectInUse, problem: LintProblem): Text | undefined {
   if (!problem.mayBeFixed) return undefined;
   const { fix, withheld } = project.attempt(problem);
   return fix ? running.flatMap((one) => one.objectionTo(fix) ?? [])[0] : withheld.get(problem.id);
@@ -127,17 +129,13 @@ const ruleOf = ({ code }: Diagnostic): unknown => (typeof code === 'object' ? co
 const marksFor = (rule: LintRule, { diagnostics }: CodeActionContext): Diagnostic[] =>
   diagnostics.filter((one) => ruleOf(one) === rule);
 
-function fixOne(
-  project: CheckedProject,
-  problem: LintProblem,
-  running: readonly RunningProject[],
-  context: CodeActionContext,
-): CodeAction[] {
+function fixOne(own: ProjectInUse, problem: LintProblem, context: CodeActionContext): CodeAction[] {
+  const { project } = own;
   if (!problem.mayBeFixed) return [];
-  const fix = allowedFix(project, running, problem);
+  const fix = allowedFix(own, problem);
   // That no edit is possible shows only now, so the problem's message does not have the cure.
   if (!fix) {
-    const title = whyWithheld(project, running, problem)
+    const title = whyWithheld(own, problem)
       ? t('Show why {0} is not fixed automatically', problem.rule)
       : t('Show how to fix {0} by hand', problem.rule);
     return [action(title, 'redisTopologyLab.checkCompose', [Uri.file(project.file)])];
@@ -152,36 +150,32 @@ function fixOne(
   return [Object.assign(offered, { diagnostics: marksFor(problem.rule, context), isPreferred: !cost })];
 }
 
-function fixSafe(
-  project: CheckedProject,
-  running: readonly RunningProject[],
-  kind?: CodeActionKind,
-  saving?: string,
-): CodeAction[] {
-  const fix = project.problems.some(({ fixIsSafe }) => fixIsSafe) && allowedFix(project, running, 'safe');
+function fixSafe(own: ProjectInUse, kind?: CodeActionKind, saving?: string): CodeAction[] {
+  const { project } = own;
+  const fix = project.problems.some(({ fixIsSafe }) => fixIsSafe) && allowedFix(own, 'safe');
   if (!fix || briefCost(fix)) return [];
   return [
     editing(t('Apply all safe Redis fixes'), project, { kind: 'safe', files: fix.files, saving }, kind),
   ];
 }
 
-const fixAll = (project: CheckedProject, fix: LintFix): CodeAction =>
-  editing(withCost(t('Fix all Redis problems'), briefCost(fix)), project, { kind: 'all', files: fix.files });
-
-function fixWhole(project: CheckedProject, running: readonly RunningProject[]): CodeAction[] {
-  const fix = allowedFix(project, running, 'all');
-  if (fix) return [fixAll(project, fix), editing(t('Preview all Redis fixes'), project)];
-  return running.filter(({ next }) => next.patch).map(previewPatch);
+function fixWhole(own: ProjectInUse): CodeAction[] {
+  const { project, running } = own;
+  const fix = allowedFix(own, 'all');
+  if (!fix) return running.filter(({ next }) => next.patch).map(previewPatch);
+  const title = withCost(t('Fix all Redis problems'), briefCost(fix));
+  return [
+    editing(title, project, { kind: 'all', files: fix.files }),
+    editing(t('Preview all Redis fixes'), project),
+  ];
 }
 
 const previewPatch = ({ topologyId }: RunningProject): CodeAction =>
   action(t('Preview all Redis fixes'), 'redisTopologyLab.fixFiles', [topologyId]);
 
 function patchActions(running: RunningProject): CodeAction[] {
-  const {
-    topologyId,
-    next: { patch },
-  } = running;
+  const { topologyId, next } = running;
+  const { patch } = next;
   if (!patch) return [previewPatch(running)];
   const offered: OfferedEdit = { kind: 'patch', topologyId, diff: patch.diff, files: patch.files };
   const title = withCost(t('Fix all Redis problems'), briefPatchCost(patch));

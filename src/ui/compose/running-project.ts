@@ -67,13 +67,10 @@ export class RunningProject {
       isHarmless && master && others.length === 0
         ? [master.service, 'sentinel', 'resolve-hostnames', 'yes']
         : [];
-    return files.every((file) =>
-      isPartOf(
-        file,
-        patch.files.find(({ path }) => fileKey(path) === fileKey(file.path)),
-        byName,
-      ),
-    );
+    return files.every((file) => {
+      const patched = patch.files.find(({ path }) => fileKey(path) === fileKey(file.path));
+      return isPartOf(file, patched, byName);
+    });
   }
 
   /** Why it does not allow a fix. */

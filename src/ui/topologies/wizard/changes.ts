@@ -1,24 +1,18 @@
 import type { Spec } from '../../../core/model/spec';
-import { type Text, text } from '../../../core/model/text';
+import { text } from '../../../core/model/text';
 import { describeSize, sizeOf } from '../../../topologies/create/spec-summary';
 import type { TopologyFields } from '../../../topologies/topology-file/topology-fields';
 import { localize, t } from '../../core/localize';
 import type { Draft, WizardContext } from './draft';
-import { type OptionId, optionRows, optionStep } from './options';
+import { type OptionId, type OptionRow, optionRows, optionStep } from './options';
 import { askInTurn, type Choice, type Step } from './prompt';
 import { sizeStep } from './shape-size';
 
 type SettingId = OptionId | 'size';
 
-interface SettingRow {
-  readonly id: SettingId;
-  readonly label: Text;
-  readonly value: Text;
-}
-
 const NOT_OFFERED: readonly SettingId[] = ['firstPort', 'firstSentinelPort', 'password'];
 
-function settingRows(spec: Spec): SettingRow[] {
+function settingRows(spec: Spec): OptionRow<SettingId>[] {
   const rows = optionRows(spec).filter(({ id }) => !NOT_OFFERED.includes(id));
   return [
     { id: 'size', label: text('Size'), value: describeSize(sizeOf(spec)) },

@@ -27,10 +27,7 @@ export interface Draft {
 
 /** The draft that the wizard starts with. Nodes are named after it, so its name must not read like a role. */
 export function firstDraft(taken: readonly string[]): Draft {
-  return {
-    spec: defaultSpec('replication', freeName('demo', taken), ''),
-    password: undefined,
-  };
+  return { spec: defaultSpec('replication', freeName('demo', taken), ''), password: undefined };
 }
 
 /**

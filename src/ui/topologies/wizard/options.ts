@@ -25,55 +25,49 @@ import {
 import { localize, t } from '../../core/localize';
 import { settings } from '../../core/settings';
 import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
-import type { Draft, WizardContext } from './draft';
-import { numberIn, withNumber } from './draft';
+import { type Draft, numberIn, type WizardContext, withNumber } from './draft';
 import { askInTurn, askLine, type Choice, forbid, remarkOn, type Step, warn, wholeNumber } from './prompt';
 
-interface Outcome {
-  readonly draft: Draft;
-  /** False to return to the summary. */
-  readonly create: boolean;
-}
-
-/** Shows every option with its current value until the user creates the topology or goes back. */
+/**
+ * Shows every option with its current value until the user creates the topology or goes back.
+ * @param keep gets the draft after each question
+ * @returns false to return to the summary
+ */
 export async function optionsMenu(
   title: string,
   context: WizardContext,
   start: Draft,
   keep: (draft: Draft) => void,
-): Promise<Outcome> {
+): Promise<boolean> {
   let draft = start;
   let last: OptionId | 'create' = 'create';
   const sequence = { title: t('{0}: Options', title), within: true };
+  const menu: Step<OptionId | 'create'> = (ask, active) =>
+    ask.pick<OptionId | 'create'>({
+      placeholder: t('Select an option to change, or Create'),
+      items: [createItem(draft, context), ...optionRows(draft.spec).map(optionItem)],
+      isActive: (value) => value === active,
+    });
   for (;;) {
-    const menu: Step<OptionId | 'create'> = (ask, active) =>
-      ask.pick<OptionId | 'create'>({
-        placeholder: t('Select an option to change, or Create'),
-        items: [createItem(draft, context), ...optionItems(draft)],
-        isActive: (value) => value === active,
-      });
     const chosen: OptionId | 'create' | undefined = await askInTurn(sequence, [menu], last);
-    if (chosen === undefined) return { draft, create: false };
-    if (chosen === 'create') return { draft, create: true };
+    if (chosen === undefined || chosen === 'create') return chosen === 'create';
     last = chosen;
     draft = (await askInTurn(sequence, [optionStep(chosen, context)], draft)) ?? draft;
     keep(draft);
   }
 }
 
-function optionItems(draft: Draft): Choice<OptionId>[] {
-  return optionRows(draft.spec).map(({ id, label, value }) => ({
-    value: id,
-    label: localize(label),
-    description: localize(value),
-  }));
-}
+const optionItem = ({ id, label, value }: OptionRow): Choice<OptionId> => ({
+  value: id,
+  label: localize(label),
+  description: localize(value),
+});
 
 export type OptionId =
   NumberOption | 'password' | 'tls' | 'persistence' | 'clients' | 'masterName' | 'extraConfig';
 
-interface OptionRow {
-  readonly id: OptionId;
+export interface OptionRow<Id = OptionId> {
+  readonly id: Id;
   readonly label: Text;
   /** The current value. */
   readonly value: Text;
@@ -88,11 +82,7 @@ export function optionRows(spec: Spec): OptionRow[] {
       value: said(portRange(spec.firstPort, dataNodeCount(spec))),
     },
     ...sentinelPortRow(spec),
-    {
-      id: 'password',
-      label: text('Password or users'),
-      value: authValue(spec),
-    },
+    { id: 'password', label: text('Password or users'), value: authValue(spec) },
     { id: 'tls', label: text('TLS'), value: spec.tls ? text('required') : text('none') },
     { id: 'persistence', label: text('Persistence'), value: describePersistence(spec.persistence) },
     { id: 'maxmemoryMb', label: text('Memory limit'), value: describeMemory(spec) },
@@ -270,41 +260,32 @@ function overlap(spec: SentinelSpec): boolean {
 const extraLinesStep: Step<Draft> = async (ask, draft) => {
   let lines = draft.spec.extraConfig;
   for (;;) {
-    const present = lines;
     const picked = await ask.pick<number>({
       placeholder: t('Lines added to every data node’s configuration file'),
-      items: [...present.map(lineItem), addItem(present.length), doneItem()],
-      isActive: (value) => value === (present.length === 0 ? 0 : DONE),
+      items: [
+        ...lines.map((label, value) => ({ value, label })),
+        { value: lines.length, label: `$(add) ${t('Add a line…')}` },
+        { value: DONE, label: `$(check) ${t('Done')}` },
+      ],
+      isActive: (value) => value === (lines.length === 0 ? 0 : DONE),
     });
     // Each line was validated when it was entered, so going back counts as done.
     const chosen = picked ?? DONE;
     if (chosen === DONE) return { ...draft, spec: { ...draft.spec, extraConfig: lines } };
-    const typed = await askDirective(ask.title, present[chosen] ?? '');
-    if (typed !== undefined) lines = withLine(present, chosen, typed);
+    const typed = await askLine(ask.title, {
+      prompt: t('A directive and its value, such as hz 20. Leave it empty to delete the line.'),
+      value: lines[chosen] ?? '',
+      validate: (line) => forbid(extraConfigProblem(line)) ?? warn(misspelling(line)),
+    });
+    if (typed !== undefined) lines = withLine(lines, chosen, typed.trim());
   }
 };
 
 const DONE = -1;
 
 /** Replaces or appends a line; an empty one deletes it. */
-function withLine(lines: readonly string[], at: number, line: string): readonly string[] {
-  const trimmed = line.trim();
-  return [...lines.slice(0, at), ...(trimmed === '' ? [] : [trimmed]), ...lines.slice(at + 1)];
-}
-
-const lineItem = (line: string, value: number): Choice<number> => ({ value, label: line });
-
-const addItem = (value: number): Choice<number> => ({ value, label: `$(add) ${t('Add a line…')}` });
-
-const doneItem = (): Choice<number> => ({ value: DONE, label: `$(check) ${t('Done')}` });
-
-function askDirective(title: string, present: string): Promise<string | undefined> {
-  return askLine(title, {
-    prompt: t('A directive and its value, such as hz 20. Leave it empty to delete the line.'),
-    value: present,
-    validate: (typed) => forbid(extraConfigProblem(typed)) ?? warn(misspelling(typed)),
-  });
-}
+const withLine = (lines: readonly string[], at: number, line: string): readonly string[] =>
+  line === '' ? lines.toSpliced(at, 1) : lines.toSpliced(at, 1, line);
 
 /** The item that finishes the wizard. It describes the topology and warns of unwise settings. */
 export function createItem({ spec, machines }: Draft, context: WizardContext): Choice<'create'> {

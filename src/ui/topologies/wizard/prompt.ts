@@ -73,16 +73,17 @@ class Prompt {
     return this.#show(input, (accept, fail) => {
       let timer: NodeJS.Timeout | undefined;
       let latest = 0;
-      const check = async () => {
+      /** @returns the value, if it can be accepted */
+      const check = async (): Promise<string | undefined> => {
         const mine = ++latest;
         input.busy = true;
         const checked = input.value;
         const problem = await validate(checked);
         // Only the latest validation counts: the value has changed since the earlier ones began.
-        if (mine !== latest) return { checked, stale: true, problem };
+        if (mine !== latest) return undefined;
         input.busy = false;
         input.validationMessage = problem;
-        return { checked, stale: false, problem };
+        return problem?.severity === vscode.InputBoxValidationSeverity.Error ? undefined : checked;
       };
       const later = () => {
         clearTimeout(timer);
@@ -90,9 +91,8 @@ class Prompt {
       };
       const enter = async () => {
         clearTimeout(timer);
-        const { checked, stale, problem } = await check();
-        const forbidden = problem?.severity === vscode.InputBoxValidationSeverity.Error;
-        if (!stale && !forbidden) accept(checked);
+        const allowed = await check();
+        if (allowed !== undefined) accept(allowed);
       };
       // An empty input is not an error until the user has typed something.
       if (value !== '') check().catch(fail);
@@ -158,36 +158,28 @@ interface Sequence {
  * Asks the steps in order. Going back returns to the previous step, which shows its previous answer.
  * @returns undefined if the user went back from the first step
  */
-export const askInTurn = <S>(
+export function askInTurn<S>(
   sequence: Sequence,
   steps: readonly Step<S>[],
   start: S,
-): Promise<S | undefined> => asking(() => askSteps(sequence, steps, start));
-
-async function askSteps<S>(
-  { title, within = false, first = 0 }: Sequence,
-  steps: readonly Step<S>[],
-  start: S,
 ): Promise<S | undefined> {
+  const { title, within = false, first = 0 } = sequence;
   let known = start;
   const keep = (state: S) => {
     known = state;
   };
-  for (let at = first; at < steps.length;) {
-    const step = steps[at];
-    if (!step) break;
-    const position: StepPosition = {
-      canGoBack: within || at > 0,
-      number: within ? undefined : { step: at + 1, total: steps.length },
-    };
-    const next = await step(new Prompt(title, position), known, keep);
-    if (next !== undefined) {
-      known = next;
-      at++;
-    } else if (at === 0) return undefined;
-    else at--;
-  }
-  return known;
+  return asking(async () => {
+    for (let at = first, step = steps[at]; step; step = steps[at]) {
+      const number = within ? undefined : { step: at + 1, total: steps.length };
+      const next = await step(new Prompt(title, { canGoBack: within || at > 0, number }), known, keep);
+      if (next !== undefined) {
+        known = next;
+        at++;
+      } else if (at === 0) return undefined;
+      else at--;
+    }
+    return known;
+  });
 }
 
 /** Asks for one line, alone or within a sequence. @returns undefined if the user went back */

@@ -58,6 +58,10 @@ function summaryStep(context: WizardContext, correction: Correction | undefined)
   };
   return async (ask, draft, keep) => {
     let now: Draft = { ...draft, spec: { ...draft.spec, image: draft.spec.image || context.defaultImage } };
+    const remember = (changed: Draft): void => {
+      now = changed;
+      keep(changed);
+    };
     const edit = async (field: Field | 'lines'): Promise<void> => {
       now = (await askInTurn({ title: ask.title, within: true }, [questions[field]], now)) ?? now;
     };
@@ -66,8 +70,7 @@ function summaryStep(context: WizardContext, correction: Correction | undefined)
     for (;;) {
       const wanted = now;
       const items = context.withFreePorts(wanted.spec).then((spec) => {
-        now = { ...wanted, spec };
-        keep(now);
+        remember({ ...wanted, spec });
         return [createItem(now, context), ...fieldItems(now), ...machineItems(now, context), moreItem()];
       });
       const chosen = await ask.pick<'create' | Field | 'machines' | 'more'>({
@@ -77,11 +80,8 @@ function summaryStep(context: WizardContext, correction: Correction | undefined)
       if (chosen === undefined) return undefined;
       if (chosen === 'create') return now;
       if (chosen === 'machines') now = await chooseMachines(ask.title, now, context);
-      else if (chosen === 'more') {
-        const after = await optionsMenu(ask.title, context, now, keep);
-        if (after.create) return after.draft;
-        now = after.draft;
-      } else await edit(chosen);
+      else if (chosen !== 'more') await edit(chosen);
+      else if (await optionsMenu(ask.title, context, now, remember)) return now;
     }
   };
 }

@@ -1,6 +1,6 @@
-import type { Extension } from 'vscode';
 import {
   Disposable,
+  type Extension,
   LanguageModelTextPart,
   type LanguageModelTool,
   LanguageModelToolResult,

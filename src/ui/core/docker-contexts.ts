@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { Disposable, type FileSystemWatcher, RelativePattern, Uri, workspace } from 'vscode';
+import { Disposable, RelativePattern, Uri, workspace } from 'vscode';
 import { builtInFolder, startBuiltInEngine } from '../../core/docker/connection/built-in-engine';
 import { dockerConfigFolder, listContexts } from '../../core/docker/connection/contexts';
 import {
@@ -75,13 +75,9 @@ function compared(changed: () => void): Disposable {
 }
 
 function watched(pattern: RelativePattern, changed: () => void): Disposable {
-  const watcher: FileSystemWatcher = workspace.createFileSystemWatcher(pattern);
-  return Disposable.from(
-    watcher,
-    watcher.onDidCreate(changed),
-    watcher.onDidChange(changed),
-    watcher.onDidDelete(changed),
-  );
+  const watcher = workspace.createFileSystemWatcher(pattern);
+  const events = [watcher.onDidCreate, watcher.onDidChange, watcher.onDidDelete];
+  return Disposable.from(watcher, ...events.map((on) => on(changed)));
 }
 
 /**

@@ -75,20 +75,17 @@ async function engineChoices(mark: (value: string) => string): Promise<EngineCho
   const rows = (some: readonly { name: string; host: string }[], by: 'name' | 'host') =>
     some.map((one) => ({ label: one.name, description: mark(one[by]), detail: one.host, value: one[by] }));
   const line = (label: string) => ({ label, kind: QuickPickItemKind.Separator });
+  const withoutDocker = {
+    label: t('Built-in engine'),
+    description: mark(BUILT_IN),
+    detail: t('Runs servers as ordinary processes, without Docker'),
+    value: BUILT_IN,
+  };
   return [
     ...(contexts.length > 0 ? [line(t('Contexts')), ...rows(contexts, 'name')] : []),
     ...(sockets.length > 0 ? [line(t('Sockets')), ...rows(sockets, 'host')] : []),
     line(''),
-    ...(process.platform === 'linux'
-      ? [
-          {
-            label: t('Built-in engine'),
-            description: mark(BUILT_IN),
-            detail: t('Runs servers as ordinary processes, without Docker'),
-            value: BUILT_IN,
-          },
-        ]
-      : []),
+    ...(process.platform === 'linux' ? [withoutDocker] : []),
     { label: t('Enter an address…'), detail: 'unix:///…, tcp://…, ssh://…', value: undefined },
   ];
 }

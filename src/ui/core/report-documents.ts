@@ -2,9 +2,14 @@ import * as vscode from 'vscode';
 import { type Document, markdownText } from '../../core/document';
 import { localize, t } from './localize';
 
-/** Serves the text of reports, which are read-only and never change. */
+const SCHEME = 'redis-topology';
+
+/** Serves the text of reports, which are read-only and never change. They do not survive a reload of the window. */
 export const registerReports = (): vscode.Disposable =>
-  vscode.workspace.registerTextDocumentContentProvider(SCHEME, { provideTextDocumentContent: reportText });
+  vscode.workspace.registerTextDocumentContentProvider(SCHEME, {
+    provideTextDocumentContent: (uri) =>
+      reports.get(uri.toString()) ?? `${t('This report is no longer available. Run its command again.')}\n`,
+  });
 
 /** Reports cannot be generated again, so their text is kept. Beyond this number the oldest are dropped. */
 const MAX_REPORTS = 20;
@@ -24,15 +29,6 @@ export async function showReport(title: string, report: Document): Promise<void>
   if (reports.size > MAX_REPORTS && oldest !== undefined) reports.delete(oldest);
   await showMarkdown(uri);
 }
-
-/** The text of a report shown earlier. Reports do not survive a reload of the window. */
-function reportText(uri: vscode.Uri): string {
-  return (
-    reports.get(uri.toString()) ?? `${t('This report is no longer available. Run its command again.')}\n`
-  );
-}
-
-const SCHEME = 'redis-topology';
 
 /** Opens a Markdown document rendered, or as text if the user has disabled VS Code's Markdown support. */
 export async function showMarkdown(uri: vscode.Uri): Promise<void> {

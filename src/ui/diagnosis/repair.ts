@@ -141,10 +141,8 @@ export const fixCommand: Command = async (from, args) => {
     preview.plans.some((one) => isOwnersChoice(one.finding));
   const request: RepairRequest = finding !== 'all' && isChosen ? { finding: finding.id } : {};
   const proposal = proposeRepair(context, preview, request, decideConflict);
-  await showResult(
-    context,
-    await confirmAndRun(context, proposal, t('Repair'), t('Repairing {0}', topology.name)),
-  );
+  const result = await confirmAndRun(context, proposal, t('Repair'), t('Repairing {0}', topology.name));
+  await showResult(context, result);
 };
 
 async function showResult(context: CommandContext, result: RepairResult): Promise<void> {

@@ -6,6 +6,7 @@ import { readDrilledPrograms } from '../../core/stored/workspace';
 import { isScriptName } from '../../drills/programs/child-program';
 import type { OldConnections } from '../../drills/programs/old-connections';
 import { firstFolder } from '../core/dialogs/chosen-files';
+import { assertTrusted } from '../core/dialogs/confirm';
 import { t } from '../core/localize';
 import { hasRemoteFolder, RUNS_LOCALLY } from '../core/remote-window';
 import { askInTurn, type Choice, forbid, type Step } from '../topologies/wizard/prompt';
@@ -54,20 +55,12 @@ export async function rememberProgram(
 
 /** For a program that no longer works. */
 export async function forgetProgram(state: Memento, program: ChosenProgram): Promise<void> {
-  await state.update(
-    PROGRAMS,
-    rememberedPrograms(state).filter((one) => !isSame(one, program)),
-  );
+  const others = rememberedPrograms(state).filter((one) => !isSame(one, program));
+  await state.update(PROGRAMS, others);
 }
 
 /** @throws Failure in Restricted Mode */
-export function assertTrusted(): void {
-  if (!workspace.isTrusted)
-    throw new Failure(text('Programs are not started in Restricted Mode'), {
-      next: text('Trust this workspace if you know who wrote its files.'),
-      remedies: ['manageTrust'],
-    });
-}
+export const assertMayStart = (): void => assertTrusted(text('Programs are not started in Restricted Mode'));
 
 const localFolders = (): Uri[] =>
   (workspace.workspaceFolders?.map(({ uri }) => uri) ?? [firstFolder()]).filter(
@@ -123,7 +116,7 @@ export function programStep(state: Memento): Step<WithProgram> {
       const chosen = await ask.pick({ placeholder: t('Select the command that starts your program'), items });
       if (chosen === undefined) return undefined;
       if (chosen === 'none') return { program: undefined };
-      assertTrusted();
+      assertMayStart();
       const program = chosen === 'other' ? await askForProgram(ask.title, folders, present.program) : chosen;
       if (program) return { program };
     }

@@ -22,12 +22,8 @@ function setRunning(stop: (() => void) | undefined): void {
 
 /** Records what programs send to a topology until the user stops it, and shows what a cluster would do with that. */
 export const checkClusterCommand: Command = async (from, args) => {
-  const { context, topology } = await pickTopology(
-    from,
-    args,
-    text('Select the topology that your program uses'),
-    'recordable',
-  );
+  const which = text('Select the topology that your program uses');
+  const { context, topology } = await pickTopology(from, args, which, 'recordable');
   if (requestStop)
     throw new Failure(text('A cluster check is already running'), {
       next: text('Stop it in the status bar first.'),

@@ -13,7 +13,7 @@ import { accessForPrograms } from '../../topologies/connection-code/program-acce
 import type { CommandContext } from '../core/command-context';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { localize, t } from '../core/localize';
-import { assertTrusted, type ChosenProgram, forgetProgram, rememberProgram } from './choose-program';
+import { assertMayStart, type ChosenProgram, forgetProgram, rememberProgram } from './choose-program';
 import { connectionAdvice, type DrillChoice, isVictimOpen, type Setback, setbackOf } from './drill-choice';
 import { openedEndpoint } from './endpoint';
 import { offerUrl } from './offer-url';
@@ -36,7 +36,7 @@ export async function drillUserProgram(
   choice: DrillChoice & { readonly program: ChosenProgram },
   mustConfirm: boolean,
 ): Promise<number> {
-  assertTrusted();
+  assertMayStart();
   const { monitor, workspaceState, storageFolder } = context;
   const { id } = topology;
   const { fault, victim } = choice;

@@ -11,7 +11,7 @@ import { firstFolder } from '../core/dialogs/chosen-files';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { t } from '../core/localize';
 import type { Step } from '../topologies/wizard/prompt';
-import { assertTrusted } from './choose-program';
+import { assertMayStart } from './choose-program';
 import type { DrillChoice } from './drill-choice';
 import { ProgramTerminal } from './program-terminal';
 
@@ -60,7 +60,7 @@ export async function drillScript(
   { script, fault, victim }: DrillChoice & { readonly script: string },
   mustConfirm: boolean,
 ): Promise<number> {
-  assertTrusted();
+  assertMayStart();
   const words = await scriptCommand(script);
   const { variables } = await accessForPrograms(context.monitor, topology.id, context.storageFolder);
   const name = basename(script);

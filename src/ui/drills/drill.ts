@@ -19,7 +19,7 @@ import type { Command, CommandContext } from '../core/command-context';
 import { chooseFileToSave, placeOf, writeChosenFile } from '../core/dialogs/chosen-files';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { pickTopology } from '../core/dialogs/pick';
-import { failureSentence, localize, t } from '../core/localize';
+import { errorSentence, localize, t } from '../core/localize';
 import { FailedAfterAnswers } from '../core/run-command';
 import { isSelected } from '../core/tree/selection';
 import { chooseDrill } from './choose-drill';
@@ -191,8 +191,7 @@ export async function undoInterruptedDrills(context: CommandContext): Promise<vo
       }
       const what = text('{0} could not be restored after an interrupted failure drill', name);
       log.error(`${render(what)}: ${errorMessage(error)}`);
-      const why = error instanceof Failure ? failureSentence(error) : errorMessage(error);
-      void window.showErrorMessage(t('{0}: {1}', localize(what), why));
+      void window.showErrorMessage(t('{0}: {1}', localize(what), errorSentence(error)));
     }
   }
 }

@@ -38,12 +38,8 @@ export const openEndpointCommand: Command = async (from, args) => {
   if (endpoints.has(id)) return endpoints.get(id)?.announce();
   assertEndpointPossible(shape, {});
   const access = await accessForPrograms(monitor, id, storageFolder);
-  const { endpoint, address, variables } = await openEndpoint(
-    context,
-    { id, access },
-    {},
-    { signal: NEVER, step() {} },
-  );
+  const operation = { signal: NEVER, step() {} };
+  const { endpoint, address, variables } = await openEndpoint(context, { id, access }, {}, operation);
   // The command may have been run twice at once.
   if (endpoints.has(id)) return endpoint.close();
   const message = t(

@@ -32,14 +32,11 @@ export class ProgramTerminal implements Pseudoterminal {
   readonly #url = Promise.withResolvers<URL>();
   /** The first local URL that the program prints. It stays pending if there is none. */
   readonly printedUrl = this.#url.promise;
-  readonly #label: string;
   #terminal: Terminal | undefined;
   /** VS Code drops what is written before it has opened the terminal. */
   #early: string[] | undefined = [];
 
-  constructor(label: string) {
-    this.#label = label;
-  }
+  constructor(private readonly label: string) {}
 
   /** With `words`, no shell is involved, and `line` is only shown. @throws Failure */
   async start(
@@ -48,7 +45,7 @@ export class ProgramTerminal implements Pseudoterminal {
   ): Promise<BackgroundProgram> {
     ProgramTerminal.#finished?.dispose();
     const terminal = window.createTerminal({
-      name: t('Drill: {0}', this.#label),
+      name: t('Drill: {0}', this.label),
       pty: this,
       isTransient: true,
     });
@@ -81,15 +78,15 @@ export class ProgramTerminal implements Pseudoterminal {
         .on('data', printedUrlReader(this.#url.resolve));
     const { exited, stop } = await superviseProgram(
       child,
-      this.#label,
+      this.label,
       (what) => void window.showWarningMessage(localize(what)),
     );
     return {
       exited,
       stop: async () => {
         const ending = exited.aborted
-          ? t('{0} exited with code {1}.', this.#label, String(exited.reason))
-          : t('The drill has stopped {0}.', this.#label);
+          ? t('{0} exited with code {1}.', this.label, String(exited.reason))
+          : t('The drill has stopped {0}.', this.label);
         await stop();
         this.#print(`\n${ending}\n`);
         ProgramTerminal.#finished = terminal;

@@ -28,12 +28,8 @@ function stopWatch(topologyId: unknown): boolean {
 export const watchProgramsCommand: Command = async (from, args) => {
   // A watch can also be stopped while its topology cannot be found, for example because the engine is unreachable.
   if (stopWatch(args[0])) return;
-  const { context, topology } = await pickTopology(
-    from,
-    args,
-    text('Select a topology to watch the programs that use it'),
-    'verifiable',
-  );
+  const which = text('Select a topology to watch the programs that use it');
+  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
   const { id, name } = topology;
   if (stopWatch(id)) return;
   const ending = new AbortController();

@@ -13,14 +13,13 @@ import { type ExerciseResult, isSameExercise, keepResult, listResults } from '..
 import { doExerciseStep } from '../../learn/exercises/runner/runner';
 import { tearDownTopology } from '../../topologies/create/create';
 import type { Command, CommandContext } from '../core/command-context';
-import { askInDialog, runWithProgress } from '../core/dialogs/confirm';
+import { askInDialog, assertTrusted, runWithProgress } from '../core/dialogs/confirm';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
 import { FailedAfterAnswers } from '../core/run-command';
 import { saveExerciseReport } from '../diagnosis/report';
-import { assertWorkspaceTrusted } from '../topologies/topology-file-commands';
 import { surroundingsOf } from '../topologies/wizard/draft';
 
 const NAME = 'learn';
@@ -137,7 +136,7 @@ export const beginAgain: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, text('Select an exercise'), 'exercise');
   const plan = planOf(existing(topology.exercise));
   if (!Object.values(COURSE).some((ours) => deepEqual(ours, plan)))
-    assertWorkspaceTrusted(text('Exercise files are not used in Restricted Mode'));
+    assertTrusted(text('Exercise files are not used in Restricted Mode'));
   await beginExercise(context, plan, topology.spec?.image);
 };
 

@@ -156,14 +156,8 @@ export const enterPasswordCommand: Command = async (from, args) => {
   const { monitor, log } = context;
   const nodes = await alsoFor(monitor, chosen);
   const login = await askForLogin(joinNames(nodes.map(({ node }) => node.name)));
-  await withViewProgress(log, (operation) =>
-    enterPassword(
-      monitor,
-      nodes.map(({ node }) => node.id),
-      login,
-      operation,
-    ),
-  );
+  const ids = nodes.map(({ node }) => node.id);
+  await withViewProgress(log, (operation) => enterPassword(monitor, ids, login, operation));
 };
 
 async function askForLogin(whose: string): Promise<Login> {

@@ -50,11 +50,8 @@ export const changeVersion: Command = async (from, args) => {
   const { context, topology } = await pickTopology(from, args, WHICH, 'replicable');
   const running = [...new Set(topology.nodes.map(({ container }) => container?.image))].join(', ');
   const title = t('Change the version of {0} (now {1})', topology.name, running);
-  const { image } = await ask(
-    title,
-    imageStep(await surroundingsOf(context.monitor)),
-    specToRepeat(topology),
-  );
+  const step = imageStep(await surroundingsOf(context.monitor));
+  const { image } = await ask(title, step, specToRepeat(topology));
   await reviewAndApply(context, topology.id, changeRequest({ image }));
 };
 
@@ -145,12 +142,8 @@ async function offerCopy(
   const suggested = { ...wanted, name: freeName(source.name, await surroundings.takenNames()) };
   const { name } = await ask(t('Create a copy of {0}', source.name), nameStep(surroundings), suggested);
   const proposal = await proposeClone(context, source, { wanted, name, mark });
-  const { id, summary, remarks } = await confirmAndRun(
-    context,
-    proposal,
-    t('Create'),
-    t('Creating {0}', name),
-  );
+  const doing = t('Creating {0}', name);
+  const { id, summary, remarks } = await confirmAndRun(context, proposal, t('Create'), doing);
   await context.reveal(id);
   const offers = [offerDashboard(id), ...(wanted.auth === 'none' ? [] : [offerPassword(id)])];
   for (const what of [summary, ...remarks]) context.notify(what, { offers });

@@ -105,11 +105,6 @@ async function intoNew(context: CommandContext, backup: Backup): Promise<void> {
   await context.reveal(id);
 }
 
-interface DeletionItem extends QuickPickItem {
-  readonly id: string;
-  readonly name: string;
-}
-
 /** Deletes backups, and the remains of interrupted ones. */
 export const deleteSavedDataCommand: Command = async (from, args) => {
   const meant = backupIdsOf(args);
@@ -134,14 +129,10 @@ function confirmDeletion(names: readonly string[]): Promise<void> {
 
 async function choose(
   engineName: string,
-  { saved: backups, unfinished }: BackupList,
-): Promise<readonly DeletionItem[]> {
-  const items: DeletionItem[] = [
-    ...selectedFirst(backups, isSelectedBackup).map((backup) => ({
-      ...savedDataItem(backup),
-      id: backup.id,
-      name: backup.name,
-    })),
+  { saved, unfinished }: BackupList,
+): Promise<Pick<Backup, 'id' | 'name'>[]> {
+  const items = [
+    ...backupItems(saved).map((item) => ({ ...item, id: item.saved.id, name: item.saved.name })),
     ...unfinished.map(({ id, name, topology }) => ({
       id,
       name,
@@ -157,12 +148,6 @@ async function choose(
     placeHolder: t('Select backups to delete'),
   });
   return chosen ?? [];
-}
-
-const isSelectedBackup = ({ id }: Backup): boolean => backupIdsOf([selectedRow()]).includes(id);
-
-interface BackupItem extends QuickPickItem {
-  readonly saved: Backup;
 }
 
 /**
@@ -194,11 +179,7 @@ function pick(backups: readonly Backup[], title: string): Promise<{ item: Backup
   input.title = title;
   input.placeholder = t('Select a backup');
   input.matchOnDescription = true;
-  input.items = selectedFirst(backups, isSelectedBackup).map((backup) => ({
-    ...savedDataItem(backup),
-    buttons: [trash],
-    saved: backup,
-  }));
+  input.items = backupItems(backups).map((item) => ({ ...item, buttons: [trash] }));
   const picked = new Promise<{ item: Backup; remove: boolean }>((resolve, reject) => {
     input.onDidTriggerItemButton(({ item }) => resolve({ item: item.saved, remove: true }));
     input.onDidAccept(() => {
@@ -221,17 +202,14 @@ async function chooseRestoreTarget(
   // The original topology comes first: it is the most likely target.
   const own = able.filter(({ id }) => id === backup.topology.id);
   const others = able.filter(({ id }) => id !== backup.topology.id);
+  const asNew = {
+    label: `$(add) ${t('A new topology')}`,
+    description: t('with the configuration of the original'),
+    target: 'new' as const,
+  };
   const items = [
     ...own.map((target) => item(target, t('original topology'))),
-    ...(backup.spec
-      ? [
-          {
-            label: `$(add) ${t('A new topology')}`,
-            description: t('with the configuration of the original'),
-            target: 'new' as const,
-          },
-        ]
-      : []),
+    ...(backup.spec ? [asNew] : []),
     ...others.map((target) => item(target, '')),
   ];
   const chosen = await pickUnlessSingle(items, {
@@ -247,23 +225,24 @@ const item = (target: TopologySnapshot, remark: string) => ({
   target,
 });
 
-/** A backup in a list: its name, origin, time and size. */
-function savedDataItem(backup: Backup): QuickPickItem {
-  const keys = totalKeys(backup);
-  return {
-    label: `$(database) ${backup.name}`,
+type BackupItem = QuickPickItem & { readonly saved: Backup };
+
+/** Backups in a list, each with its name, origin, time and size. */
+const backupItems = (backups: readonly Backup[]): BackupItem[] =>
+  selectedFirst(backups, ({ id }) => backupIdsOf([selectedRow()]).includes(id)).map((saved) => ({
+    saved,
+    label: `$(database) ${saved.name}`,
     description:
-      backup.name === backup.topology.name
-        ? backup.server
-        : t('of {0} · {1}', backup.topology.name, backup.server),
+      saved.name === saved.topology.name
+        ? saved.server
+        : t('of {0} · {1}', saved.topology.name, saved.server),
     detail: t(
       '{0} · {1} keys · {2}',
-      new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' }),
-      formatCount(keys),
-      formatBytes(totalBytes(backup)),
+      new Date(saved.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' }),
+      formatCount(totalKeys(saved)),
+      formatBytes(totalBytes(saved)),
     ),
-  };
-}
+  }));
 
 /** Replaces a topology's data with that of snapshots or append-only files. */
 export const importDataCommand: Command = async (from, args) => {

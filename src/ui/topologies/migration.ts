@@ -1,5 +1,6 @@
-import { Failure } from '../../core/model/failure';
+import { Cancelled, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
+import { withoutClaim } from '../../core/model/partly-done';
 import {
   type MigrationResult,
   type MoveMethod,
@@ -7,6 +8,7 @@ import {
   migrationLine,
 } from '../../core/model/slots/migration-progress';
 import type { Move } from '../../core/model/slots/move';
+import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
@@ -26,10 +28,9 @@ import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { tellResult } from '../core/dialogs/notices';
 import { chooseMigration, pickTopology } from '../core/dialogs/pick';
 import { t } from '../core/localize';
-import { runCommand } from '../core/run-command';
+import { FailedAfterAnswers, runCommand } from '../core/run-command';
 import { isSelected } from '../core/tree/selection';
 import { queryLoaded } from './loaded';
-import { resumable } from './resumable';
 
 /**
  * Creates a command that opens a form in the dashboard, where the user sees the plan before anything moves. If invoked
@@ -153,4 +154,46 @@ async function showMigration(
     'summary' in result && !result.method ? result.summary : migrationEnd(result, topology.nodes);
   if (result.remarks.length === 0) return tellResult(context, topology.id, summary);
   for (const what of [summary, ...result.remarks]) context.notify(what);
+}
+
+/**
+ * Runs work that moves slots. If it breaks off, Try Again closes the slots that it left open and goes on to its goal.
+ * @param act plans from the cluster as it is now
+ * @param reword says what is left to do, given what failed
+ * @throws Failure, Cancelled
+ */
+export function resumable(
+  first: CommandContext,
+  topologyId: string,
+  act: (context: CommandContext, isAgain: boolean) => Promise<void>,
+  reword?: (what: Text) => Text,
+): Promise<void> {
+  const attempt = async (context: CommandContext, isAgain: boolean): Promise<void> => {
+    try {
+      if (isAgain) await closeSlots(context, topologyId);
+      await act(context, isAgain);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      const { what, next, cause } = error;
+      const others = error.remedies.filter((remedy) => remedy !== 'finishMigration');
+      // A refusal passes when its cause does. A failure with only other remedies, such as a loss, needs those first.
+      const remedies = others.length > 0 ? others : (['retry'] as const);
+      const said = { ...error, remedies, next: isAgain || reword ? withoutClaim(next) : next, cause };
+      throw new FailedAfterAnswers(new Failure(reword?.(what) ?? what, said), {
+        retry: (again) => attempt(again, true),
+      });
+    }
+  };
+  return attempt(first, false);
+}
+
+async function closeSlots(context: CommandContext, topologyId: string): Promise<void> {
+  const topology = await awaitSlowNodes(context.monitor, topologyId);
+  if (openSlots(topology).length === 0) return;
+  const title = t('Finishing the migration in {0}', topology.name);
+  const { outcome, remarks } = await runWithProgress(context, title, (operation) =>
+    finishOpenMigration(context, topology, operation),
+  );
+  for (const remark of remarks) context.notify(remark);
+  if (outcome === 'cancelled') throw new Cancelled();
 }

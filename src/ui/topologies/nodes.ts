@@ -64,12 +64,8 @@ export const showLogs: Command = async (from, args) => {
 export const showLog: Command = async (context) => context.showLog();
 
 export const openConsole: Command = async (from, args) => {
-  const { context, chosen } = await pickNodes(
-    from,
-    args,
-    text('Select a node to type commands on'),
-    'reachable',
-  );
+  const which = text('Select a node to type commands on');
+  const { context, chosen } = await pickNodes(from, args, which, 'reachable');
   const [{ node, topology }] = chosen;
   context.openDashboard(topology.id, { console: node.id });
 };

@@ -33,12 +33,8 @@ export const partitionCommand: Command = async (from, args) => {
 };
 
 export const healCommand: Command = async (from, args) => {
-  const { context, topology: chosen } = await pickTopology(
-    from,
-    args,
-    text('Select a topology to heal'),
-    'healable',
-  );
+  const which = text('Select a topology to heal');
+  const { context, topology: chosen } = await pickTopology(from, args, which, 'healable');
   const topology = await context.monitor.query(chosen.id);
   const proposal = proposeHeal(context, topology);
   if (!topology.partition) return context.notify(proposal.title);

@@ -29,8 +29,7 @@ import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, localizeAll, t } from '../core/localize';
 import { isSelected, selectedFirst, selectedRow } from '../core/tree/selection';
 import { queryLoaded } from './loaded';
-import { rebalanceOnto } from './migration';
-import { resumable } from './resumable';
+import { rebalanceOnto, resumable } from './migration';
 import { askForReplica, askForShard } from './wizard/addition';
 
 export const addReplicaCommand: Command = async (from, args) => {

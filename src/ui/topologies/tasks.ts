@@ -21,25 +21,16 @@ const TYPE = 'redisTopology';
 
 /** Registers tasks that start the topology of a file before a debug session and stop or remove it afterward. */
 export function registerTasks(context: CommandContext): Disposable {
-  const make = (definition: TaskDefinition, scope: WorkspaceFolder | TaskScope) =>
-    new Task(
-      definition,
-      scope,
-      `${definition.action} ${definition.file}`,
-      TYPE,
-      new CustomExecution(
-        // The definition from tasks.json with its variables resolved.
-        async (resolved) =>
-          taskTerminal(async (operation) =>
-            (await import('../deferred')).performTask(
-              context,
-              resolved as unknown as TaskDefinition,
-              folderOf(scope),
-              operation,
-            ),
-          ),
-      ),
+  const make = (definition: TaskDefinition, scope: WorkspaceFolder | TaskScope): Task => {
+    // It gets the definition from tasks.json with its variables resolved.
+    const execution = new CustomExecution(async (resolved) =>
+      taskTerminal(async (operation) => {
+        const { performTask } = await import('../deferred');
+        await performTask(context, resolved as unknown as TaskDefinition, folderOf(scope), operation);
+      }),
     );
+    return new Task(definition, scope, `${definition.action} ${definition.file}`, TYPE, execution);
+  };
   return tasks.registerTaskProvider(TYPE, {
     async provideTasks() {
       const files = await workspace.findFiles(FILE_GLOB, '**/node_modules/**', 100);

@@ -57,12 +57,8 @@ async function create(context: CommandContext, draft: Draft): Promise<void> {
 
 /** Finishes a topology whose creation was interrupted because its window closed or the engine stopped. */
 export const finishTopologyCommand: Command = async (from, args) => {
-  const { context, topology } = await pickTopology(
-    from,
-    args,
-    text('Select a topology to finish creating'),
-    'finishable',
-  );
+  const which = text('Select a topology to finish creating');
+  const { context, topology } = await pickTopology(from, args, which, 'finishable');
   await withNotificationProgress(context.log, t('Finishing {0}', topology.name), true, (operation) =>
     finishTopology(context, topology, operation),
   );

@@ -33,7 +33,7 @@ import {
 } from '../../topologies/topology-file/topology-file-name';
 import type { Command, CommandContext } from '../core/command-context';
 import { chooseFileToSave, placeOf } from '../core/dialogs/chosen-files';
-import { askingAboutLoss, confirm, runWithProgress } from '../core/dialogs/confirm';
+import { askingAboutLoss, assertTrusted, confirm, runWithProgress } from '../core/dialogs/confirm';
 import { inform, newPasswordNote, offerCommand, offerPassword } from '../core/dialogs/inform';
 import { pickTopology } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
@@ -98,16 +98,7 @@ async function pick(): Promise<Uri> {
   return picked.uri;
 }
 
-/** Someone who opens a stranger's folder has not asked for what its files request. @throws Failure */
-export function assertWorkspaceTrusted(
-  refusal = text('Topology files are not used in Restricted Mode'),
-): void {
-  if (workspace.isTrusted) return;
-  throw new Failure(refusal, {
-    next: text('Trust this workspace if you know who wrote its files.'),
-    remedies: ['manageTrust'],
-  });
-}
+const NOT_TRUSTED = text('Topology files are not used in Restricted Mode');
 
 /** What decides which programs run, how, and which of the user's files they get. */
 const whatRuns = ({ image, extraConfig }: Spec, seed?: Seed): string =>
@@ -197,7 +188,7 @@ export async function performTask(
   folder: Uri | undefined,
   operation: OperationContext,
 ): Promise<void> {
-  assertWorkspaceTrusted();
+  assertTrusted(NOT_TRUSTED);
   const file = await readFile(fileOfTask(path, folder));
   if (action === 'up') {
     await bringUp(from, file, operation);
@@ -251,7 +242,7 @@ async function takeDown(
 
 /** Creates the topology of a file, or starts it if it exists, and waits until it is ready. */
 export const upFromFile: Command = async (context, args) => {
-  assertWorkspaceTrusted();
+  assertTrusted(NOT_TRUSTED);
   await context.reveal(await bringUp(context, await fileAt(args)));
 };
 
@@ -286,7 +277,7 @@ async function topologyOf(
 
 /** Changes a running topology to match its file. */
 export const applyFile: Command = async (from, args) => {
-  assertWorkspaceTrusted();
+  assertTrusted(NOT_TRUSTED);
   const file = await fileAt(args);
   const { context, topology } = await topologyOf(from, file);
   await reviewAndApply(context, topology.id, fileRequest(file.fields), file.mark);

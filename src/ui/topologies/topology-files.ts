@@ -129,16 +129,12 @@ function reportFileProblems(): Disposable {
     // The parser and the schema would slow down the activation.
     const { EXERCISE_FORMAT, problemsInFile, TOPOLOGY_FORMAT } = await import('../deferred');
     if (document.isClosed) return;
-    collection.set(
-      uri,
-      problemsInFile(document.getText(), uri.path, isExercise ? EXERCISE_FORMAT : TOPOLOGY_FORMAT).map(
-        ({ offset, length, what }) =>
-          new Diagnostic(
-            new Range(document.positionAt(offset), document.positionAt(offset + length)),
-            localize(what),
-          ),
-      ),
-    );
+    const format = isExercise ? EXERCISE_FORMAT : TOPOLOGY_FORMAT;
+    const marks = problemsInFile(document.getText(), uri.path, format).map(({ offset, length, what }) => {
+      const range = new Range(document.positionAt(offset), document.positionAt(offset + length));
+      return new Diagnostic(range, localize(what));
+    });
+    collection.set(uri, marks);
   };
   for (const document of workspace.textDocuments) void check(document);
   return Disposable.from(

@@ -1,6 +1,7 @@
-import { window } from 'vscode';
-import { Cancelled } from '../../../core/model/failure';
+import { window, workspace } from 'vscode';
+import { Cancelled, Failure } from '../../../core/model/failure';
 import { LossRefused } from '../../../core/model/loss';
+import { type Text, text } from '../../../core/model/text';
 import type { Proposal, Question } from '../../../topologies/proposal';
 import type { CommandContext } from '../command-context';
 import { failureSentence, localize, t } from '../localize';
@@ -80,4 +81,13 @@ export async function askingAboutLoss<T>(run: (acceptLoss: boolean) => Promise<T
     if (answer !== accept) throw new Cancelled();
     return run(true);
   }
+}
+
+/** Someone who opens a stranger's folder has not asked for what its files request. @throws Failure in Restricted Mode */
+export function assertTrusted(refusal: Text): void {
+  if (workspace.isTrusted) return;
+  throw new Failure(refusal, {
+    next: text('Trust this workspace if you know who wrote its files.'),
+    remedies: ['manageTrust'],
+  });
 }

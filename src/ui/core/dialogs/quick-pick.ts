@@ -1,5 +1,6 @@
 import { type InputBoxOptions, type QuickPickItem, type QuickPickOptions, window } from 'vscode';
 import { Cancelled } from '../../../core/model/failure';
+import { only } from '../../../core/model/util/group-by';
 
 /**
  * Asks for one item, in a list that stays open when it loses the focus. When a list closes, VS Code returns the focus to the
@@ -27,8 +28,7 @@ export async function pickUnlessSingle<T extends QuickPickItem>(
   items: readonly T[],
   options: QuickPickOptions,
 ): Promise<T> {
-  const [only, ...others] = items;
-  return only && others.length === 0 ? only : quickPick(items, options);
+  return only(items) ?? quickPick(items, options);
 }
 
 /**
@@ -55,15 +55,12 @@ export async function growingQuickPick<T extends QuickPickItem>(
     if (activeItems.length > 0) input.activeItems = activeItems;
     input.busy = false;
   };
-  try {
-    return await new Promise<T>((resolve, reject) => {
-      input.onDidAccept(() => input.selectedItems[0] && resolve(input.selectedItems[0]));
-      input.onDidHide(() => reject(new Cancelled()));
-      input.show();
-      // VS Code ignores changes to an input that has been disposed.
-      all.then(fillIn, reject);
-    });
-  } finally {
-    input.dispose();
-  }
+  const chosen = new Promise<T>((resolve, reject) => {
+    input.onDidAccept(() => input.selectedItems[0] && resolve(input.selectedItems[0]));
+    input.onDidHide(() => reject(new Cancelled()));
+    input.show();
+    // VS Code ignores changes to an input that has been disposed.
+    all.then(fillIn, reject);
+  });
+  return chosen.finally(() => input.dispose());
 }

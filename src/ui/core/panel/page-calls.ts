@@ -1,5 +1,5 @@
 import { cellText, partText, type SectionPart } from '../../../core/document';
-import { Failure } from '../../../core/model/failure';
+import { Failure, onFailure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
 import type { TopologySource } from '../../../core/monitor/roles';
 import { nodeDocument, readNode } from '../../../diagnosis/reports/node-report';
@@ -22,20 +22,14 @@ import { PageFailure } from './panel';
  * Answers a question from a page, or runs the command of the same name, always on the page's own topology.
  * @throws PageFailure. If it was a command's, the user has already been told in a notification.
  */
-export async function runPageCall(
-  context: CommandContext,
-  topologyId: string,
-  call: HostCall,
-): Promise<unknown> {
-  try {
-    return await answer(context, topologyId, call);
-  } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    // Without Try Again: the page itself has that button.
-    const remedies = remediesOf(context, error.remedies, { on: error.about ?? topologyId });
-    throw new PageFailure(failureSentence(error), remedies);
-  }
-}
+export const runPageCall = (context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> =>
+  answer(context, topologyId, call).catch(
+    onFailure((failure) => {
+      // Without Try Again: the page itself has that button.
+      const remedies = remediesOf(context, failure.remedies, { on: failure.about ?? topologyId });
+      throw new PageFailure(failureSentence(failure), remedies);
+    }),
+  );
 
 async function answer(context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> {
   const { monitor, timeline } = context.sessions.byAddress(topologyId) ?? context;

@@ -74,9 +74,7 @@ const NOTHING_TOLD = partsOf({});
 
 /** Tracks what a page has received and computes the messages that bring it up to date. Sends nothing itself. */
 export class PageFeed {
-  readonly #translations: () => Readonly<Record<string, string>>;
   readonly #history: HistoryFeed;
-  readonly #records: Records;
   #timelineRevision = 0;
   #migration: MigrationStatus = {};
   #findings: readonly Finding[] = [];
@@ -85,10 +83,11 @@ export class PageFeed {
   #gone = false;
   #trouble = '';
 
-  constructor(translations: () => Readonly<Record<string, string>>, records: Records) {
-    this.#translations = translations;
+  constructor(
+    private readonly translations: () => Readonly<Record<string, string>>,
+    private readonly records: Records,
+  ) {
     this.#history = new HistoryFeed(records.history);
-    this.#records = records;
   }
 
   /** The page was reloaded and has lost all data. */
@@ -132,7 +131,7 @@ export class PageFeed {
 
   /** Progress and findings stay the same objects until they change. */
   *#recorded(id: string): Generator<ToPage> {
-    const { timeline, migrations } = this.#records;
+    const { timeline, migrations } = this.records;
     if (timeline.revision(id) !== this.#timelineRevision) {
       const change = timeline.since(id, this.#timelineRevision);
       this.#timelineRevision = timeline.revision(id);
@@ -143,7 +142,7 @@ export class PageFeed {
     if (progress !== this.#migration.progress || ended !== this.#migration.ended)
       yield { kind: 'migration', progress, ended };
     this.#migration = { progress, ended };
-    const findings = this.#records.findings.of(id);
+    const findings = this.records.findings.of(id);
     if (findings !== this.#findings && findings.length + this.#findings.length > 0)
       yield { kind: 'findings', findings };
     this.#findings = findings;
@@ -153,15 +152,15 @@ export class PageFeed {
     // A discovered topology changes its shape when sentinels start to monitor it; the page is then rebuilt.
     if (this.#sent?.shape === snapshot.shape) return undefined;
     const engineName = engine.kind === 'idle' ? '' : engine.name;
-    const entries = this.#records.timeline.latest(snapshot.id, MAX_ENTRIES);
-    this.#timelineRevision = this.#records.timeline.revision(snapshot.id);
+    const entries = this.records.timeline.latest(snapshot.id, MAX_ENTRIES);
+    this.#timelineRevision = this.records.timeline.revision(snapshot.id);
     this.#findings = [];
     return {
       kind: 'hydrate',
       snapshot,
       engineName,
       ...(tls && { tls }),
-      translations: this.#translations(),
+      translations: this.translations(),
       now,
       history: this.#history.whole(snapshot.id),
       timeline: entries.filter((entry, i) => entry.drill || i >= entries.length - AT_FIRST),
@@ -207,16 +206,11 @@ function updated(node: NodeSnapshot, before: NodeSnapshot | undefined): UpdatedN
     : node;
 }
 
-type HistorySource = Pick<ReplicationHistory, 'read'>;
-
 /** Tracks which points a page has received, so that each is sent only once. */
 export class HistoryFeed {
-  readonly #source: HistorySource;
   readonly #has = new Map<string, number>();
 
-  constructor(source: HistorySource) {
-    this.#source = source;
-  }
+  constructor(private readonly source: Pick<ReplicationHistory, 'read'>) {}
 
   /** All points, for a page that has none. */
   whole(topologyId: string): HistoryData {
@@ -226,7 +220,7 @@ export class HistoryFeed {
 
   /** The points that the page does not have yet. */
   news(topologyId: string): HistoryData {
-    const data = this.#source.read(topologyId, this.#has);
+    const data = this.source.read(topologyId, this.#has);
     for (const [node, series] of Object.entries(data)) {
       const newest = Math.max(...Object.values(series).map(({ at }) => at.at(-1) ?? 0), 0);
       this.#has.set(node, Math.max(newest, this.#has.get(node) ?? 0));

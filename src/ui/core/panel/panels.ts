@@ -1,11 +1,12 @@
 import * as vscode from 'vscode';
 import { errorMessage } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
+import { isString } from '../../../core/model/util/guards';
 import { isRecord } from '../../../core/model/util/json';
 import type { EngineSession, EngineSessions, Session } from '../../../core/monitor/engine-sessions';
 import type { TopologySource } from '../../../core/monitor/roles';
 import type { Store } from '../../../core/monitor/store';
-import type { HostCall, WantedView } from '../../../protocol';
+import type { WantedView } from '../../../protocol';
 import { t } from '../localize';
 import type { Records } from './page-feed';
 import { Panel, type PanelOptions } from './panel';
@@ -37,7 +38,7 @@ export class Panels implements vscode.Disposable {
   constructor(
     context: vscode.ExtensionContext,
     homes: Homes,
-    runPageCall: (topologyId: string, call: HostCall) => Promise<unknown>,
+    runPageCall: PanelOptions['runPageCall'],
     log: Log,
   ) {
     const { extensionUri, workspaceState } = context;
@@ -54,7 +55,9 @@ export class Panels implements vscode.Disposable {
    * another dashboard was closed less than a second ago.
    */
   open(topologyId: string, wanted?: WantedView, preserveFocus = false): void {
-    this.#show(topologyId, preserveFocus);
+    const present = this.#open.get(topologyId);
+    if (present) present.panel.reveal(undefined, preserveFocus);
+    else this.#create(topologyId, preserveFocus);
     if (wanted) this.#open.get(topologyId)?.work.show(wanted);
   }
 
@@ -81,12 +84,7 @@ export class Panels implements vscode.Disposable {
     this.#open.clear();
   }
 
-  #show(topologyId: string, preserveFocus: boolean): void {
-    const present = this.#open.get(topologyId);
-    if (present) {
-      present.panel.reveal(undefined, preserveFocus);
-      return;
-    }
+  #create(topologyId: string, preserveFocus: boolean): void {
     const home = this.#homes.of(topologyId);
     const title = home.monitor.store.get(topologyId)?.name ?? t('Topology');
     const place = { viewColumn: vscode.ViewColumn.Active, preserveFocus };
@@ -95,8 +93,8 @@ export class Panels implements vscode.Disposable {
   }
 
   async #restore(panel: vscode.WebviewPanel, state: unknown): Promise<void> {
-    const id = topologyIdIn(state);
-    if (id === undefined || this.#open.has(id)) {
+    const id = isRecord(state) && state.topologyId;
+    if (!isString(id) || id === '' || this.#open.has(id)) {
       // The panel was closed before its page was first filled, or it is a duplicate: there is nothing to restore.
       panel.dispose();
       return;
@@ -196,11 +194,6 @@ function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.Webvie
     clearTimeout(timer);
     unsubscribe();
   });
-}
-
-function topologyIdIn(state: unknown): string | undefined {
-  if (!isRecord(state)) return undefined;
-  return typeof state.topologyId === 'string' && state.topologyId !== '' ? state.topologyId : undefined;
 }
 
 /** The monitor of the engine that a topology is on, and the topology's records. */

@@ -28,21 +28,18 @@ type KeptTimelines = Pick<Timelines, 'latest' | 'join' | 'onChange'>;
  * last entry, or a month after their last drill.
  */
 export class TimelineStorage {
-  readonly #memento: Memento;
-  readonly #timelines: KeptTimelines;
-  readonly #store: Store;
-  readonly #log: Log;
   readonly #restored = new Set<string>();
   readonly #changed = new Set<string>();
   readonly #unsubscribe: readonly (() => void)[];
   #swept = false;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(memento: Memento, timelines: KeptTimelines, store: Store, log: Log) {
-    this.#memento = memento;
-    this.#timelines = timelines;
-    this.#store = store;
-    this.#log = log;
+  constructor(
+    private readonly memento: Memento,
+    private readonly timelines: KeptTimelines,
+    private readonly store: Store,
+    private readonly log: Log,
+  ) {
     this.#unsubscribe = [
       store.subscribe((change) => {
         if (change.kind === 'list') this.#listed();
@@ -58,34 +55,34 @@ export class TimelineStorage {
   }
 
   #listed(): void {
-    for (const { id } of this.#store.topologies) {
+    for (const { id } of this.store.topologies) {
       if (this.#restored.has(id)) continue;
       this.#restored.add(id);
-      this.#timelines.join(id, this.#read(id).map(entryAlone));
+      this.timelines.join(id, this.#read(id).map(entryAlone));
     }
-    if (!this.#swept && this.#store.listed && this.#store.engine.kind === 'ready') this.#sweep();
+    if (!this.#swept && this.store.listed && this.store.engine.kind === 'ready') this.#sweep();
   }
 
   #read(id: string): TimelineEntry[] {
-    const stored = readRecords(JSON.stringify(this.#memento.get(PREFIX + id) ?? [])) ?? [];
+    const stored = readRecords(JSON.stringify(this.memento.get(PREFIX + id) ?? [])) ?? [];
     const entries = stored.filter(isTimelineEntry);
     if (entries.length < stored.length)
-      this.#log.warn(`timeline of ${id}: ${stored.length - entries.length} stored entries are malformed`);
+      this.log.warn(`timeline of ${id}: ${stored.length - entries.length} stored entries are malformed`);
     return entries;
   }
 
   #sweep(): void {
     this.#swept = true;
-    for (const key of this.#memento.keys()) {
+    for (const key of this.memento.keys()) {
       const id = key.slice(PREFIX.length);
-      if (!key.startsWith(PREFIX) || this.#store.get(id)) continue;
+      if (!key.startsWith(PREFIX) || this.store.get(id)) continue;
       const isKept = ({ at, drill }: TimelineEntry) => Date.now() - at <= (drill ? DRILLS_KEPT_MS : KEPT_MS);
       if (!this.#read(id).some(isKept)) void this.#update(id, undefined);
     }
   }
 
   #later(id: string): void {
-    if (this.#store.get(id)?.origin === 'created') return;
+    if (this.store.get(id)?.origin === 'created') return;
     this.#changed.add(id);
     this.#timer ??= setTimeout(() => void this.flush(), WRITE_MS);
   }
@@ -96,14 +93,14 @@ export class TimelineStorage {
     this.#timer = undefined;
     const changed = [...this.#changed];
     this.#changed.clear();
-    await Promise.all(changed.map((id) => this.#update(id, this.#timelines.latest(id, MAX_ENTRIES))));
+    await Promise.all(changed.map((id) => this.#update(id, this.timelines.latest(id, MAX_ENTRIES))));
   }
 
   async #update(id: string, value: readonly TimelineEntry[] | undefined): Promise<void> {
     try {
-      await this.#memento.update(PREFIX + id, value && JSON.parse(writeRecords(value)));
+      await this.memento.update(PREFIX + id, value && JSON.parse(writeRecords(value)));
     } catch (error) {
-      this.#log.warn(`timeline of ${id} could not be kept: ${errorMessage(error)}`);
+      this.log.warn(`timeline of ${id} could not be kept: ${errorMessage(error)}`);
     }
   }
 }

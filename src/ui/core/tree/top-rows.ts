@@ -1,7 +1,6 @@
 import { env } from 'vscode';
 import type { Backup } from '../../../core/model/backup';
-import type { Failure } from '../../../core/model/failure';
-import { withCause } from '../../../core/model/failure';
+import { type Failure, withCause } from '../../../core/model/failure';
 import { formatBytes, formatCount } from '../../../core/model/format';
 import { asShown } from '../../../core/model/health/shown-state';
 import type { Level } from '../../../core/model/snapshot';
@@ -43,11 +42,8 @@ function watchedRows(sessions: EngineSessions): readonly Row[] {
 
 function namespaceRow({ id, name, entry, problem, podCount }: PodSurvey, topologies: readonly Row[]): Row {
   const empty = podCount === undefined ? t('not checked yet') : t('no Redis or Valkey pods');
-  const description = problem
-    ? localize(problem.what)
-    : topologies.length === 0
-      ? empty
-      : (entry.context ?? '');
+  const usual = topologies.length === 0 ? empty : (entry.context ?? '');
+  const description = problem ? localize(problem.what) : usual;
   return {
     id,
     view: {
@@ -170,11 +166,8 @@ function describe({ engine: status, listed }: Store, doubled: boolean, topologie
     case 'ready':
       if (doubled) return t('same engine as above');
       if (!listed) return t('looking for topologies…');
-      return topologies === 0
-        ? t('no topologies yet')
-        : topologies === 1
-          ? t('1 topology')
-          : t('{0} topologies', topologies);
+      if (topologies === 0) return t('no topologies yet');
+      return topologies === 1 ? t('1 topology') : t('{0} topologies', topologies);
   }
 }
 

@@ -338,7 +338,6 @@ export function topologyRow(topology: TopologySnapshot, found: readonly Finding[
   const can = topologyCapabilities(topology);
   const { temporary } = topology;
   const marks = temporary ? [localize(temporaryLabel(temporary))] : [];
-  const images = [...new Set(topology.nodes.flatMap(({ container }) => container?.image ?? []))];
   return {
     id: topology.id,
     view: {
@@ -346,25 +345,7 @@ export function topologyRow(topology: TopologySnapshot, found: readonly Finding[
       description: [...marks, localize(describeTopologyInRow(topology, level, findings, doing))].join(' · '),
       level,
       ...(!doing && exerciseIcon(level, topology)),
-      tooltip: () =>
-        withFindings(
-          markdownTable(topology.name, [
-            [t('State'), health],
-            [t('Shape'), shape],
-            [t('Temporary'), temporary && localize(temporaryWarning(temporary))],
-            [t('Image'), images.filter((image) => image !== '').join(', ')],
-            [
-              t('Created by'),
-              topology.origin === 'discovered' ? t('someone else; discovered on this engine') : undefined,
-            ],
-            [t('TLS'), tlsWords(topology)],
-            [
-              t('Network'),
-              topology.nodes.find((node) => node.container?.networkName)?.container?.networkName,
-            ],
-          ]),
-          findings,
-        ),
+      tooltip: () => withFindings(topologyTooltip(topology, health, shape), findings),
       context: [
         'topology',
         topology.shape,
@@ -380,6 +361,20 @@ export function topologyRow(topology: TopologySnapshot, found: readonly Finding[
     },
     children: rowsBeneath(topology).map((row) => decorated(row, findings)),
   };
+}
+
+function topologyTooltip(topology: TopologySnapshot, health: string, shape: string): string {
+  const { name, origin, nodes, temporary } = topology;
+  const images = new Set(nodes.flatMap(({ container }) => container?.image || []));
+  return markdownTable(name, [
+    [t('State'), health],
+    [t('Shape'), shape],
+    [t('Temporary'), temporary && localize(temporaryWarning(temporary))],
+    [t('Image'), [...images].join(', ')],
+    [t('Created by'), origin === 'discovered' ? t('someone else; discovered on this engine') : undefined],
+    [t('TLS'), tlsWords(topology)],
+    [t('Network'), nodes.find((node) => node.container?.networkName)?.container?.networkName],
+  ]);
 }
 
 /** Empty until the nodes have first been queried: their roles decide where they appear, and rows would jump. */

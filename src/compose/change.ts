@@ -2,6 +2,7 @@ import type { Text } from '../core/model/text';
 import type { Span, Traced } from '../core/startup/traced';
 import type { Service, ServicePort } from './read/model';
 import type { Plain } from './read/yaml-tree';
+import type { Member } from './setup';
 
 /** A password, with the ways in which the user's files can refer to it. It is never shown. */
 export interface Secret {
@@ -48,3 +49,20 @@ export type Change = {
   /** Replaces text. It is kept only if its problem is gone afterwards. */
   | { readonly kind: 'rewrite'; readonly span: Span; readonly text: string; readonly said: Text }
 );
+
+export const changeSetting = ({ service }: Member, name: string, values?: readonly Value[]): Change => ({
+  kind: 'setting',
+  service,
+  name,
+  values,
+});
+
+/** Replaces text in a file. That may change all that the service starts. */
+export const rewrite = ({ service }: Member, span: Span, text: string, said: Text): Change => ({
+  kind: 'rewrite',
+  service,
+  span,
+  text,
+  said,
+  replacesStart: true,
+});

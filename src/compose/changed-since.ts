@@ -1,15 +1,10 @@
 /** Tells the user's own changes, which the containers have not seen yet, from faults. */
 
+import { assignmentIn } from '../core/startup/container';
 import { plainWord, spansOf } from '../core/startup/traced';
 import type { Problem } from './checks/check-context';
 import type { Service } from './read/model';
-import {
-  assignmentIn,
-  readServiceStart,
-  type ServerStart,
-  type ServiceStart,
-  settingOf,
-} from './read/service-start';
+import { readServiceStart, type ServerStart, type ServiceStart, settingOf } from './read/service-start';
 import { type Member, masterNames, memberOf, type ServerMember, type Setup } from './setup';
 
 export type Difference =

@@ -313,10 +313,7 @@ class StepPlanner {
           isIn(file, build.context) &&
           !mounts.some(({ kind, source }) => kind === 'bind' && isIn(file, source)),
       );
-    const builders = this.after.project.services.filter(
-      (service) => copiesFile(service) && this.#isStale(service),
-    );
-    return builders.map(({ name }) => name);
+    return this.#named((service) => copiesFile(service) && this.#isStale(service));
   }
 
   /** The names of the existing networks whose definition the patch changes. */

@@ -7,18 +7,10 @@ import { isAddress, isLocalhost } from '../../core/model/addresses/addresses';
 import { isInSubnet } from '../../core/model/addresses/subnets';
 import { type Text, text } from '../../core/model/text';
 import { only } from '../../core/model/util/group-by';
-import { isKnown } from '../../core/startup/traced';
-import type { Change } from '../change';
+import { type Change, changeSetting } from '../change';
 import { type Setting, settingOf } from '../read/service-start';
 import { type Member, networksIn, type ServerMember, settingText } from '../setup';
-import {
-  type CheckContext,
-  changeSetting,
-  checkEach,
-  definitionOf,
-  type Flaw,
-  type Problem,
-} from './check-context';
+import { type CheckContext, checkEach, definitionOf, type Flaw, type Problem } from './check-context';
 import { linksIn } from './links';
 import { busPortOf, isDecidedByFiles, mappedPorts, networkOwner, portOf, portsOf, reach } from './reach';
 
@@ -41,7 +33,7 @@ function announcementOf(member: ServerMember, context: CheckContext): AddressUse
   const prefix = announcePrefix(member, context);
   const written = settingOf(member.start, `${prefix}-ip`);
   const port = settingOf(member.start, `${prefix}-port`);
-  if (!written || ![...written.values, ...(port?.values ?? [])].every(isKnown)) return undefined;
+  if (!written?.isKnown || port?.isKnown === false) return undefined;
   return {
     member,
     name: `${prefix}-ip`,
@@ -228,7 +220,7 @@ function unknownToSentinels(
   const port = settingOf(member.start, `${prefix}-port`);
   const viewer = context.sentinels.find((one) => one !== member);
   const written = settingOf(member.start, `${prefix}-ip`) ? use?.written : port;
-  if (!viewer || !written?.values.every(isKnown)) return undefined;
+  if (!viewer || !written?.isKnown) return undefined;
   const announced = Number(port?.text) || portOf(member);
   const host = use ? hostOf(use) : '';
   const destination = use && reach(context, viewer, host, announced);

@@ -11,7 +11,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { keysOf, masterOf, rightfulMaster } from '../../core/model/topology';
 import { type Span, spansOf, type Word } from '../../core/startup/traced';
-import type { Change, Secret, Value } from '../change';
+import type { Change, Secret } from '../change';
 import type { Setting } from '../read/service-start';
 import type { LintRule } from '../rules';
 import { keepsData } from '../saved-data';
@@ -276,20 +276,3 @@ export function definitionOf(written: Setting, name: string): { label: string; s
     chars[0]?.variable ?? (written.origin.kind === 'variable' ? written.origin.name : undefined);
   return { label: variable ?? name, span: spansOf(chars).at(-1) ?? written.span };
 }
-
-export const changeSetting = ({ service }: Member, name: string, values?: readonly Value[]): Change => ({
-  kind: 'setting',
-  service,
-  name,
-  values,
-});
-
-/** Replaces text in a file. That may change all that the service starts. */
-export const rewrite = ({ service }: Member, span: Span, text: string, said: Text): Change => ({
-  kind: 'rewrite',
-  service,
-  span,
-  text,
-  said,
-  replacesStart: true,
-});

@@ -2,12 +2,12 @@
 
 import { text } from '../../core/model/text';
 import { isKnown, type Word } from '../../core/startup/traced';
-import type { Change } from '../change';
+import { type Change, rewrite } from '../change';
 import { forShell } from '../edit/edit-candidates';
 import { atEnd } from '../edit/text-edit';
 import { namesOf } from '../setup';
 import { hasCluster } from './add-creator';
-import { type CheckContext, type Flaw, rewrite } from './check-context';
+import type { CheckContext, Flaw } from './check-context';
 import { addressIn, type Creator, isInScript, nodeWords, spanOfCommand, WITH_VALUE } from './create-command';
 
 /** A failure at a later start does no harm, unless something waits for its success or it is restarted without end. */

@@ -5,12 +5,13 @@ import { GLOBAL_SENTINEL_SETTINGS } from '../../core/model/parse/sentinel';
 import { text } from '../../core/model/text';
 import { keysOf } from '../../core/model/topology';
 import { isKnown, type Span, spanOf } from '../../core/startup/traced';
+import { changeSetting } from '../change';
 import type { Service } from '../read/model';
 import { directivesNamed, settingName, settingOf } from '../read/service-start';
 import { dataFolder, keepsData, keepsFile } from '../saved-data';
 import { isScaled, memberOf, nameOf, type ServerMember, settingText } from '../setup';
 import { addressingOf } from './addressing';
-import { type CheckContext, changeSetting, checkEach, type Flaw, type Problem } from './check-context';
+import { type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
 import { linksIn } from './links';
 import { deniedFile, mayBeDenied } from './permissions';
 import { reach, sharedNetworks } from './reach';
@@ -106,7 +107,7 @@ const sameId: Check = (member, { sentinels, setup }) => {
   const written = settingOf(member.start, 'sentinel myid');
   const isShared = (other: ServerMember): boolean =>
     (other !== member || isScaled(member, setup)) && settingText(other, 'sentinel myid') === written?.text;
-  if (!written?.values.every(isKnown) || !sentinels.some(isShared)) return undefined;
+  if (!written?.isKnown || !sentinels.some(isShared)) return undefined;
   return {
     rule: 'sentinel-myid',
     what: (names) => text('{0} would start with the id of another sentinel', names),

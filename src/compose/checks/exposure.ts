@@ -2,19 +2,11 @@
 
 import { isBoundLocally } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
-import { isKnown } from '../../core/startup/traced';
-import type { Change } from '../change';
+import { type Change, changeSetting } from '../change';
 import type { ServicePort } from '../read/model';
 import { directivesNamed, settingOf } from '../read/service-start';
 import { networksIn, type ServerMember, settingText } from '../setup';
-import {
-  accessOf,
-  type CheckContext,
-  changeSetting,
-  checkEach,
-  type Flaw,
-  type Problem,
-} from './check-context';
+import { accessOf, type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
 import { linksIn } from './links';
 import { isOnHost, mappedPorts, networkOwner } from './reach';
 
@@ -41,7 +33,7 @@ function isOpen(member: ServerMember): boolean {
   const [rules] = directivesNamed(member.start, 'user default').slice(-1);
   const hasAclFile = settingText(member, 'aclfile') !== undefined;
   const access = accessOf(member);
-  if (hasAclFile || password?.values.every(isKnown) === false) return (access?.unnamed ?? 'open') === 'open';
+  if (hasAclFile || password?.isKnown === false) return (access?.unnamed ?? 'open') === 'open';
   if (!rules) return password === undefined;
   const words = rules.words.map(({ value }) => value);
   return words.includes('nopass') && !words.includes('off');
@@ -78,7 +70,7 @@ function publishLocally(member: ServerMember, context: CheckContext): Change[] |
     return announced && !own.includes(announced);
   });
   const isUsed = linksIn(context).some(
-    ({ destination, setting: written }) =>
+    ({ destination, written }) =>
       destination?.member === member &&
       destination.kind === 'fixed' &&
       !addresses.includes(written?.values[0]?.value),

@@ -133,7 +133,7 @@ function ownNodes(whole: CheckContext, nodes: readonly ServerMember[]): readonly
 /** A master with its replicas and sentinels. Links that lead to no master form a group without one. */
 function replicationsIn(whole: CheckContext): Group[] {
   const all = linksIn(whole).filter(({ member }) => !isClusterNode(member));
-  const masters = all.flatMap(({ member, setting }) => (setting || member.start.isSentinel ? [] : member));
+  const masters = all.flatMap(({ member, written }) => (written || member.start.isSentinel ? [] : member));
   const named = new Set(
     all.flatMap(({ member, destination }) =>
       destination?.member === member ? [] : (destination?.member ?? []),
@@ -143,7 +143,7 @@ function replicationsIn(whole: CheckContext): Group[] {
   const mayBeWired = whole.group.helpers.length > 0 || whole.group.members.some((one) => !isServer(one));
   const isMeantReplica = (one: Member) =>
     replicaVariable(one) !== undefined || (namesReplica(one) && !named.has(one) && !mayBeWired);
-  const links = all.filter(({ member, setting }) => setting || isMeantReplica(member));
+  const links = all.filter(({ member, written }) => written || isMeantReplica(member));
   const candidates = [
     ...masters.filter((one) => !isMeantReplica(one) && (named.has(one) || !namesReplica(one))),
     ...whole.group.members.filter((one) => !isServer(one) && namesMaster(one)),
@@ -159,7 +159,7 @@ function replicationsIn(whole: CheckContext): Group[] {
     return at;
   };
   // A service that is a replica by its name alone, such as `redis-replica`, counts only if a master is found for it.
-  const real = links.filter((link) => link.setting || rootOf(link));
+  const real = links.filter((link) => link.written || rootOf(link));
   return groupBy(real, rootOf).map((same): Group => {
     const master = rootOf(same[0]);
     const monitors = same.filter(({ member }) => member.start.isSentinel);
@@ -181,18 +181,18 @@ function replicationsIn(whole: CheckContext): Group[] {
 /** The service that a link is meant to lead to. @param named those to which other links lead */
 function targetOf(
   whole: CheckContext,
-  { member, setting, destination }: WrittenLink,
+  { member, written, destination }: WrittenLink,
   candidates: readonly Member[],
   named: ReadonlySet<Member>,
 ): Member | undefined {
   const isData = (one: Member | undefined) => one && !isSentinel(one);
-  const host = setting ? setting.values[0]?.value : masterInVariables(member);
+  const host = written ? written.values[0]?.value : masterInVariables(member);
   const called = host ? serviceAt(whole, member, host) : undefined;
   if (isData(destination?.member) && destination?.member !== member) return destination?.member;
   // A link may name its own service: say the master and its replicas mount one file with `replicaof redis-master 6379`.
   if (isData(called) && (called !== member || named.has(member) || candidates.length === 0)) return called;
   if (destination?.kind === 'outside') return undefined;
-  const port = Number(setting?.values[1]?.value);
+  const port = Number(written?.values[1]?.value);
   const choices = [
     candidates,
     candidates.filter(

@@ -28,7 +28,7 @@ export function hostAliasProblems(context: CheckContext): Problem[] {
         context.group.helpers.some((one) => usesOf(one).length > 0))) ||
     (context.shape === 'sentinel' && announcedHost(node, context) === host) ||
     linksIn(context).some(
-      ({ setting, destination }) => destination?.member === node && setting?.values[0]?.value === host,
+      ({ written, destination }) => destination?.member === node && written?.values[0]?.value === host,
     );
   // Sentinels and cluster nodes hand the name on to the others.
   const users = context.shape === 'replication' ? naming : all;

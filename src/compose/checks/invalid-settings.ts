@@ -7,22 +7,13 @@ import { atLeast } from '../../core/model/images/server-version';
 import { versionInTag } from '../../core/model/images/version-in-tag';
 import { type Text, text } from '../../core/model/text';
 import { isKnown, spanOf } from '../../core/startup/traced';
-import type { Change } from '../change';
+import { type Change, changeSetting, rewrite } from '../change';
 import { indentAt, lineBreakOf, type ReadFile, spanOfWords, standsAlone } from '../edit/text-edit';
 import { mayMount } from '../read/container-files';
 import { hasGap } from '../read/interpolate';
 import { type Directive, directivesNamed, settingName, settingOf } from '../read/service-start';
 import type { ServerMember, Setup } from '../setup';
-import {
-  type CheckContext,
-  changeSetting,
-  checkEach,
-  EXITS,
-  type Flaw,
-  isAnswering,
-  type Problem,
-  rewrite,
-} from './check-context';
+import { type CheckContext, checkEach, EXITS, type Flaw, isAnswering, type Problem } from './check-context';
 import { isClusterNode } from './groups';
 import { isOnHost, networkOwner } from './reach';
 import { mayExit, newerSetting, partsOf, unknownSetting, wrongValues } from './setting-forms';

@@ -12,6 +12,7 @@ import {
   type Word,
   withoutEmptyMarks,
 } from '../../core/startup/traced';
+import { rewrite } from '../change';
 import { type TextEdit, withEdits } from '../edit/text-edit';
 import { passwordsIn } from '../passwords';
 import { envSlips } from '../read/env-file';
@@ -19,7 +20,7 @@ import { hasInvisible, nameOfInvisible, type Slip } from '../read/invisible';
 import { layoutSlips } from '../read/yaml-slips';
 import { entriesOf, listOf, valueAt, type YamlNode } from '../read/yaml-tree';
 import type { Member, Setup } from '../setup';
-import { type CheckContext, EXITS, isAnswering, type Problem, rewrite } from './check-context';
+import { type CheckContext, EXITS, isAnswering, type Problem } from './check-context';
 import { commandSlips } from './command-slips';
 import { isRedis } from './groups';
 

@@ -7,19 +7,12 @@ import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { spanOf } from '../../core/startup/traced';
-import type { Change } from '../change';
+import { type Change, changeSetting } from '../change';
 import { settingOf } from '../read/service-start';
 import { isScaled, isServer, type Member, nameOf, type ServerMember, settingText } from '../setup';
 import { addressingOf } from './addressing';
 import { announcedHost, isWrongHost, wrongHostProblem } from './announcements';
-import {
-  asProblems,
-  type CheckContext,
-  changeSetting,
-  EXITS,
-  type Flaw,
-  type Problem,
-} from './check-context';
+import { asProblems, type CheckContext, EXITS, type Flaw, type Problem } from './check-context';
 import { isOnExternalNetwork } from './exposure';
 import { isClusterNode, isHelper, isRedis, namesMaster, replicaVariable } from './groups';
 import { isIncomplete, linksIn, type WrittenLink } from './links';
@@ -41,11 +34,8 @@ const LINK_FINDINGS = [
   'idle-sentinel',
 ] as const;
 
-export function linkProblems(
-  context: CheckContext,
-  links: readonly WrittenLink[],
-  master: Member,
-): Problem[] {
+export function linkProblems(context: CheckContext, master: Member): Problem[] {
+  const links = linksIn(context);
   const addressing = addressingOf(context);
   const problems = links.flatMap((link) => asProblems(link.member, linkProblem(context, link, master)));
   const isByName = ({ member, destination }: WrittenLink) =>
@@ -68,12 +58,12 @@ export function linkProblems(
   );
 }
 
-const missingValue = ({ name, setting: written }: WrittenLink, master?: Member): Flaw => ({
+const missingValue = ({ name, written }: WrittenLink, master?: Member): Flaw => ({
   rule: 'missing-value',
   setting: name,
   what: (names) => text('{0} would exit, because a value is missing after “{1}”', names, name),
   span: written?.span,
-  causes: ['exited', 'restarting'],
+  causes: EXITS,
   advice:
     master &&
     text('A variable may be empty. The master is {0}, on port {1}.', nameOf(master), portOf(master)),
@@ -87,7 +77,7 @@ function isUndecided(context: CheckContext, link: WrittenLink): boolean {
 }
 
 function whyUndecided(context: CheckContext, link: WrittenLink): Text | undefined {
-  const { member, setting: written, host, destination, address } = link;
+  const { member, written, host, destination, address } = link;
   const { isLive } = context;
   if (written && !destination) return whyUnknown(written.values);
   if (destination?.kind === 'unknown')
@@ -103,7 +93,7 @@ function whyUndecided(context: CheckContext, link: WrittenLink): Text | undefine
 
 /** `extra_hosts` comes before the names of services. It is a warning, since the machine may run another server. */
 function hiddenName(context: CheckContext, link: WrittenLink, master: Member): Flaw | undefined {
-  const { member, name, setting: written, host, destination } = link;
+  const { member, name, written, host, destination } = link;
   const isHidden =
     master.service.hostnames.includes(host) && member.service.extraHosts.get(host) === 'host-gateway';
   if (context.isLive || !isHidden || destination?.kind !== 'outside') return undefined;
@@ -124,7 +114,7 @@ function hiddenName(context: CheckContext, link: WrittenLink, master: Member): F
 
 /** A link among services of which none is evidently the master. */
 export function lostLink(context: CheckContext, link: WrittenLink): Flaw | undefined {
-  const { member, setting: written, host, destination, address } = link;
+  const { member, written, host, destination, address } = link;
   if (isIncomplete(member, written)) return missingValue(link);
   if (!written || isUndecided(context, link)) return undefined;
   const isInRing = context.data.every((one) =>
@@ -142,7 +132,7 @@ export function lostLink(context: CheckContext, link: WrittenLink): Flaw | undef
 }
 
 function linkProblem(context: CheckContext, link: WrittenLink, master: Member): Flaw | undefined {
-  const { member, name, setting: written, address, destination } = link;
+  const { member, name, written, address, destination } = link;
   const common = { setting: name, span: written?.span, causes: LINK_FINDINGS };
   if (isIncomplete(member, written)) return missingValue(link, master);
   const hidden = hiddenName(context, link, master);
@@ -167,8 +157,6 @@ function linkProblem(context: CheckContext, link: WrittenLink, master: Member): 
     member.start.isSentinel || context.nodes.some((one) => announcedHost(one, context) === host?.value);
   if (use && context.sentinels.length > 0 && isHandedOn() && isWrongHost(context, use))
     return wrongHostProblem(context, use);
-  const mayBlock = addressingOf(context).doNamesBlock || mayFailLookup(context, member, target);
-  const lookupMayStallServer = mayBlock && destination?.kind === 'name';
   const isMaster = member.node !== undefined && observedRole(member.node) === 'master';
   const connects = destination?.member === target && /^(name|fixed|assigned)$/.test(destination.kind);
   if (connects && isMaster && context.hasOwnData(member, target))
@@ -184,16 +172,15 @@ function linkProblem(context: CheckContext, link: WrittenLink, master: Member): 
         userAction('backUp'),
       ),
     };
-  if (connects && destination.kind !== 'assigned' && !lookupMayStallServer) return undefined;
+  if (connects && destination.kind !== 'assigned' && !lookupMayStall(context, link, target)) return undefined;
   if (mayBeIntended(context, link)) return undefined;
-  const wrong = { ...common, ...wrongLink(context, link, target, lookupMayStallServer) };
-  return withCure(context, link, target, wrong, lookupMayStallServer);
+  return withCure(context, link, target, { ...common, ...wrongLink(context, link, target) });
 }
 
 /** Whether the owner may want a link as it is: it leads to a server outside the project, or a second master has none. */
 function mayBeIntended(
   context: CheckContext,
-  { member, setting: written, address, destination }: WrittenLink,
+  { member, written, address, destination }: WrittenLink,
 ): boolean {
   const { node } = member;
   if (!node) return false;
@@ -208,21 +195,12 @@ function mayBeIntended(
 }
 
 /** Adds the changes that correct a link, or only advice where they would lose data or rest on a guess. */
-function withCure(
-  context: CheckContext,
-  link: WrittenLink,
-  target: Member,
-  wrong: Flaw,
-  lookupMayStallServer: boolean,
-): Flaw {
-  const { member, name, setting: written, destination } = link;
+function withCure(context: CheckContext, link: WrittenLink, target: Member, wrong: Flaw): Flaw {
+  const { member, name, written, destination } = link;
   const addressing = addressingOf(context);
   const host = written?.values[0];
   if (!member.start.isSentinel && context.hasOwnData(member, target))
-    return {
-      ...wrong,
-      advice: text('It has data of its own, so repair the running servers first.'),
-    };
+    return { ...wrong, advice: text('It has data of its own, so repair the running servers first.') };
   const pointsAtTarget = destination?.member === target;
   if (!context.isLive && wrong.isUncertain && !pointsAtTarget && !isEvidentMaster(context, link, target))
     return {
@@ -257,7 +235,7 @@ function withCure(
       context.isLive || isOnlyMaster(context, link, target)
         ? undefined
         : text('Check that {0} is the master that you mean.', nameOf(target)),
-    ...(lookupMayStallServer && { causes: ['slow-lookups', 'unresolved-name'] }),
+    ...(lookupMayStall(context, link, target) && { causes: ['slow-lookups', 'unresolved-name'] }),
     advice:
       changes.length > 0
         ? undefined
@@ -281,6 +259,9 @@ function isOnlyMaster(context: CheckContext, { member, host }: WrittenLink, mast
   );
 }
 
+const lookupMayStall = (context: CheckContext, { member, destination }: WrittenLink, to: Member): boolean =>
+  destination?.kind === 'name' && (addressingOf(context).doNamesBlock || mayFailLookup(context, member, to));
+
 /** Without servers, nobody can try a lookup. Before Redis 6.2, a sentinel makes only one, at its start. */
 function mayFailLookup(context: CheckContext, member: ServerMember, master: Member): boolean {
   if (context.isLive || !member.start.isSentinel) return false;
@@ -290,11 +271,7 @@ function mayFailLookup(context: CheckContext, member: ServerMember, master: Memb
 }
 
 /** Whether the files show that an address which depends on the machine was meant to lead to a service. */
-function isEvidentMaster(
-  context: CheckContext,
-  { member, setting: written }: WrittenLink,
-  master: Member,
-): boolean {
+function isEvidentMaster(context: CheckContext, { member, written }: WrittenLink, master: Member): boolean {
   if (!written) return replicaVariable(member) !== undefined;
   const port = Number(written.values[1]?.value);
   const isPublished = master.service.ports.some(({ published }) => published === port);
@@ -315,12 +292,8 @@ function rightTarget(context: CheckContext, { member, destination }: WrittenLink
   return isChained && upstream && upstream === destination?.member ? upstream : master;
 }
 
-function wrongLink(
-  context: CheckContext,
-  { member, setting: written, host, address, destination }: WrittenLink,
-  target: Member,
-  lookupMayStallServer: boolean,
-): Flaw {
+function wrongLink(context: CheckContext, link: WrittenLink, target: Member): Flaw {
+  const { member, written, host, address, destination } = link;
   const name = nameOf(target);
   if (!written && member.start.isSentinel)
     return { rule: 'master-address', what: (names) => text('{0} would not monitor {1}', names, name) };
@@ -357,7 +330,7 @@ function wrongLink(
           name,
         ),
     };
-  if (lookupMayStallServer) return blockingLookup(context, member, name);
+  if (lookupMayStall(context, link, target)) return blockingLookup(context, member, name);
   if (destination.kind === 'apart')
     return {
       rule: 'no-shared-network',
@@ -405,7 +378,7 @@ function blockingLookup(context: CheckContext, member: ServerMember, name: strin
 
 function pointAt(
   context: CheckContext,
-  { member, name, setting: written, host }: WrittenLink,
+  { member, name, written, host }: WrittenLink,
   target: Member,
   avoidsName: boolean,
 ): Change[] {
@@ -425,7 +398,7 @@ export function nameProblems(context: CheckContext): Problem[] {
   const announced = context.nodes.flatMap(
     (one) => settingText(one, one.start.isSentinel ? 'sentinel announce-ip' : 'replica-announce-ip') ?? [],
   );
-  return linksIn(context).flatMap(({ member, setting: written, destination }) => {
+  return linksIn(context).flatMap(({ member, written, destination }) => {
     // A name that leads nowhere has to change anyway.
     const own = destination && destination.kind !== 'nowhere' ? written?.values[0]?.value : undefined;
     const host = [own, ...announced].find((one) => one && !one.includes('?') && !isAddress(one));

@@ -10,7 +10,7 @@ export interface WrittenLink {
   readonly member: ServerMember;
   /** `replicaof`, or `sentinel monitor` with the master's name. */
   readonly name: string;
-  readonly setting: Setting | undefined;
+  readonly written: Setting | undefined;
   /** Empty if there is no such setting. */
   readonly host: string;
   readonly address: string;
@@ -22,20 +22,18 @@ export interface WrittenLink {
 }
 
 export const isIncomplete = ({ start }: ServerMember, written: Setting | undefined): boolean =>
-  written !== undefined &&
-  written.values.length < (start.isSentinel ? 3 : 2) &&
-  written.values.every(isKnown);
+  written !== undefined && written.values.length < (start.isSentinel ? 3 : 2) && written.isKnown;
 
 export const linksIn = oncePer(readLinks);
 
 function readLinks(context: CheckContext): WrittenLink[] {
   const linkOf = (member: ServerMember, name: string): WrittenLink => {
-    const found = settingOf(member.start, name);
-    const [host, port] = found?.values ?? [];
-    const isClear = host && port && isKnown(host) && isKnown(port) && !isIncomplete(member, found);
+    const written = settingOf(member.start, name);
+    const [host, port] = written?.values ?? [];
+    const isClear = host && port && isKnown(host) && isKnown(port) && !isIncomplete(member, written);
     const destination = isClear ? reach(context, member, host.value, Number(port.value)) : undefined;
     const address = `${host?.value}:${port?.value}`;
-    return { member, name, setting: found, host: host?.value ?? '', address, destination };
+    return { member, name, written, host: host?.value ?? '', address, destination };
   };
   const namesFor = ({ node, start }: ServerMember): readonly string[] => {
     const written = directivesNamed(start, 'sentinel monitor').flatMap(({ words }) => words[2]?.value ?? []);

@@ -2,16 +2,10 @@
 
 import { text } from '../../core/model/text';
 import { isKnown, type Word } from '../../core/startup/traced';
+import { changeSetting } from '../change';
 import { directivesNamed, settingOf } from '../read/service-start';
 import { isServer, type Member, nameOf, type ServerMember, settingText } from '../setup';
-import {
-  accessOf,
-  type CheckContext,
-  changeSetting,
-  checkEach,
-  definitionOf,
-  type Problem,
-} from './check-context';
+import { accessOf, type CheckContext, checkEach, definitionOf, type Problem } from './check-context';
 import { hasReplicas } from './create-command';
 import { workingAddresses } from './reach';
 import type { Roles } from './roles';
@@ -62,11 +56,11 @@ export function loginProblems(context: CheckContext, roles: Roles | undefined): 
 /** Sentinels have one password for a master and its replicas. Which one clients use is for the owner to say. */
 function otherPasswords(context: CheckContext, master: ServerMember): Problem[] {
   const wanted = settingOf(master.start, 'requirepass');
-  if (hasUsers(master) || wanted?.values.every(isKnown) === false) return [];
+  if (hasUsers(master) || wanted?.isKnown === false) return [];
   return checkEach(context.data, (member) => {
     const own = settingOf(member.start, 'requirepass');
     // A replica without `requirepass` is fine: it answers a sentinel's AUTH with an error, which the sentinel ignores.
-    if (!own?.values.every(isKnown) || own.text === wanted?.text || hasUsers(member)) return undefined;
+    if (!own?.isKnown || own.text === wanted?.text || hasUsers(member)) return undefined;
     const sent = context.sentinels.flatMap(({ start }) => directivesNamed(start, 'sentinel auth-pass'));
     if (!wanted && sent.some(({ words }) => words[3]?.value === own.text)) return undefined;
     const { label, span } = definitionOf(own, 'requirepass');
@@ -87,7 +81,7 @@ function otherPasswords(context: CheckContext, master: ServerMember): Problem[] 
 
 /** A server without a password rejects the login that the other nodes send to their master. */
 function openReplicas(context: CheckContext, master: ServerMember): Problem[] {
-  if (!settingOf(master.start, 'requirepass')?.values.every(isKnown) || hasUsers(master)) return [];
+  if (!settingOf(master.start, 'requirepass')?.isKnown || hasUsers(master)) return [];
   const open = context.data
     .filter((member) => !settingOf(member.start, 'requirepass') && !hasUsers(member))
     .filter((member) => settingText(member, 'replica-priority') !== '0');

@@ -4,7 +4,7 @@
  */
 
 import { text } from '../../core/model/text';
-import { isKnown, plainWord, unknownText, wordOf } from '../../core/startup/traced';
+import { plainWord, unknownText, wordOf } from '../../core/startup/traced';
 import { isAsStarted } from '../changed-since';
 import { containerPath } from '../read/container-files';
 import { type Directive, type ServerStart, settingOf } from '../read/service-start';
@@ -44,7 +44,7 @@ function contradictedSettings(member: ServerMember, live: LiveState): string[] {
   if (start.command && differs(start, 'port', '6379', settings.port)) return ['port'];
   if (differs(start, 'appendonly', 'no', settings.appendonly)) return ['appendonly'];
   if (settings.save && settingText(member, 'save') === '') return ['save'];
-  const isFolderKnown = settingOf(start, 'dir')?.values.every(isKnown) ?? true;
+  const isFolderKnown = settingOf(start, 'dir')?.isKnown ?? true;
   if (isFolderKnown && settings.dir !== undefined && settings.dir !== dataFolder(member)) return ['dir'];
   return [...(hasOtherLogin(member, live) ? ['masterauth'] : []), ...differingSettings(member)];
 }
@@ -66,14 +66,14 @@ const BASICS = [
 
 function differs(start: ServerStart, name: string, fallback: string, running: string | undefined): boolean {
   const written = settingOf(start, name);
-  if (running === undefined || written?.values.every(isKnown) === false) return false;
+  if (running === undefined || written?.isKnown === false) return false;
   return (written?.text.toLowerCase() ?? fallback) !== running;
 }
 
 function hasOtherPassword(member: ServerMember, { fingerprint }: LiveState): boolean {
   const access = accessOf(member);
   const written = settingOf(member.start, 'requirepass');
-  if (!access || hasUsers(member) || written?.values.every(isKnown) === false) return false;
+  if (!access || hasUsers(member) || written?.isKnown === false) return false;
   if (!written) return access.unnamed !== 'open';
   if (access.unnamed !== 'password') return true;
   const accepted = (access.passwords ?? []).filter(({ user }) => user === 'default');
@@ -84,14 +84,13 @@ function hasOtherPassword(member: ServerMember, { fingerprint }: LiveState): boo
 function hasOtherLogin({ node, start }: ServerMember, { fingerprint }: LiveState): boolean {
   const config = node?.evidence?.config;
   const written = settingOf(start, 'masterauth');
-  if (!config || written?.values.every(isKnown) === false) return false;
+  if (!config || written?.isKnown === false) return false;
   return config.masterLogin?.fingerprint !== (written && fingerprint(written.text));
 }
 
 function hasOtherMaster({ node, start }: ServerMember): boolean {
   const written = settingOf(start, 'replicaof');
-  if (node?.answer.kind !== 'data' || node.answer.cluster || written?.values.every(isKnown) === false)
-    return false;
+  if (node?.answer.kind !== 'data' || node.answer.cluster || written?.isKnown === false) return false;
   const { replication } = node.answer;
   // FAILOVER on its master promotes a replica without any of those commands, but leaves a former history.
   if (replication.role !== 'replica') return written !== undefined && replication.former === undefined;

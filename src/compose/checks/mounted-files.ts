@@ -6,12 +6,12 @@ import { only } from '../../core/model/util/group-by';
 import { baseName } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
 import type { Span } from '../../core/startup/traced';
-import type { Change } from '../change';
+import { type Change, rewrite } from '../change';
 import { atEnd } from '../edit/text-edit';
 import { mountAt, sourceOf } from '../read/container-files';
 import type { ServiceMount } from '../read/model';
 import { isServer, type Member, type ServerMember } from '../setup';
-import { type CheckContext, EXITS, type Flaw, rewrite } from './check-context';
+import { type CheckContext, EXITS, type Flaw } from './check-context';
 
 export function notInContainer(member: Member, path: string, span: Span | undefined): Flaw {
   const other = member.service.mounts.find(({ target }) => target.endsWith('.conf'));

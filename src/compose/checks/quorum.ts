@@ -5,9 +5,10 @@ import { text } from '../../core/model/text';
 import { getOrCreate, oncePer } from '../../core/model/util/cache';
 import { imageNamed } from '../../core/startup/images';
 import { isKnown } from '../../core/startup/traced';
+import { changeSetting } from '../change';
 import { settingOf } from '../read/service-start';
 import { isServer, type Member, nameOf, namesOf, type Setup } from '../setup';
-import { type CheckContext, changeSetting, type Problem } from './check-context';
+import type { CheckContext, Problem } from './check-context';
 import { isRedis, namesReplica } from './groups';
 import { linksIn, type WrittenLink } from './links';
 import { isOnHost } from './reach';
@@ -69,7 +70,7 @@ export function quorumProblems(context: CheckContext): Problem[] {
 
 function tooHigh(
   context: CheckContext,
-  { member, name, setting: written, destination }: WrittenLink,
+  { member, name, written, destination }: WrittenLink,
   count: number,
 ): Problem | undefined {
   const [host, port, quorum] = written?.values ?? [];

@@ -47,7 +47,7 @@ export function roleProblems(context: CheckContext, roles: Roles): Problem[] {
   const { links, wouldBe, master } = roles;
   if (!master)
     return context.isLive ? [] : links.flatMap((link) => asProblems(link.member, lostLink(context, link)));
-  const problems = linkProblems(context, links, master);
+  const problems = linkProblems(context, master);
   if (!wouldBe || wouldBe === master)
     return [...problems, ...asProblems(master, emptyStart(context, master))];
   // Swapping roles means removing `replicaof` from one service and adding it to another.
@@ -69,7 +69,7 @@ export function roleProblems(context: CheckContext, roles: Roles): Problem[] {
             nameOf(master),
           ),
     losesData,
-    span: links.find(({ member }) => member === master)?.setting?.span,
+    span: links.find(({ member }) => member === master)?.written?.span,
     changes: isStuck ? [] : problems.flatMap(({ changes }) => changes),
     advice: failBack(wouldBe),
   });

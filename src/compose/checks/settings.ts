@@ -8,14 +8,14 @@ import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { isKnown } from '../../core/startup/traced';
 import { planRepair } from '../../diagnosis/repair/plans/plan-repair';
 import { plannedSettings } from '../../diagnosis/repair/plans/planned-settings';
 import { plansIn } from '../../diagnosis/repair/plans/repair-plan';
+import { changeSetting } from '../change';
 import { settingOf } from '../read/service-start';
 import { masterNames, nameOf, type ServerMember, settingText } from '../setup';
 import { announcesHost } from './announcements';
-import { type CheckContext, changeSetting, checkEach, type Flaw, type Problem } from './check-context';
+import { type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
 
 interface ComparedSetting {
   readonly name: string;
@@ -198,12 +198,7 @@ const CHOICES =
  * Whether the files may be given a value that the running server has. Unless our own repair has set it, somebody else has,
  * perhaps for a moment, or we have misread the files. Nothing is removed for that, and no choice is overwritten.
  */
-function mayAdopt(
-  context: CheckContext,
-  member: ServerMember,
-  name: string,
-  { changes = [] }: Flaw,
-): boolean {
+function mayAdopt(context: CheckContext, member: ServerMember, name: string, flaw: Flaw): boolean {
   const isJustRepaired = context.live.repaired.some(
     ({ remedy, nodes }) =>
       remedy.kind === 'action' &&
@@ -211,7 +206,7 @@ function mayAdopt(
       nodes.includes(member.node?.id ?? ''),
   );
   if (isJustRepaired || context.wasRepaired(member, name)) return true;
-  const removes = changes.some((change) => change.kind === 'setting' && !change.values);
+  const removes = flaw.changes?.some((change) => change.kind === 'setting' && !change.values);
   return !removes && !(CHOICES.test(name) && settingOf(member.start, name));
 }
 
@@ -241,12 +236,7 @@ function difference(
     (isQuorum ? written?.values[2]?.value : written?.text) ?? fallback ?? usualValue(member, name);
   // Bitnami's scripts announce the address and port that a container has.
   const isByImage = !written && member.start.command === undefined && /announce-(ip|port)$/.test(name);
-  if (
-    atStart === undefined ||
-    isByImage ||
-    normal(atStart) === normal(wanted) ||
-    !(written?.values ?? []).every(isKnown)
-  )
+  if (atStart === undefined || isByImage || normal(atStart) === normal(wanted) || written?.isKnown === false)
     return undefined;
   const before = isQuorum ? (written?.values.slice(0, 2).map(({ value }) => value) ?? []) : [];
   const isUnset = wanted === fallback && /^0?$/.test(wanted);

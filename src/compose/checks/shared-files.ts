@@ -2,7 +2,6 @@
 
 import { text } from '../../core/model/text';
 import { oncePer } from '../../core/model/util/cache';
-import { isKnown } from '../../core/startup/traced';
 import { containerPath, isKept, mountAt } from '../read/container-files';
 import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';
@@ -28,7 +27,7 @@ function locationOf({ service, start }: ServerMember, path: string | undefined):
   const mount = path === undefined ? undefined : mountAt(service, path);
   if (!mount || path === undefined || !isKept(service, path)) return undefined;
   const isKnownPath = ['dir', 'cluster-config-file', 'dbfilename', 'appenddirname', 'appendfilename'].every(
-    (name) => settingOf(start, name)?.values.every(isKnown) ?? true,
+    (name) => settingOf(start, name)?.isKnown ?? true,
   );
   // Each service may mount another part of one volume.
   const hasSubpath = service.definitions.some((map) =>

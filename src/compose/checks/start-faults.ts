@@ -6,13 +6,13 @@ import { containerPath } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
 import { type Span, spanOf, textOf, type Word } from '../../core/startup/traced';
 import type { StartFault } from '../../core/startup/unknown';
-import type { Change } from '../change';
+import { type Change, rewrite } from '../change';
 import { lineBreakOf, lineStart } from '../edit/text-edit';
 import { mountAt, sourceOf } from '../read/container-files';
 import type { Machine } from '../read/model';
 import { plainOf, valueAt } from '../read/yaml-tree';
 import { isServer, type Member, type ServerMember } from '../setup';
-import { type CheckContext, checkEach, EXITS, type Flaw, type Problem, rewrite } from './check-context';
+import { type CheckContext, checkEach, EXITS, type Flaw, type Problem } from './check-context';
 import { invalid } from './invalid-settings';
 import { missingFile, notInContainer, unusedConfig } from './mounted-files';
 

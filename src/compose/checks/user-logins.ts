@@ -79,7 +79,7 @@ export function loginOfOwner({ member, to }: LoginLink, password: Word): Login |
   const required = settingOf(to.start, 'requirepass');
   const mayBeAccepted = usual
     ? usual.includes('on') && usual.some((rule) => rule === `>${password.value}` || rule.startsWith('#'))
-    : required?.text === password.value || required?.values.every(isKnown) === false;
+    : required?.text === password.value || required?.isKnown === false;
   // A sentinel ignores that its password was not needed.
   const isOpen = usual ? usual.includes('on') && usual.includes('nopass') : !required;
   if (mayBeAccepted || (isOpen && member.start.isSentinel)) return undefined;

@@ -320,16 +320,12 @@ export class EditCandidates {
     const map = this.#definition(key);
     const given = this.#service[key] ?? [];
     const isInScript = given.length > 0 && !given.some(({ outer }) => outer === path.outer);
-    if (isInScript)
-      return program.outer && path.outer
-        ? [
-            replaceText(
-              { ...program.outer, end: path.outer.end },
-              `${program.value} ${copy}`,
-              this.#read,
-            ).concat(this.#insertBeforeProgram(program.outer, `${copyCommand} `)),
-          ]
-        : [];
+    if (isInScript) {
+      if (!program.outer || !path.outer) return [];
+      const call = { ...program.outer, end: path.outer.end };
+      const onCopy = replaceText(call, `${program.value} ${copy}`, this.#read);
+      return [[...onCopy, ...this.#insertBeforeProgram(program.outer, `${copyCommand} `)]];
+    }
     const written = (word: Word) => forShell(word, this.#read);
     const script = [copyCommand, 'exec', program.value, copy, ...command.slice(2).map(written)].join(' ');
     const node = valueAt(map, key);

@@ -116,11 +116,8 @@ function withNeeded(setup: Setup, project: Project, whole: Setup): Setup {
   const [profile] =
     setup.idle?.find((one) => hostsOf(one).some((host) => wanted.has(host)))?.service.profiles ?? [];
   if (profile === undefined) return setup;
-  return withNeeded(
-    setupWith([...(setup.projects[0]?.profiles ?? []), profile], project, whole),
-    project,
-    whole,
-  );
+  const profiles = [...(setup.projects[0]?.profiles ?? []), profile];
+  return withNeeded(setupWith(profiles, project, whole), project, whole);
 }
 
 const hostsOf = ({ service: { hostnames, networks } }: Member): string[] => [

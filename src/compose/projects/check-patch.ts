@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { lstat, mkdir, mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse, sep } from 'node:path';
-import { errorMessage, Failure, withCause } from '../../core/model/failure';
+import { errorMessage, Failure, onFailure, withCause } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
@@ -42,48 +42,37 @@ export async function objectionTo(
     shellFolder,
     ...allServices(ours.after).flatMap(({ build }) => build?.context ?? []),
   ];
-  const check = async (
-    copy: ScratchProject,
-    profiles: Profiles,
-    isActive: boolean,
-  ): Promise<Text | undefined> => {
-    const before = isActive
-      ? resolved
-      : await compose.resolve({ ...ours.before, profiles }, machine).catch(unlessRejected);
-    if (!before) return undefined;
-    const request = {
-      name: ours.after.name,
-      folder: copy.pathOf(folder),
-      shellFolder: copy.pathOf(shellFolder),
-      files: ours.after.files.map(copy.pathOf),
-      envFiles: ours.after.envFiles.map((file) => (files.has(file) ? copy.pathOf(file) : file)),
-      profiles,
-    };
-    const after = await compose.resolve(request, machine, copy.inPlace);
-    if (!after) throw new Failure(text('Compose can no longer be started'));
-    const active = new Set(profiles ?? ours.after.defaultProfiles);
-    const paths = unintendedChanges(ours, { before, after }, (service) =>
-      isEnabled(service.profiles, active),
-    );
-    return paths.length > 0
-      ? text('Compose would not read the patched project as intended ({0})', paths.join(', '))
-      : undefined;
+  const check = async (copy: ScratchProject): Promise<Text | undefined> => {
+    for (const [i, profiles] of choicesOfProfiles(ours).entries()) {
+      const before =
+        i === 0
+          ? resolved
+          : await compose.resolve({ ...ours.before, profiles }, machine).catch(unlessRejected);
+      if (!before) continue;
+      const request = {
+        name: ours.after.name,
+        folder: copy.pathOf(folder),
+        shellFolder: copy.pathOf(shellFolder),
+        files: ours.after.files.map(copy.pathOf),
+        envFiles: ours.after.envFiles.map((file) => (files.has(file) ? copy.pathOf(file) : file)),
+        profiles,
+      };
+      const after = await compose.resolve(request, machine, copy.inPlace);
+      if (!after) throw new Failure(text('Compose can no longer be started'));
+      const active = new Set(profiles ?? ours.after.defaultProfiles);
+      const paths = unintendedChanges(ours, { before, after }, (one) => isEnabled(one.profiles, active));
+      if (paths.length > 0)
+        return text('Compose would not read the patched project as intended ({0})', paths.join(', '));
+    }
+    return undefined;
   };
-  try {
-    return await withScratchProject(files, folders, machine.log, async (copy) => {
-      for (const [i, profiles] of choicesOfProfiles(ours).entries()) {
-        const objection = await check(copy, profiles, i === 0);
-        if (objection) return objection;
-      }
-      return undefined;
-    });
-  } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    return error instanceof Rejection
-      ? text('Compose would reject the patched project ({0})', error.why ?? '')
-      : text('Compose could not check the patched project ({0})', withCause(error));
-  }
+  return withScratchProject(files, folders, machine.log, check).catch(onFailure(asObjection));
 }
+
+const asObjection = (failure: Failure): Text =>
+  failure instanceof Rejection
+    ? text('Compose would reject the patched project ({0})', failure.why ?? '')
+    : text('Compose could not check the patched project ({0})', withCause(failure));
 
 function unlessRejected(error: unknown): undefined {
   if (!(error instanceof Rejection)) throw error;

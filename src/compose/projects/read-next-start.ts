@@ -9,7 +9,7 @@ import type { Log } from '../../core/model/log';
 import { namesOf } from '../../core/model/node-names';
 import type { NextStart, Patch, PatchReview } from '../../core/model/observed/next-start';
 import type { Examination } from '../../core/model/rules/examination';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer, runIdOf } from '../../core/model/topology';
 import { orLogged } from '../../core/model/util/or-logged';
@@ -39,7 +39,7 @@ import { Compose, namedProfiles } from './compose-config';
 import { hostInterfacesOf } from './host-interfaces';
 import type { LabeledContainer, Projects } from './project-containers';
 import { ProjectFiles } from './project-files';
-import { nextSteps } from './take-effect';
+import { nextSteps, type Started } from './take-effect';
 
 /**
  * @param mayReadAgain whether to begin anew if a file is saved meanwhile
@@ -53,12 +53,13 @@ export async function readNextStart(
   log: Log,
   mayReadAgain = true,
 ): Promise<NextStart> {
+  const started: Started = { engine, found, topology, log };
   const machine = new ProjectFiles(found.projects, log);
-  const projects = found.projects.map((labels) => withShellFolder(labels, found.containers, machine));
+  const projects = found.projects.map((labels) => withShellFolder(labels, found, machine));
   const read = projects.map((labels) => readProject(labels, machine));
   const services = read.flatMap((project) => project.services);
-  const containers = await withBuildTimes(engine, found.containers, services, log);
-  assertStillDefined(topology, containers, services);
+  const containers = await withBuildTimes(started, services);
+  assertStillDefined(started, services);
   const names = new Set(services.flatMap(({ networks }) => networks.map(({ name }) => name)));
   const asWritten: SetupSources = { projects, containers, machine, nodes: topology.nodes, resolved: [] };
   const compose = new Compose((said) => passwordMask([readSetup(asWritten)])(said));
@@ -87,7 +88,7 @@ export async function readNextStart(
     ignored: ignored.filter(isLintRule),
     networks: new Map(networks.flat()),
     hostInterfaces: await hostInterfacesOf(engine),
-    runs: await readRunFacts(engine, topology, log),
+    runs: await readRunFacts(started),
     fingerprint: passwordFingerprint,
     hasHostAlias: await hasHostAlias(engine),
     isConfirmed: !resolved.includes(undefined),
@@ -124,25 +125,20 @@ export async function readNextStart(
   const review: PatchReview = {
     isConfirmed: live.isConfirmed,
     otherInputs: otherInputsOf(patch, after, machine),
-    steps: await nextSteps(patch, { before, after }, { engine, compose, found, topology, log }),
+    steps: await nextSteps(patch, { before, after }, started, compose),
   };
   const atStake = serversAtStake(before, after, survivorsOf(review, before));
   const result = completed(patch.result, after);
   return { ...completed(next, before), patch: { ...patch, review, atStake, result } };
 }
 
+const serviceOf = ({ project, service }: ProjectContainer, all: readonly Service[]): Service | undefined =>
+  all.find((one) => one.project === project && one.name === service);
+
 /** Goes by the image's name, which a build since the container's creation has moved to a newer image. */
-function withBuildTimes(
-  engine: Engine,
-  containers: readonly LabeledContainer[],
-  services: Project['services'],
-  log: Log,
-): Promise<LabeledContainer[]> {
-  const timed = containers.map(async (one): Promise<LabeledContainer> => {
-    if (
-      !services.some(({ project, name, build }) => build && project === one.project && name === one.service)
-    )
-      return one;
+function withBuildTimes({ engine, found, log }: Started, services: Service[]): Promise<LabeledContainer[]> {
+  const timed = found.containers.map(async (one): Promise<LabeledContainer> => {
+    if (!serviceOf(one, services)?.build) return one;
     // Compose builds an image that is missing.
     const builtAt = await orLogged(log, one.imageName, () => imageBuiltAt(engine, one.imageName));
     return { ...one, builtAt };
@@ -159,14 +155,11 @@ function survivorsOf({ steps }: PatchReview, { members }: Setup): Member[] {
 }
 
 /** @throws Failure if the files no longer define a node's service with the image that its container has */
-function assertStillDefined(
-  topology: Examination['topology'],
-  containers: readonly LabeledContainer[],
-  services: Project['services'],
-): void {
-  const own = containers.filter(({ id }) => topology.nodes.some(({ container }) => container?.id === id));
-  for (const { project, service, imageName } of own) {
-    const defined = services.find((one) => one.project === project && one.name === service);
+function assertStillDefined({ topology, found }: Started, services: Service[]): void {
+  const own = found.containers.filter(({ id }) => topology.nodes.some((node) => node.container?.id === id));
+  for (const container of own) {
+    const { service, imageName } = container;
+    const defined = serviceOf(container, services);
     if (!defined || (defined.image !== '' && shortImage(defined.image) !== shortImage(imageName)))
       throw new Failure(text('The files no longer define {0} with the image {1}', service, imageName));
   }
@@ -187,11 +180,7 @@ function otherInputsOf(patch: Patch, after: Setup, machine: Machine): PatchRevie
  * No label says where Compose was run, which decides `${PWD}`. That is often a folder above the project's, and then the
  * containers' mounts show it.
  */
-function withShellFolder(
-  labels: ProjectLabels,
-  containers: readonly LabeledContainer[],
-  machine: Machine,
-): ProjectLabels {
+function withShellFolder(labels: ProjectLabels, { containers }: Projects, machine: Machine): ProjectLabels {
   if (!labels.files.some((file) => /\$\{?PWD\b/.test(machine.read(file) ?? ''))) return labels;
   const mounted = new Set(containers.flatMap(({ binds }) => binds));
   const matches = (shellFolder: string): number => {
@@ -215,7 +204,7 @@ const shortImage = (image: string): string =>
 export { rejoinProject } from './rejoin-project';
 
 /** The options without which `up` would start less than there is now. */
-export function startOptions(
+function startOptions(
   { services, profiles, defaultProfiles }: Project,
   containers: readonly ProjectContainer[],
 ): Text[] {
@@ -246,12 +235,8 @@ export function startOptions(
  * The facts that distinguish a server that was reconfigured since its start from one whose files we have misread.
  * By node id, for the servers that respond.
  */
-async function readRunFacts(
-  engine: Engine,
-  { nodes }: TopologySnapshot,
-  log: Log,
-): Promise<Map<string, RunFacts>> {
-  const running = nodes.filter(hasContainer).filter((node) => runIdOf(node) !== undefined);
+async function readRunFacts({ engine, topology, log }: Started): Promise<Map<string, RunFacts>> {
+  const running = topology.nodes.filter(hasContainer).filter((node) => runIdOf(node) !== undefined);
   const facts = running.map(async (node): Promise<[string, RunFacts]> => {
     const { id } = node.container;
     const [inspected, lines = [], parent] = await Promise.all([

@@ -2,7 +2,7 @@
 
 import { type Engine, request } from '../../core/docker/engine';
 import { inspectImage } from '../../core/docker/images/images';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, onFailure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NextStep, Patch } from '../../core/model/observed/next-start';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -16,9 +16,9 @@ import { commandLine } from './compose-command';
 import { type Compose, namedProfiles } from './compose-config';
 import { CONFIG_HASH, type LabeledContainer, type Projects } from './project-containers';
 
-export interface StepSources {
+/** A topology, and the projects that have started it. */
+export interface Started {
   readonly engine: Engine;
-  readonly compose: Compose;
   readonly found: Projects;
   readonly topology: TopologySnapshot;
   readonly log: Log;
@@ -28,14 +28,15 @@ export interface StepSources {
 export async function nextSteps(
   patch: Patch,
   setups: { readonly before: Setup; readonly after: Setup },
-  sources: StepSources,
+  started: Started,
+  compose: Compose,
 ): Promise<NextStep[]> {
-  const { compose, found, topology } = sources;
+  const { found, topology } = started;
   const { machine } = setups.after;
   const engineOptions = engineOf(topology).docker?.slice(1);
   const steps: NextStep[] = [];
   for (const [i, project] of setups.before.projects.entries()) {
-    const planned = planNextStep(project.name, setups, patch, await stateOf(project, sources));
+    const planned = planNextStep(project.name, setups, patch, await stateOf(project, started, compose));
     if (!planned) continue;
     const { invocations, ...effect } = planned;
     const patched = setups.after.projects[i] ?? project;
@@ -48,16 +49,10 @@ export async function nextSteps(
   return steps;
 }
 
-async function stateOf(
-  project: Project,
-  { engine, compose, found, topology, log }: StepSources,
-): Promise<ProjectState> {
+async function stateOf(project: Project, started: Started, compose: Compose): Promise<ProjectState> {
+  const { engine, found, topology, log } = started;
   /** Without an answer, the commands name their services, and remove a network themselves. */
-  const orUnknown = (error: unknown): undefined => {
-    if (!(error instanceof Failure)) throw error;
-    log.debug(errorMessage(error));
-    return undefined;
-  };
+  const orUnknown = onFailure((failure) => void log.debug(errorMessage(failure)));
   const containers = found.containers.filter((one) => one.project === project.name);
   const hashes = await compose.hashes({ ...project, profiles: namedProfiles(project) }).catch(orUnknown);
   const imageIds = new Map<string, Promise<string | undefined>>();

@@ -4,7 +4,7 @@ import { text } from '../../core/model/text';
 import { type Char, type Traced, traceFile } from '../../core/startup/traced';
 import { type Interpolation, interpolate, type Lookup } from './interpolate';
 import { hasInvisible, INVISIBLE, isInvisibleSpace, type Slip, slipsIn } from './invisible';
-import { cachedByContent, UnreadableFile } from './limits';
+import { cachedByContent, readable, UnreadableFile } from './limits';
 
 interface Assignment {
   readonly name: string;
@@ -65,13 +65,9 @@ const LEAD = new RegExp(String.raw`[\s${INVISIBLE}]*`, 'y');
 
 /** The invisible characters in and before the names, for which Compose rejects the file. It is read as it looks. */
 export function envSlips(content: string, file: string): readonly Slip[] {
-  try {
-    return hasInvisible(content) ? parsed(file, content).slips : [];
-  } catch (error) {
-    // A file that the project has been read without is raw, or belongs to a service that says why it was not read.
-    if (error instanceof UnreadableFile) return [];
-    throw error;
-  }
+  if (!hasInvisible(content)) return [];
+  // A file that the project has been read without is raw, or belongs to a service that says why it was not read.
+  return readable(() => parsed(file, content).slips) ?? [];
 }
 
 const parsed = cachedByContent((file, content): { assignments: Assignment[]; slips: Slip[] } => {

@@ -3,14 +3,14 @@ import { usualName } from '../../core/model/config/directives';
 import { text } from '../../core/model/text';
 import { getOrCreate, oncePer } from '../../core/model/util/cache';
 import { assignmentIn } from '../../core/startup/container';
-import type { Directive, Origin } from '../../core/startup/directives';
+import type { Directive } from '../../core/startup/directives';
 import { type ImageDefaults, imageOf } from '../../core/startup/images';
 import { type KnownServer, type OtherStart, readStart } from '../../core/startup/read-start';
-import { plainWord, type Span, spanOf, type Word } from '../../core/startup/traced';
+import { isKnown, plainWord, type Span, spanOf, type Word } from '../../core/startup/traced';
 import { ContainerFiles, isKept, mountAt } from './container-files';
 import type { Machine, Service, ServiceMount } from './model';
 
-export { assignmentIn, type Directive, type Origin };
+export type { Directive };
 
 export interface ServerStart extends Omit<KnownServer, 'file'> {
   readonly file: ConfigFile | undefined;
@@ -84,6 +84,8 @@ export interface Setting extends Directive {
   readonly values: readonly Word[];
   /** Its values with spaces between them. */
   readonly text: string;
+  /** False if a script, or a variable that is not set, decides a part of a value. */
+  readonly isKnown: boolean;
   /** The place to show for it. */
   readonly span: Span | undefined;
 }
@@ -102,7 +104,8 @@ function readSetting(start: ServerStart, name: string): Setting | undefined {
   const isUnset = values.length > 0 && name !== 'save' && /^(no one)?$/i.test(text);
   if (!directive || isUnset) return undefined;
   const written = directive.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0);
-  return { ...directive, values, text, span: spanOf(written) ?? written[0]?.spans[0] };
+  const span = spanOf(written) ?? written[0]?.spans[0];
+  return { ...directive, values, text, span, isKnown: values.every(isKnown) };
 }
 
 /** What identifies the setting that a directive is about. */

@@ -5,7 +5,6 @@ import type { PodFacts } from '../../core/model/observed/pod-facts';
 import { getOrCreate } from '../../core/model/util/cache';
 import { parseJson } from '../../core/model/util/json';
 import type { ApiSecret } from './api-types';
-import { type ClusterAccess, readClusterAccess } from './cluster-access';
 import {
   type KubePlace,
   kubernetesFailure,
@@ -14,9 +13,8 @@ import {
   RunningKubectl,
   runKubectl,
 } from './kubectl';
-import { openPodSocket } from './pod-socket';
-import { PortForward } from './port-forward';
-import { ApiProxy } from './proxy';
+import { openPodSocket, PortForward } from './pod-socket';
+import { ApiProxy, type ClusterAccess, readClusterAccess } from './proxy';
 
 export interface Secret {
   readonly data: Readonly<Record<string, string>>;

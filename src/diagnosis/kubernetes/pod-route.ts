@@ -58,6 +58,7 @@ export class PodRoute implements AskedPod {
     public candidate: Candidate,
     private readonly client: NamespaceClient,
     private readonly readSecrets: ReadSecrets,
+    private readonly now: () => number,
   ) {
     this.target = this.#targetBy(this.#way);
     this.connection = new NodeConnection(this.target);
@@ -74,26 +75,26 @@ export class PodRoute implements AskedPod {
   }
 
   /** Never rejects. */
-  async ask(now: () => number): Promise<void> {
+  async ask(): Promise<void> {
     const { pod, isCertain } = this.candidate;
     if (pod.state !== 'running') {
       this.answer = following(
-        { kind: 'unreachable', since: now(), reason: 'refused', cause: shortStatus(pod) },
+        { kind: 'unreachable', since: this.now(), reason: 'refused', cause: shortStatus(pod) },
         this.answer,
       );
       this.#restsUntil = 0;
       return;
     }
-    if (now() < this.#restsUntil) return;
+    if (this.now() < this.#restsUntil) return;
     this.#noTunnel = undefined;
-    const answer = await this.#enter(following(await this.#query(this.connection, now), this.answer), now);
+    const answer = await this.#enter(following(await this.#query(this.connection), this.answer));
     // A pod that is being deleted is gone before the list says so.
     const isOurs = this.#noTunnel && !pod.isTerminating && !/not found/.test(this.#noTunnel);
     this.answer =
       answer.kind === 'unreachable' && isOurs ? notAsked('outOfReach', this.#noTunnel ?? '') : answer;
     if ('server' in answer) this.lastAnswer = answer;
     else if (this.answer.kind === 'notAsked' || !(isCertain || this.lastAnswer))
-      this.#restsUntil = now() + RETRY_MS;
+      this.#restsUntil = this.now() + RETRY_MS;
   }
 
   close(): void {
@@ -102,12 +103,12 @@ export class PodRoute implements AskedPod {
     this.client.release(this.candidate.pod, this.candidate.port);
   }
 
-  #query(connection: NodeConnection, now: () => number): Promise<Answer> {
-    return queryNode(connection, { kind: 'unknown' }, now, timeLimits.reply);
+  #query(connection: NodeConnection): Promise<Answer> {
+    return queryNode(connection, { kind: 'unknown' }, this.now, timeLimits.reply);
   }
 
   /** Adds what a refusal calls for: first the certificates of the pod, then each of its passwords. */
-  async #enter(first: Answer, now: () => number): Promise<Answer> {
+  async #enter(first: Answer): Promise<Answer> {
     const { object, container } = this.candidate;
     let answer = first;
     if (answer.kind !== 'unreachable' || this.#noTunnel) return answer;
@@ -120,10 +121,10 @@ export class PodRoute implements AskedPod {
       const tls = certificatesIn(object, container, secrets);
       if (!tls) return notAsked('untrusted', problem);
       // The pod's certificate may not be valid for client authentication, so we also try without a client certificate.
-      answer = await this.#tryWays(
-        [{ tls }, { tls: { ...tls, own: undefined, options: tls.options.slice(0, 3) } }],
-        now,
-      );
+      answer = await this.#tryWays([
+        { tls },
+        { tls: { ...tls, own: undefined, options: tls.options.slice(0, 3) } },
+      ]);
       if (answer.kind === 'unreachable' && answer.reason === 'trust')
         return notAsked('untrusted', answer.cause);
     }
@@ -135,10 +136,7 @@ export class PodRoute implements AskedPod {
     ];
     if (logins.length === 0) return notAsked(read ? 'noLogin' : 'noConsent', read?.problem ?? answer.cause);
     const { tls } = this.#way;
-    answer = await this.#tryWays(
-      logins.map((login) => ({ tls, login })),
-      now,
-    );
+    answer = await this.#tryWays(logins.map((login) => ({ tls, login })));
     if (answer.kind !== 'unreachable' || !isLocked({ answer })) return answer;
     const { startedAt = Number.POSITIVE_INFINITY } = this.candidate.pod;
     const changedSecret = [...(read?.changedAt ?? [])].find(([, at]) => at > startedAt)?.[0];
@@ -146,12 +144,12 @@ export class PodRoute implements AskedPod {
   }
 
   /** Keeps the first way that gets further than the present one. @returns its answer, or the last refusal */
-  async #tryWays(ways: readonly Way[], now: () => number): Promise<Answer> {
+  async #tryWays(ways: readonly Way[]): Promise<Answer> {
     let answer: Answer = this.answer;
     for (const way of ways) {
       const target = this.#targetBy(way);
       const connection = new NodeConnection(target);
-      answer = await this.#query(connection, now);
+      answer = await this.#query(connection);
       const isBetter = 'server' in answer || (!way.login && isLocked({ answer }));
       (isBetter && !this.#isClosed ? this.connection : connection).close();
       if (!isBetter) continue;

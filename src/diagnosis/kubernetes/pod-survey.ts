@@ -182,9 +182,10 @@ export class PodSurvey {
       this.#routes.delete(name);
     }
     const read = this.entry.readsSecrets ? this.#readSecrets : undefined;
-    for (const [name, candidate] of wanted)
-      getOrCreate(this.#routes, name, () => new PodRoute(candidate, this.#client, read)).candidate =
-        candidate;
+    for (const [name, candidate] of wanted) {
+      const open = () => new PodRoute(candidate, this.#client, read, this.options.now);
+      getOrCreate(this.#routes, name, open).candidate = candidate;
+    }
   }
 
   #followMentions(): void {
@@ -198,7 +199,7 @@ export class PodSurvey {
 
   #ask(route: PodRoute): Promise<void> {
     return getOrCreate(this.#asking, route, () =>
-      this.#limit(() => route.ask(this.options.now)).finally(() => {
+      this.#limit(() => route.ask()).finally(() => {
         this.#asking.delete(route);
         this.options.onAnswer();
       }),

@@ -107,10 +107,9 @@ export class AddressRoute {
   /** Whether new connections reach another server than the one that has answered. Never throws. */
   async leadsToOthers(runId: string): Promise<boolean> {
     for (let i = 0; i < BALANCER_PROBES; i++) {
-      const connection = new NodeConnection(this.target);
+      using connection = new NodeConnection(this.target);
       // A connection that fails shows no other server; if the failure lasts, the next round reports it.
       const info = await connection.run(['INFO', 'server'], timeLimits.reply).catch(() => undefined);
-      connection.close();
       if (typeof info !== 'string') return false;
       if (serverFacts(parseInfo(info)).runId !== runId) return true;
     }

@@ -41,12 +41,10 @@ export const foundAt = ({ entries, others = [] }: ClientWalk, { id }: NodeSnapsh
   [...entries.filter(({ outcome }) => outcome === 'reached'), ...others].find(({ node }) => node?.id === id)
     ?.place;
 
-/** The nodes whose addresses a client is configured with. @param given those that have an address for this machine */
-export function firstNodes(
-  topology: TopologySnapshot,
-  given: readonly NodeSnapshot[],
-): readonly NodeSnapshot[] {
+/** The nodes whose addresses a client is configured with. */
+export function firstNodes({ entries }: ClientWalk, topology: TopologySnapshot): readonly NodeSnapshot[] {
   const { shape, origin, nodes } = topology;
+  const given = entries.map(({ node }) => node);
   const candidates = origin === 'address' ? given : nodes;
   if (shape === 'cluster') return candidates;
   const sentinels = candidates.filter(({ intended }) => intended === 'sentinel');

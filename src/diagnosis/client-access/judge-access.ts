@@ -78,10 +78,7 @@ export function judgeAccess(walked: ClientWalk, topology: TopologySnapshot): Omi
 
 /** Undefined if a client reaches one of the addresses that it is configured with. */
 function atEntry(walk: ClientWalk, topology: TopologySnapshot): Judgment | undefined {
-  const first = firstNodes(
-    topology,
-    walk.entries.map(({ node }) => node),
-  );
+  const first = firstNodes(walk, topology);
   const visits = walk.entries.filter(({ node }) => first.some(({ id }) => id === node.id));
   if (visits.some(({ outcome }) => outcome === 'reached')) return undefined;
   const [visit] = visits;

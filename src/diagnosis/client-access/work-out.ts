@@ -179,8 +179,7 @@ export function workOut(
   topology: TopologySnapshot,
   down: Text | undefined,
 ): Judgment {
-  const given = walk.entries.map(({ node }) => node);
-  const first = firstNodes(topology, given).filter(
+  const first = firstNodes(walk, topology).filter(
     (node) => 'server' in node.answer && (node.container || topology.origin === 'address'),
   );
   if (first.length === 0) return unknown(text('no server to begin at is responding'));

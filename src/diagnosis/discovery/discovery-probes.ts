@@ -35,7 +35,6 @@ const READ_AT_A_TIME = 4;
 
 /** Examines containers when they are due. Only reads from servers. */
 export class DiscoveryProbes {
-  readonly #options: InquiryOptions;
   readonly #running = new Set<Promise<void>>();
   /** Examinations of running containers whose command does not rule out a server. Views wait only for these. */
   readonly #hopeful = new Set<Promise<void>>();
@@ -46,9 +45,7 @@ export class DiscoveryProbes {
   #queue: DiscoveredContainer[] = [];
   #engine: Engine | undefined;
 
-  constructor(options: InquiryOptions) {
-    this.#options = options;
-  }
+  constructor(private readonly options: InquiryOptions) {}
 
   /** Sets the engine; undefined for none. Examinations in progress finish without reporting. */
   use(engine: Engine | undefined): void {
@@ -68,7 +65,7 @@ export class DiscoveryProbes {
     const all = [...cases];
     this.#queue = [];
     for (const one of all) {
-      if (!one.isDue(this.#options.now())) continue;
+      if (!one.isDue(this.options.now())) continue;
       // A topology would be reported without its stopped nodes if they had to wait for their turn.
       const isUrgent = all.some((other) => other.runs && areNeighbors(other.row, one.row));
       if (!isUrgent && this.#reading >= READ_AT_A_TIME) this.#queue.push(one);
@@ -81,14 +78,14 @@ export class DiscoveryProbes {
     while (this.#engine && this.#reading < READ_AT_A_TIME) {
       const one = this.#queue.shift();
       if (!one) return;
-      if (one.isDue(this.#options.now())) this.#begin(this.#engine, one, { holdsViews: false });
+      if (one.isDue(this.options.now())) this.#begin(this.#engine, one, { holdsViews: false });
     }
   }
 
   #begin(engine: Engine, one: DiscoveredContainer, { holdsViews = true } = {}): void {
     one.examining = true;
     const tell = () => {
-      if (this.#engine === engine) this.#options.onChange();
+      if (this.#engine === engine) this.options.onChange();
     };
     const { promise: hope, resolve: give } = Promise.withResolvers<void>();
     if (holdsViews) this.#hopeful.add(hope);
@@ -128,12 +125,12 @@ export class DiscoveryProbes {
       // An error of the engine says nothing about the container.
       one.attempts++;
       this.#soonAgain(one);
-      this.#options.log.debug(`${one.row.facts.name} could not be examined: ${errorMessage(error)}`);
+      this.options.log.debug(`${one.row.facts.name} could not be examined: ${errorMessage(error)}`);
     }
   }
 
   async #examine(engine: Engine, one: DiscoveredContainer, giveUp: () => void): Promise<void> {
-    const { now } = this.#options;
+    const { now } = this.options;
     const startup = await readStartup(engine, one.row.facts.id);
     one.startup = startup;
     if (!startup.isServer) giveUp();
@@ -163,17 +160,17 @@ export class DiscoveryProbes {
   /** Schedules another attempt after 0.5 s, then after twice as long each time, up to a minute. */
   #soonAgain(one: DiscoveredContainer): void {
     const wait = Math.min(STARTING_MS * 2 ** (one.attempts - 1), AGAIN_MS);
-    one.notBefore = this.#options.now() + wait;
+    one.notBefore = this.options.now() + wait;
     const timer = setTimeout(() => {
       this.#retries.delete(timer);
-      this.#options.onChange();
+      this.options.onChange();
     }, wait);
     this.#retries.add(timer.unref());
   }
 
   /** Queries servers that were just discovered. */
   async #welcome(one: DiscoveredContainer, ports: readonly number[], { connect }: ProbeTools): Promise<void> {
-    const { now } = this.#options;
+    const { now } = this.options;
     await Promise.all(
       one.found(ports).map(async (server) => {
         server.take(await queryNode(connect(server.port), { kind: 'unknown' }, now, timeLimits.poll));
@@ -208,11 +205,11 @@ export class DiscoveryProbes {
   }
 
   #toolsFor(engine: Engine, one: DiscoveredContainer): ProbeTools {
-    const { connections, log } = this.#options;
+    const { connections, log } = this.options;
     const serverAt = (port: number) => one.servers.get(port) ?? new DiscoveredServer(one, port);
     const targetAt = (server: DiscoveredServer) => {
-      const login = () => this.#options.loginOf(server);
-      const target = serverTarget(engine, server.node, login, () => this.#options.identityOf(server));
+      const login = () => this.options.loginOf(server);
+      const target = serverTarget(engine, server.node, login, () => this.options.identityOf(server));
       const isSentinel = one.startup?.sentinel === true;
       return { ...target, isSentinel, isWaitingForDns: () => this.#isWaitingForDns(engine, one) };
     };

@@ -71,6 +71,8 @@ function memberNode(
   const facts = meetOnLoopback(group) ? onLoopback(row.facts) : row.facts;
   const addresses = [...(group.addresses.get(server) ?? [])].filter((a) => a !== `${facts.ip}:${port}`);
   const before = context.previous?.nodes.find((n) => n.id === id);
+  const unasked = unaskedAnswer(row.facts, before?.answer, context.now);
+  const known = context.answerOf(server) ?? server.told;
   return {
     id,
     name: server.name,
@@ -79,7 +81,7 @@ function memberNode(
     ...(addresses.length > 0 ? { addresses } : {}),
     ...(monitors ? { monitors } : {}),
     ...(server.tls ? { tls: server.tls } : {}),
-    answer: answerOf(server, before, monitors, context),
+    answer: unasked ?? (known ? ownViews(known, monitors) : { kind: 'pending' }),
   };
 }
 
@@ -97,18 +99,6 @@ const onLoopback = (facts: ContainerFacts): ContainerFacts => ({
   ip: '127.0.0.1',
   sharedNetwork: facts.sharedNetwork ?? { holder: facts.name, ip: facts.ip },
 });
-
-function answerOf(
-  server: ServerRecord,
-  before: NodeSnapshot | undefined,
-  monitors: readonly string[] | undefined,
-  { answerOf, now }: SnapshotContext,
-): Answer {
-  const unasked = unaskedAnswer(server.row.facts, before?.answer, now);
-  if (unasked) return unasked;
-  const known = answerOf(server) ?? server.told;
-  return known ? ownViews(known, monitors) : { kind: 'pending' };
-}
 
 /** A node that others mention but that has no container here. It is shown, but no actions are available. */
 function outsideNode(peer: MissingPeer, topology: string): Unseated {

@@ -20,20 +20,14 @@ export class PeerFinder {
   readonly spokenOf = new Set<Sighting>();
   /** A copied file gives several servers the same cluster node id or sentinel id. */
   readonly #byId = new Map<string, Sighting[]>();
-  readonly #servers: readonly Sighting[];
   readonly #contained: readonly ServerRecord[];
-  readonly #duplicates: ReadonlyMap<Sighting, Sighting>;
-  readonly #resolver: AddressResolver;
 
   constructor(
-    servers: readonly Sighting[],
-    duplicates: ReadonlyMap<Sighting, Sighting>,
-    resolver: AddressResolver,
+    private readonly servers: readonly Sighting[],
+    private readonly duplicates: ReadonlyMap<Sighting, Sighting>,
+    private readonly resolver: AddressResolver,
   ) {
-    this.#servers = servers;
     this.#contained = servers.filter(inContainer);
-    this.#duplicates = duplicates;
-    this.#resolver = resolver;
     for (const s of servers) for (const id of s.ids) getOrCreate(this.#byId, id, () => []).push(s);
   }
 
@@ -67,7 +61,7 @@ export class PeerFinder {
       if (monitored && hasFailed(monitored)) return monitored;
     }
     if (replicationId !== undefined && historyOf(found)?.replicationId !== replicationId) {
-      const source = this.#servers.find((s) => {
+      const source = this.servers.find((s) => {
         const history = historyOf(s);
         return s !== from && history?.role === 'master' && history.replicationId === replicationId;
       });
@@ -88,8 +82,8 @@ export class PeerFinder {
   }
 
   at({ ip, port }: Pick<PeerReference, 'ip' | 'port'>, from: Sighting): Sighting | undefined {
-    const there = this.#resolver.at(ip, port, from);
-    return there && (this.#duplicates.get(there) ?? there);
+    const there = this.resolver.at(ip, port, from);
+    return there && (this.duplicates.get(there) ?? there);
   }
 
   /**
@@ -99,20 +93,20 @@ export class PeerFinder {
   #forwardedReplica(master: Sighting, unreached: Sighting): Sighting | undefined {
     const listed = (historyOf(master)?.replicas ?? []).map((one) => this.at(one, master));
     if (!hasFailed(unreached) || only(listed.filter((one) => !one?.told)) !== unreached) return undefined;
-    return only(this.#servers.filter((s) => !listed.includes(s) && this.#follows(s, master, true)));
+    return only(this.servers.filter((s) => !listed.includes(s) && this.#follows(s, master, true)));
   }
 
   /** Replicas may know a master that we do not reach by its name, and their sentinels by its IP address. */
   #monitoredMasterOf(replica: Sighting): Sighting | undefined {
-    for (const sentinel of this.#servers)
-      for (const { flags, replicas, masterIp, masterPort } of sentinel.told?.kind === 'sentinel'
-        ? sentinel.told.views
-        : [])
-        if (
+    for (const sentinel of this.servers) {
+      const views = sentinel.told?.kind === 'sentinel' ? sentinel.told.views : [];
+      const view = views.find(
+        ({ flags, replicas }) =>
           flags.join() === 'master' &&
-          replicas.some(({ runId, linkOk }) => linkOk && replica.ids.includes(runId))
-        )
-          return this.at({ ip: masterIp, port: masterPort }, sentinel);
+          replicas.some(({ runId, linkOk }) => linkOk && replica.ids.includes(runId)),
+      );
+      if (view) return this.at({ ip: view.masterIp, port: view.masterPort }, sentinel);
+    }
     return undefined;
   }
 

@@ -6,7 +6,7 @@ import { type Text, text } from '../core/model/text';
 import { baseName } from '../core/startup/container';
 import { inContainer, mountAt } from './read/container-files';
 import { imageInFiles } from './read/dockerfile';
-import type { Machine, Service } from './read/model';
+import type { FileFacts, Machine, Service } from './read/model';
 import type { Member, Setup } from './setup';
 
 export const slashed = (path: string): string => path.replaceAll('\\', '/');
@@ -68,11 +68,7 @@ function filesOf({ service, start }: Member, machine: Machine): Set<string> {
  * Says which files of the nodes are newer than their images. A checkout also makes a file newer, so the content decides
  * where the container still has it as the image does.
  */
-export function pendingBuilds(
-  { members, machine }: Setup,
-  modifiedAt: (file: string) => number,
-  nameOf: (file: string) => string,
-): Text[] {
+export function pendingBuilds({ members, machine }: Setup, { modifiedAt, nameOf }: FileFacts): Text[] {
   const pending = members.flatMap((member) => {
     const { service, container, node } = member;
     if (!node || !service.build || container?.builtAt === undefined) return [];

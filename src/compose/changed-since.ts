@@ -3,7 +3,7 @@
 import { assignmentIn } from '../core/startup/container';
 import { plainWord, spansOf } from '../core/startup/traced';
 import type { Problem } from './checks/check-context';
-import type { Service } from './read/model';
+import type { FileFacts, Service } from './read/model';
 import { readServiceStart, type ServerStart, type ServiceStart, settingOf } from './read/service-start';
 import { type Member, masterNames, memberOf, type ServerMember, type Setup } from './setup';
 
@@ -31,11 +31,7 @@ function createdStart({ service, container, node }: Member, { machine }: Setup):
 }
 
 /** Whether a member's container was created from the definition that it has now, and has read its files as they are now. */
-export function isAsStarted(
-  member: ServerMember,
-  setup: Setup,
-  modifiedAt: (file: string) => number,
-): boolean {
+export function isAsStarted(member: ServerMember, setup: Setup, { modifiedAt }: FileFacts): boolean {
   const created = createdStart(member, setup);
   const valuesOf = ({ directives, file }: ServerStart): string =>
     JSON.stringify([file?.path, directives.map(({ words }) => words.map(({ value }) => value))]);
@@ -49,14 +45,11 @@ export function isAsStarted(
   return [...files].every((file) => modifiedAt(file) <= (member.container?.startedAt ?? 0));
 }
 
-/**
- * How the settings that a problem is about differ from those with which their containers were started.
- * @param modifiedAt when a file was last written, ms since 1970
- */
+/** How the settings that a problem is about differ from those with which their containers were started. */
 export function differenceIn(
   problem: Problem,
   setup: Setup,
-  modifiedAt: (file: string) => number,
+  { modifiedAt }: FileFacts,
 ): Difference | undefined {
   for (const { service, name } of problem.changes.filter((one) => one.kind === 'setting')) {
     const member = memberOf(setup, service);

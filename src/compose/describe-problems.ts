@@ -10,18 +10,8 @@ import type { Problem } from './checks/check-context';
 import { describeChange } from './describe-change';
 import { type Draft, stepsFor } from './edit/apply-changes';
 import { shownDiff } from './edit/shown-diff';
-import type { Machine } from './read/model';
+import type { FileFacts, Machine } from './read/model';
 import { memberOf, type Setup } from './setup';
-
-/** What is known about the user's files, besides their content. */
-export interface FileFacts {
-  /** Whether a file belongs to the project, and can be written. */
-  readonly mayWrite: (file: string) => boolean;
-  /** ms since 1970. */
-  readonly modifiedAt: (file: string) => number;
-  /** Its path from the project's folder. */
-  readonly nameOf: (file: string) => string;
-}
 
 /** Where the user can see a problem. */
 export const shownSpan = ({ span, member }: Problem, machine: Machine): Span =>

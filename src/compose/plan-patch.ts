@@ -8,10 +8,11 @@ import { isOneOf, keyOf, type LiveState, type Problem } from './checks/check-con
 import { checkStart, type StartCheck } from './checks/check-start';
 import { findMisread } from './checks/misread';
 import { canBePatched, cure } from './cure';
-import { byHand, describeAll, type FileFacts, patchOf, shownSpan } from './describe-problems';
+import { byHand, describeAll, patchOf, shownSpan } from './describe-problems';
 import { joinedByService } from './describe-start';
 import { type Draft, Editor } from './edit/apply-changes';
 import { maskedText, passwordMask } from './passwords';
+import type { FileFacts } from './read/model';
 import { isServer, namesOf, readSetup, type Setup, type SetupSources } from './setup';
 
 /**
@@ -26,25 +27,25 @@ export function planNextStart(
   { mayPatch = true } = {},
 ): NextStart {
   const original: Draft = { setup: readSetup(sources), files: new Map() };
-  const misread = findMisread(original.setup, live, facts.modifiedAt);
+  const misread = findMisread(original.setup, live, facts);
   const checked = ({ setup }: Draft): StartCheck => checkStart(setup, live, misread);
   const check = checked(original);
   const differences = new Map<string, Difference | undefined>(
-    check.problems.map((one) => [keyOf(one), differenceIn(one, original.setup, facts.modifiedAt)]),
+    check.problems.map((one) => [keyOf(one), differenceIn(one, original.setup, facts)]),
   );
   const found = [...differences.values()];
-  const problems = check.problems.filter((one) => differences.get(keyOf(one))?.kind !== 'shell');
+  const isOfFiles = (one: Problem): boolean => differences.get(keyOf(one))?.kind !== 'shell';
+  const problems = check.problems.filter(isOfFiles);
   const edited = found.find((one) => one?.kind === 'edited')?.file;
   const editor = new Editor(sources, facts.mayWrite);
-  const skipped = new Set(check.problems.filter((one) => !problems.includes(one)).map(keyOf));
   const cured =
     mayPatch && edited === undefined
-      ? cure(editor, original, check, { checked, mayCure: (one) => !skipped.has(keyOf(one)) })
+      ? cure(editor, original, check, { checked, mayCure: isOfFiles })
       : undefined;
   const variables = [...new Set(found.flatMap((one) => (one?.kind === 'shell' ? one.variable : [])))];
   const patched = cured?.draft ?? original;
   const checkAfter = cured?.check ?? check;
-  const left = checkAfter.problems.filter((one) => !skipped.has(keyOf(one)));
+  const left = checkAfter.problems.filter(isOfFiles);
   const isLeft = (problem: Problem) => left.some((one) => keyOf(one) === keyOf(problem));
   const unexplained = mayReturn(
     live.findings.filter((finding) => isUnexplained(finding, live.findings, [...problems, ...check.ignored])),

@@ -4,6 +4,7 @@ import { type Text, text } from '../../core/model/text';
 import { imageNamed, variableName } from '../../core/startup/images';
 import type { Launch } from '../../core/startup/read-start';
 import { isKnown, spanOf, spansOf, type Word } from '../../core/startup/traced';
+import type { Change } from '../change';
 import { hasGap } from '../read/interpolate';
 import { isServer, type Member, nameOf, namesOf, type ServerMember, settingText } from '../setup';
 import { missingCreator, passwordOf, RETRIES } from './add-creator';
@@ -12,18 +13,18 @@ import { asProblems, type CheckContext, checkEach, type Flaw, type Problem } fro
 import { secondStart } from './create-again';
 import {
   addressIn,
-  CAUSES,
   type Creator,
   isCreator,
   isInScript,
   nodeWords,
   replicasOf,
   spanOfCommand,
-  tooFewNodes,
 } from './create-command';
 import { isClusterNode, isHelper, isRedis } from './groups';
 import { busPortOf, isDecidedByFiles, portOf, reach, serviceAt } from './reach';
 import { whyUnknown } from './unset-variables';
+
+const CAUSES = ['cluster-never-created', 'not-in-cluster'] as const;
 
 /** @param isSaved whether the nodes would find a cluster in their files at the next start */
 export function clusterCreation(
@@ -181,6 +182,33 @@ function creatorProblems(context: CheckContext, member: Creator, isSaved: boolea
     });
   const early = earlyStart(context, member, isSaved, problems.length > 0);
   return early ? [...problems, early] : problems;
+}
+
+/** @param changeReplicas gives the changes that ask for another number of replicas */
+function tooFewNodes(
+  member: Member,
+  count: number,
+  replicas: number,
+  changeReplicas: (replicas: string) => Change[],
+): Flaw | undefined {
+  const needed = 3 * (replicas + 1);
+  if (!(count < needed)) return undefined;
+  return {
+    rule: 'cluster-create-nodes',
+    setting: 'cluster-replicas',
+    // Recent versions of valkey-cli make do with fewer masters.
+    isUncertain: member.baseImage.includes('valkey') && count > 0,
+    what: (names) =>
+      text(
+        '{0} would be given {1} nodes, but needs {2} for three masters and their replicas',
+        names,
+        count,
+        needed,
+      ),
+    changes: count >= 3 ? changeReplicas(String(Math.floor(count / 3) - 1)) : [],
+    advice: text('Add nodes, or lower “--cluster-replicas”.'),
+    causes: CAUSES,
+  };
 }
 
 /** The nodes require a password, and no variable gives it to the client. */

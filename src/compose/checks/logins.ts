@@ -10,14 +10,7 @@ import { hasReplicas } from './create-command';
 import { workingAddresses } from './reach';
 import type { Roles } from './roles';
 import { whyUnknown } from './unset-variables';
-import {
-  type Login,
-  type LoginLink,
-  loginOfOwner,
-  loginOfRepair,
-  possiblePasswords,
-  shownLogin,
-} from './user-logins';
+import { type Login, type LoginLink, loginOfOwner, loginOfRepair, runningLogin } from './user-logins';
 
 export function loginProblems(context: CheckContext, roles: Roles | undefined): Problem[] {
   const other = (member: Member) => context.data.find((one) => one !== member);
@@ -265,19 +258,4 @@ export function hasUsers(member: ServerMember, user?: string): boolean {
     rules.includes('on') &&
     rules.includes('nopass') === (settingText(member, 'requirepass') === undefined);
   return settingText(member, 'aclfile') !== undefined || !users.every(isImplied);
-}
-
-/** With ACL users, the right login is the one that works now. Undefined if none does. */
-function runningLogin(context: CheckContext, { member, masterName }: LoginLink): Login | undefined {
-  const login = shownLogin(member, masterName);
-  // A sentinel that cannot save does not show its login.
-  const isShown =
-    masterName === undefined || !context.live.findings.some(({ rule }) => rule === 'unwritable-file');
-  if (!login?.fingerprint || !isShown || context.troublesOf(member).length > 0) return undefined;
-  const passwords = possiblePasswords(context);
-  return {
-    user: login.user,
-    password:
-      passwords.find(({ value }) => context.live.fingerprint(value) === login.fingerprint) ?? 'hidden',
-  };
 }

@@ -1,4 +1,4 @@
-/** The login that a replica or sentinel needs at a master with ACL users, before any is seen to work. */
+/** The login that a replica or sentinel needs at a master with ACL users. */
 
 import { aclPermits } from '../../core/model/config/acl-rules';
 import {
@@ -57,13 +57,13 @@ const commandsOf = ({ start }: ServerMember): readonly LinkCommand[] =>
   start.isSentinel ? SENTINEL_COMMANDS : REPLICA_COMMANDS;
 
 /** How a running node logs in. @param masterName set if it is a sentinel */
-export const shownLogin = ({ node }: ServerMember, masterName: string | undefined): ShownLogin | undefined =>
+const shownLogin = ({ node }: ServerMember, masterName: string | undefined): ShownLogin | undefined =>
   masterName === undefined
     ? node?.evidence?.config?.masterLogin
     : node?.evidence?.file?.logins.find(({ name }) => name === masterName);
 
 /** Every word of the files that may be a password. */
-export const possiblePasswords = ({ nodes }: CheckContext): Word[] =>
+const possiblePasswords = ({ nodes }: CheckContext): Word[] =>
   nodes.flatMap(({ start }) =>
     start.directives.flatMap(({ words }) =>
       words.slice(1).map((word) => (word.value.startsWith('>') ? wordOf(word.chars.slice(1)) : word)),
@@ -134,4 +134,19 @@ export function loginOfRepair(
     directivesNamed(to.start, `user ${choice.user}`).length > 0 || settingText(to, 'aclfile') !== undefined;
   const password = words.find(({ value }) => value === choice.secret.password);
   return isDefined ? { user: choice.user === 'default' ? undefined : choice.user, password } : undefined;
+}
+
+/** With ACL users, the right login is the one that works now. Undefined if none does. */
+export function runningLogin(context: CheckContext, { member, masterName }: LoginLink): Login | undefined {
+  const login = shownLogin(member, masterName);
+  // A sentinel that cannot save does not show its login.
+  const isShown =
+    masterName === undefined || !context.live.findings.some(({ rule }) => rule === 'unwritable-file');
+  if (!login?.fingerprint || !isShown || context.troublesOf(member).length > 0) return undefined;
+  const passwords = possiblePasswords(context);
+  return {
+    user: login.user,
+    password:
+      passwords.find(({ value }) => context.live.fingerprint(value) === login.fingerprint) ?? 'hidden',
+  };
 }

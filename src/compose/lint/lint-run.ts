@@ -16,14 +16,7 @@ import {
   type Unreadable,
 } from './find-projects';
 import { type Confirmation, type LintOptions, type ProjectAttempt, ProjectLint } from './lint-project';
-import {
-  type FixAttempt,
-  type FixScope,
-  type LintFix,
-  type LintProblem,
-  type LintResult,
-  withReasons,
-} from './lint-result';
+import { type FixScope, type LintFix, type LintProblem, type LintResult, withReasons } from './lint-result';
 
 /** What has become of a project's fix. */
 export type FixOutcome =
@@ -144,7 +137,7 @@ export async function fixProjects(
     written.some((path) => lint.inputs.includes(path))
       ? new ProjectLint(choice, { ...options, others })
       : lint;
-  const done = new Map<JudgedProject, Pick<FixAttempt, 'withheld'> & Pick<JudgedProject, 'outcome'>>();
+  const done = new Map<JudgedProject, Pick<ProjectAttempt, 'withheld'> & Pick<JudgedProject, 'outcome'>>();
   for (const project of run.projects.filter((one) => hasFix(one, scope))) {
     if (operation.signal.aborted) break;
     const lint = current(project);

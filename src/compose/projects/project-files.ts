@@ -15,9 +15,8 @@ import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { getOrCreate } from '../../core/model/util/cache';
 import { isRecord } from '../../core/model/util/json';
-import type { FileFacts } from '../describe-problems';
 import { MAX_FILE_BYTES } from '../read/limits';
-import type { Machine, PathKind, ProjectLabels } from '../read/model';
+import type { FileFacts, Machine, PathKind, ProjectLabels } from '../read/model';
 import { decode, type Encoding, encode, encodingOf } from './encoding';
 import { filesBelow } from './files-below';
 

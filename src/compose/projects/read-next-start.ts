@@ -79,7 +79,7 @@ export async function readNextStart(
   let builds: Text[];
   do {
     before = readSetup(sources);
-    builds = pendingBuilds(before, machine.modifiedAt, machine.nameOf);
+    builds = pendingBuilds(before, machine);
   } while (await machine.fetchWanted(engine));
   const live = {
     topology,

@@ -48,6 +48,16 @@ export interface Machine {
   readonly variables: Readonly<Record<string, string | undefined>>;
 }
 
+/** What is known about the user's files, besides their content. */
+export interface FileFacts {
+  /** Whether a file belongs to the project, and can be written. */
+  readonly mayWrite: (file: string) => boolean;
+  /** ms since 1970. */
+  readonly modifiedAt: (file: string) => number;
+  /** Its path from the project's folder. */
+  readonly nameOf: (file: string) => string;
+}
+
 export interface Project extends ProjectLabels {
   /** What its variables or files call it, which `--project-name` overrides. */
   readonly writtenName: string | undefined;

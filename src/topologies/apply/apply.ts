@@ -16,6 +16,7 @@ import { settlePorts } from '../create/published-ports';
 import { loadedTopology } from '../loaded-topology';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
+import { movedTag } from '../servers/running-image';
 import { keepTopology } from '../temporary/keep-topology';
 import {
   type Applied,
@@ -28,15 +29,13 @@ import {
 } from './apply-plan';
 import { effectiveDifferences, interruption, overrideRemarks, planLines, planRemarks } from './describe-plan';
 import { differencesFrom, goalOf, portDifferences } from './differences';
-import { movedTag } from './moved-tag';
 import { concernedDirectives, editedDirectives, planApply } from './plan-apply';
 import { prepareApply } from './prepare-apply';
-import { readRunning } from './read-running';
+import { readRunning, trySettings } from './read-settings';
 import { checkRestart } from './rolling-restart/check-restart';
 import type { RestartCheck } from './rolling-restart/restart-plan';
 import { runApply } from './run-apply';
 import { literalSetting, settingLines, wantedValue } from './settings';
-import { trySettings } from './try-settings';
 import type { ApplyRequest } from './wanted-spec';
 
 /** A plan whose settings and version were tried on temporary servers. */
@@ -127,15 +126,9 @@ async function applyChange(
     const resumable = { creator: work.creator, request: again };
     const options = { monitor, migrations, checked, resumable, budgetMs: app.blockBudgetMs() };
     const slotsMove = differences.some(({ field }) => field === 'masters');
+    const apply = () => runApply(options, plan, own);
     const result = await app.features
-      .observePrograms(
-        app,
-        plan.topology,
-        doing,
-        { ...own, onPrograms },
-        () => runApply(options, plan, own),
-        { slotsMove },
-      )
+      .observePrograms(app, plan.topology, doing, { ...own, onPrograms }, apply, { slotsMove })
       .finally(() => work.release());
     await settlePorts(app, topology.id, own);
     const changed = !isOverridden || plan.steps.length > 0;

@@ -9,7 +9,7 @@ import type { NodeHandle } from '../nodes/node-handle';
 import { readMemory } from '../nodes/read-memory';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { reportedValues } from '../servers/node-config';
-import { readMonitorOptions } from './read-running';
+import { readMonitorOptions } from './read-settings';
 import { AVOID_MEMORY_LOSS, isTighter, memoryLoss, type Values } from './settings';
 
 /** A node did not take a setting, and all nodes have their previous values again. */

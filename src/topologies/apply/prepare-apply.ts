@@ -1,3 +1,5 @@
+import { Failure } from '../../core/model/failure';
+import { LossRefused } from '../../core/model/loss';
 import type { OperationContext } from '../../core/model/operation-context';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -6,13 +8,21 @@ import { deepEqual } from '../../core/model/util/deep-equal';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { remainingNodes } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
+import { assertAddressesFor } from '../scaling/allocate-addresses';
 import { COPY_DATA_MS } from '../scaling/join-cluster';
+import type { AdditionRequest } from '../scaling/plan-addition';
 import { isMigratingAtomically } from '../slots/atomic';
-import type { ApplyPlan } from './apply-plan';
-import { checkSize } from './check-size';
+import { planForMoves } from '../slots/carry-beside-keys';
+import { checkInheritance, checkMoves } from '../slots/check-moves';
+import { checkOnNodes, countMoves } from '../slots/migration-node';
+import { chooseMethod } from '../slots/plans/migration-method';
+import { movingObstacle, slotsByMaster } from '../slots/plans/moves';
+import { AVOID_CARRYING_LOSS } from '../slots/plans/plan-carrying';
+import { AVOID_RULE_LOSS, lostCompactionRules } from '../slots/time-series-rules';
+import { type ApplyPlan, type ApplyStep, allSteps, removedBy, type SizeStep } from './apply-plan';
 import { concernedDirectives, planApply, reachableGoal } from './plan-apply';
-import { readRunning } from './read-running';
-import { trySettings } from './try-settings';
+import { planShares } from './plan-size';
+import { readRunning, trySettings } from './read-settings';
 import type { ApplyRequest } from './wanted-spec';
 
 /**
@@ -71,4 +81,85 @@ export function onceSlotsRest(
     return isSpreading ? notYet('the nodes disagree about the owners of slots') : topology;
   };
   return waitUntil(what, look, { signal, timeoutMs: COPY_DATA_MS, everyMs: 250 });
+}
+
+type SizeLoss = Pick<LossRefused, 'what' | 'next'>;
+
+type AdditionStep = Extract<SizeStep, { kind: `add${string}` }>;
+
+const isAddition = (step: ApplyStep | SizeStep): step is AdditionStep => step.kind.startsWith('add');
+
+export function additionOf(step: AdditionStep): AdditionRequest {
+  if (step.kind === 'addReplica') return { kind: 'replica', of: step.master.id };
+  if (step.kind === 'addShard') return { kind: 'shard', replicas: step.replicas };
+  return { kind: 'sentinels', count: step.count, quorum: step.quorum };
+}
+
+/**
+ * Asks now what the steps of a resize would each ask in their turn, when earlier ones have changed the topology already.
+ * @returns the losses that moving slots and removing masters would cause
+ * @throws Failure, Cancelled
+ */
+async function checkSize(
+  monitor: NodeControl,
+  plan: ApplyPlan,
+  operation: OperationContext,
+): Promise<SizeLoss[]> {
+  const { topology } = plan;
+  const additions = allSteps(plan).filter(isAddition).map(additionOf);
+  await assertAddressesFor(await monitor.connect(), topology, additions);
+  const unaccepted = { ...operation, acceptLoss: false };
+  return [
+    ...(await refusedBy(checkInheritance(monitor, topology, removedBy(plan), unaccepted))),
+    ...(await lossesOfMoves(monitor, plan, unaccepted)),
+  ];
+}
+
+const refusedBy = (check: Promise<void>): Promise<SizeLoss[]> =>
+  check.then(
+    () => [],
+    (error: unknown) => {
+      if (error instanceof LossRefused) return [error];
+      throw error;
+    },
+  );
+
+async function lossesOfMoves(
+  monitor: NodeControl,
+  plan: ApplyPlan,
+  operation: OperationContext,
+): Promise<SizeLoss[]> {
+  const { topology } = plan;
+  const steps = allSteps(plan);
+  const move = steps.find((step) => step.kind === 'moveSlots');
+  // What an interrupted change has left open is closed first.
+  if (!move || topology.unfinishedChange) return [];
+  const obstacle = movingObstacle(topology);
+  if (obstacle)
+    throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, obstacle), {
+      next: text('Nothing was changed.'),
+    });
+  // Say the plan also upgrades Redis or changes maxmemory.
+  // The present servers then do not show how the slots will move, or whether their keys will fit.
+  const changesServers = steps.some(
+    (step) => step.kind === 'restart' || (step.kind === 'configure' && step.values.has('maxmemory')),
+  );
+  const added = steps
+    .filter(({ kind }) => kind === 'addShard')
+    .map((_, i) => ({ id: `new-${i}`, name: '', slots: [] }));
+  const shares = planShares([...slotsByMaster(topology), ...added], move.drained);
+  if (shares.kind !== 'move') return [];
+  if (added.length === 0 && !changesServers)
+    return refusedBy(checkMoves(monitor, topology, shares.moves, operation));
+  return checkOnNodes(monitor, topology, async (nodes) => {
+    const counted = await countMoves(shares.moves, async (id) => nodes.of(id));
+    const { method } = chooseMethod(topology, shares.moves);
+    const newIds = added.map(({ id }) => id);
+    const rules = await lostCompactionRules(nodes, counted, operation.signal);
+    const { losses } = await planForMoves(nodes, shares.moves, method, newIds);
+    return [
+      ...rules.map((what) => ({ what, next: AVOID_RULE_LOSS })),
+      ...losses.map((what) => ({ what, next: AVOID_CARRYING_LOSS })),
+    ];
+  });
 }

@@ -29,12 +29,11 @@ import { checkTopology } from '../verify/verify-topology';
 import { type ApplyPlan, type ApplyStep, describeDifference, type SizeStep } from './apply-plan';
 import { ChangeRecord } from './change-record';
 import { changeSentinelSettings, configureDataNodes, SettingsRestored } from './change-settings';
-import { additionOf } from './check-size';
 import { planLines } from './describe-plan';
 import { assertStable, planApply } from './plan-apply';
 import { planShares, planSize, releasedNodes, withoutReleased } from './plan-size';
-import { onceSlotsRest } from './prepare-apply';
-import { readRunning } from './read-running';
+import { additionOf, onceSlotsRest } from './prepare-apply';
+import { readRunning } from './read-settings';
 import { BackedOut } from './rolling-restart/restart-all';
 import type { RestartCheck } from './rolling-restart/restart-plan';
 import { rollingRestart } from './rolling-restart/rolling-restart';
@@ -235,11 +234,8 @@ async function allNodes({ monitor, plan }: Run): Promise<NodeHandle[]> {
 /** The change is complete if the topology works, and planning it again finds nothing to do. @throws Failure */
 async function readBack(run: Run): Promise<void> {
   const { monitor, operation } = run;
-  const {
-    topology: { id, name },
-    goal,
-    settings,
-  } = run.plan;
+  const { goal, settings } = run.plan;
+  const { id, name } = run.plan.topology;
   operation.step(text('Checking {0}', name));
   const whole = { shape: goal.wanted.shape, name: masterNameOf(goal.wanted) };
   // Without test writes, which the new settings may rule out.
@@ -250,11 +246,8 @@ async function readBack(run: Run): Promise<void> {
     unfinishedChange: undefined,
   };
   assertStable(topology);
-  const rest = planApply(
-    await readRunning(monitor, topology, settings),
-    { ...goal, current: specToRepeat(topology) },
-    settings,
-  );
+  const running = await readRunning(monitor, topology, settings);
+  const rest = planApply(running, { ...goal, current: specToRepeat(topology) }, settings);
   const left = rest.differences.length > 0 ? rest.differences.map(describeDifference) : planLines(rest);
   if (left.length > 0)
     throw new Failure(text('{0} was only partly changed', name), {

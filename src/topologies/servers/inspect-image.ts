@@ -85,25 +85,24 @@ interface ServerUser {
  */
 const TO_GIVE_ROOT_UP = ['CHOWN', 'DAC_OVERRIDE', 'SETGID', 'SETPCAP', 'SETUID'];
 
+/** The content of a file in an image; empty if there is none. */
+type ReadFromImage = (path: string) => Promise<string>;
+
 /**
  * The user that servers run as. It is always the official images' user, so that a node's files fit every image that it
  * is changed to. An image with a user of its own keeps that user's group, through which images such as Bitnami's let
  * any user write. An image that starts as root, and whose data folder is not that user's, gets the capabilities to drop
  * root itself.
- * @param containerId a container of the image; it need not run
  * @throws Failure, Cancelled
  */
 async function serverUserIn(
-  engine: Engine,
-  containerId: string,
+  read: ReadFromImage,
   imageUser: string,
   owner: { readonly uid: number; readonly gid: number } | undefined,
-  signal: AbortSignal,
 ): Promise<ServerUser> {
   const [name = '', group] = imageUser.split(':');
   if (!['', '0', 'root'].includes(name)) {
-    const users = String((await readPlainFile(engine, containerId, '/etc/passwd', signal))?.content ?? '');
-    const entries = users.split('\n').map((line) => line.split(':'));
+    const entries = (await read('/etc/passwd')).split('\n').map((line) => line.split(':'));
     // Like Docker, which gives a user without an entry the group 0.
     const [, , uid = name, gid = '0'] = entries.find((entry) => entry[0] === name || entry[2] === name) ?? [];
     return { ...(uid !== String(SERVER_UID) && { user: `${SERVER_UID}:${group ?? gid}` }), capabilities: [] };
@@ -266,11 +265,13 @@ function readStartFacts(
   return lookIntoImage(engine, probe, async (containerId) => {
     const container = await inspectContainer(engine, containerId, signal);
     const owner = await ownerOfFolder(engine, containerId, DATA_DIR, signal);
+    const read: ReadFromImage = async (path) =>
+      String((await readPlainFile(engine, containerId, path, signal))?.content ?? '');
     const facts = {
-      runsAs: await serverUserIn(engine, containerId, user, owner, signal),
+      runsAs: await serverUserIn(read, user, owner),
       ownsFolder: owner?.uid === SERVER_UID,
       modules: await bundledModulesOf(engine, container, signal),
-      moduleConf: moduleConf(await withScripts(engine, containerId, cmd, signal)),
+      moduleConf: moduleConf(await withScripts(read, cmd)),
     };
     // Had a prune removed the container meanwhile, its files would have seemed not to exist.
     await inspectContainer(engine, containerId, signal);
@@ -279,13 +280,7 @@ function readStartFacts(
 }
 
 /** A command, followed by the content of the scripts in it. */
-async function withScripts(
-  engine: Engine,
-  containerId: string,
-  command: readonly string[],
-  signal: AbortSignal,
-): Promise<string> {
+async function withScripts(read: ReadFromImage, command: readonly string[]): Promise<string> {
   const paths = command.filter((word) => /^\/.*\.sh$/.test(word));
-  const scripts = await Promise.all(paths.map((path) => readPlainFile(engine, containerId, path, signal)));
-  return [command.join(' '), ...scripts.map((script) => String(script?.content ?? ''))].join('\n');
+  return [command.join(' '), ...(await Promise.all(paths.map(read)))].join('\n');
 }

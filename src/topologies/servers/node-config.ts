@@ -91,13 +91,8 @@ export async function changedConfig(
 ): Promise<NodeConfig> {
   const from = writer ?? (await runningImage(engine, containerOf(node).id));
   const kind = isDataNode(node) ? 'data' : 'sentinel';
-  const adapted = forImage(
-    conf,
-    kind,
-    spec,
-    await traitsOf(engine, from),
-    await traitsOf(engine, image ?? from),
-  );
+  const before = await traitsOf(engine, from);
+  const adapted = forImage(conf, kind, spec, before, await traitsOf(engine, image ?? from));
   return {
     conf: config && kind === 'data' ? withChange(adapted, inLatin1(config)) : adapted,
     nodesConf: nodesConf && withMastersShardIds(nodesConf),

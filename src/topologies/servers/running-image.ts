@@ -2,6 +2,10 @@ import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { ignoreNotFound } from '../../core/docker/engine-errors';
 import { inspectImage } from '../../core/docker/images/images';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import { containerOf, dataNodes } from '../../core/model/topology';
+import type { EngineAccess } from '../../core/monitor/roles';
 
 /** The id of the image that a name means now; undefined if the engine has none. @throws Failure, Cancelled */
 export function imageIdOf(engine: Engine, image: string, signal?: AbortSignal): Promise<string | undefined> {
@@ -23,4 +27,20 @@ export async function runningImage(
   return actual === undefined || actual === (await imageIdOf(engine, Config.Image, signal))
     ? Config.Image
     : id;
+}
+
+/** Says that a tag means another image than a topology runs under that name. @throws Failure, Cancelled */
+export async function movedTag(
+  monitor: EngineAccess,
+  topology: TopologySnapshot,
+  image: string,
+): Promise<Text[]> {
+  const [node] = dataNodes(topology);
+  if (!node || image !== topology.spec?.image || topology.unfinishedChange?.image !== undefined) return [];
+  const engine = await monitor.connect();
+  const meant = await imageIdOf(engine, image);
+  const running = await imageIdOf(engine, await runningImage(engine, containerOf(node).id));
+  return meant === undefined || meant === running
+    ? []
+    : [text('{0} now refers to a different image from the one that {1} is running.', image, topology.name)];
 }

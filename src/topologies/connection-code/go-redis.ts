@@ -9,8 +9,7 @@ import {
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode } from './addresses';
-import { hasFailover } from './failover-options';
+import { firstNode, hasFailover } from './common';
 import { GO_REDIS } from './libraries/go-library';
 
 /**

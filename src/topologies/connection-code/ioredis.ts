@@ -1,7 +1,6 @@
 import { type ConnectionInfo, indented, joined } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { firstNode } from './addresses';
-import { failoverLines } from './failover-options';
+import { failoverLines, firstNode } from './common';
 import { AUTHORITY, addressMap, clientOptions, FROM_ENV, list, preamble } from './javascript';
 import { IOREDIS, IOREDIS_REOPEN } from './libraries/client-libraries';
 

@@ -7,8 +7,7 @@ import {
   joined,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode } from './addresses';
-import { handlerComment, hasFailover } from './failover-options';
+import { firstNode, handlerComment, hasFailover } from './common';
 import { addressMap, PASSWORD, separated } from './java';
 import { JEDIS } from './libraries/java-libraries';
 

@@ -6,8 +6,7 @@ import {
   joined,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode } from './addresses';
-import { failoverComments, failoverOptions, handlerComment, hasFailover } from './failover-options';
+import { failoverComments, failoverOptions, firstNode, handlerComment, hasFailover } from './common';
 import { addressMap, CA_FILE, PASSWORD, separated } from './java';
 import { LETTUCE, LETTUCE_ERRORS, lettuceReconnect } from './libraries/java-libraries';
 

@@ -7,7 +7,7 @@ import {
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { powerShellString, shellWord } from '../../core/model/quoting';
-import { firstNode } from './addresses';
+import { firstNode } from './common';
 
 const hostOptions = ({ host, port }: Address): string => `-h ${shellWord(host)} -p ${port}`;
 

@@ -7,8 +7,7 @@ import {
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { firstNode } from './addresses';
-import { failoverLines, failoverOptions } from './failover-options';
+import { failoverLines, failoverOptions, firstNode } from './common';
 import { REDIS_PY } from './libraries/client-libraries';
 
 const FROM_ENV = `os.environ['${PASSWORD_VARIABLE}']`;

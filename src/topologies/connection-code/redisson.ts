@@ -8,7 +8,7 @@ import {
   joined,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, urlOf } from './addresses';
+import { firstNode, urlOf } from './common';
 import { CA_FILE, PASSWORD, separated } from './java';
 import { REDISSON } from './libraries/java-libraries';
 

@@ -6,8 +6,7 @@ import {
   joined,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
-import { firstNode } from './addresses';
-import { failoverComments, failoverOptions } from './failover-options';
+import { failoverComments, failoverOptions, firstNode } from './common';
 import { LETTUCE } from './libraries/java-libraries';
 import { SPRING_WATCHDOG, springProperties } from './libraries/spring-boot-settings';
 

@@ -11,7 +11,7 @@ import {
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { failoverLines } from './failover-options';
+import { failoverLines } from './common';
 import { STACK_EXCHANGE } from './libraries/client-libraries';
 
 /**

@@ -1,5 +1,14 @@
-import type { ConnectionInfo } from '../../core/model/connection-info';
+/** What the code for clients has in common, whatever their language. */
+
+import { type Address, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
 import type { ClientLibrary } from './libraries/client-library';
+
+/** The master, or where a cluster client begins. */
+export const firstNode = ({ nodes }: ConnectionInfo): Address =>
+  nodes[0] ?? { host: '127.0.0.1', port: 6379 };
+
+export const urlOf = ({ tls }: ConnectionInfo, address: Address): string =>
+  `${tls ? 'rediss' : 'redis'}://${hostPort(address)}`;
 
 /** The options with which a client follows a failover: the same lines that a drill advises. */
 export function failoverOptions(library: ClientLibrary, { shape, isEndpoint }: ConnectionInfo): string[] {

@@ -2,10 +2,9 @@ import type { Application } from '../../core/application';
 import { readOffers } from '../../core/docker/records/reuse-offers';
 import { LeaseTaken } from '../../core/locks/lease';
 import { takeOverRunLease } from '../../core/locks/run-lease';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
-import { explained, nodeHandles } from '../nodes/node-handle';
+import { isForeseen, nodeHandles } from '../nodes/node-handle';
 import { assertUntouched, forgetReads } from './reset-topology';
 
 /**
@@ -24,8 +23,7 @@ export async function whileReading<T>(
     (await readOffers(engine)).find((offer) => offer.topology === topology.id)?.volume;
   /** The next run checks the topology itself, and says why it replaces it. */
   const leaveToNextRun = (error: unknown): undefined => {
-    const what = text('{0} cannot be reused', topology.name);
-    if (!(error instanceof LeaseTaken || explained(what, error) instanceof Failure)) throw error;
+    if (!(error instanceof LeaseTaken || isForeseen(error))) throw error;
     log.info(`reads from ${topology.name} stay in its statistics: ${errorMessage(error)}`);
   };
   const untouchedOffer = async (): Promise<string | undefined> => {

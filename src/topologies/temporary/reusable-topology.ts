@@ -13,17 +13,19 @@ import type { Seed } from '../backup/seed';
 import { withFreePorts } from '../create/create';
 import { movedPorts, type PortNeeds } from '../create/wanted-ports';
 import { interruptedDrillNotes } from '../find-topologies';
-import { explained, type NodeHandle, nodeHandles } from '../nodes/node-handle';
+import { explained, isForeseen, type NodeHandle, nodeHandles } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { fetchImage, serverVersionOf } from '../servers/inspect-image';
-import { type NodeSetup, readSetup, withoutSecrets } from './read-setup';
 import {
   assertRunning,
   assertUnused,
   emptyTopology,
+  type NodeSetup,
   notAsNew,
+  readSetup,
   resetStatistics,
   restoreSetup,
+  withoutSecrets,
 } from './reset-topology';
 import { unstoppable } from './run-cleanup';
 import {
@@ -102,16 +104,10 @@ export async function reuseOrCreate(
       try {
         if (!(await topology.isOurs())) return topology.release();
         own.step(text('Emptying {0} for the next run', name));
-        await reset(app, topology.id, baseline, own);
+        await reset(app, topology.id, baseline, own.signal);
         const until = Date.now() + UNUSED_MINUTES * 60_000;
-        await writeOffer(engine, {
-          topology: topology.id,
-          name,
-          image,
-          request,
-          setup: setupDigest(baseline),
-          until,
-        });
+        const setup = setupDigest(baseline);
+        await writeOffer(engine, { topology: topology.id, name, image, request, setup, until });
       } catch (error) {
         await topology.remove(own);
         return onNote(whyNotReused(name, error));
@@ -167,9 +163,8 @@ export async function reuseOrCreate(
 
 /** @throws the error, if it is a cancellation or a defect */
 function whyNotReused(name: string, error: unknown): Text {
-  const what = text('{0} cannot be reused', name);
-  if (!(explained(what, error) instanceof Failure)) throw error;
-  return text('{0}: {1}', what, errorMessage(error));
+  if (!isForeseen(error)) throw error;
+  return text('{0}: {1}', text('{0} cannot be reused', name), errorMessage(error));
 }
 
 async function runningNodes(app: Application, id: string): Promise<Running> {
@@ -187,12 +182,7 @@ async function readBaseline(app: Application, id: string): Promise<Baseline> {
   return { ...running, setups: await settleAll(running.nodes.map(readSetup)) };
 }
 
-async function reset(
-  app: Application,
-  id: string,
-  baseline: Baseline,
-  { signal }: OperationContext,
-): Promise<void> {
+async function reset(app: Application, id: string, baseline: Baseline, signal: AbortSignal): Promise<void> {
   const { spec, nodes } = await runningNodes(app, id);
   if (nodes.length !== baseline.nodes.length) throw notAsNew(spec.name, 'nodes were added or removed');
   await settleAll(nodes.map((node, i) => restoreSetup(node, existing(baseline.setups[i]))));

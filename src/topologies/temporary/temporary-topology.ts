@@ -31,6 +31,7 @@ import {
   withoutPreferred,
   withPortsForRun,
 } from '../create/wanted-ports';
+import { warnOf } from '../nodes/node-handle';
 import { removeByLabel } from '../removal/remove-topology';
 import { fetchImage } from '../servers/inspect-image';
 import { isDue, removeLeftovers, removeTemporary, unstoppable, waitForRemovals } from './run-cleanup';
@@ -135,8 +136,8 @@ export const adoptTemporary = <T>(
 
 /** Removes the topologies of killed processes, and unused ones whose time is up. */
 const cleanUp = (app: Application): Promise<unknown> =>
-  removeLeftovers(app, (left) => isDue(left, Date.now())).catch((error: unknown) =>
-    app.log.warn(`cleaning up after earlier runs: ${errorMessage(error)}`),
+  removeLeftovers(app, (left) => isDue(left, Date.now())).catch(
+    warnOf(app.log, 'cleaning up after earlier runs'),
   );
 
 /** A topology that is about to be created, or an unused one with the volume that offers it. */
@@ -200,7 +201,7 @@ async function withRunLease<T>(
     await lease.release();
     await Promise.all([cleaned, removeFolder()]);
   };
-  const logFailure = (failed: unknown): void => app.log.warn(`cleaning up: ${errorMessage(failed)}`);
+  const logFailure = warnOf(app.log, 'cleaning up');
   const endWith = async (last: () => Promise<void>): Promise<void> => {
     try {
       if (await isOurs()) await last();
@@ -214,29 +215,20 @@ async function withRunLease<T>(
   const keep = (): Promise<void> => endWith(() => removeMarks(engine, id));
   try {
     const prepared = await preparing;
-    const access = await accessForPrograms(app.monitor, id, folder);
+    const found = await accessForPrograms(app.monitor, id, folder);
     await waitForPorts(app.monitor, id, operation);
-    const needsAddressMap = allMapped(access.info).length > 0 && !(await reachesContainers(app.monitor, id));
+    const needsAddressMap = allMapped(found.info).length > 0 && !(await reachesContainers(app.monitor, id));
     const topology = app.monitor.store.get(id);
     // Programs that pass the map on to their client find one in either layout.
     const variables = {
       ...(topology?.shape === 'sentinel' && { [NAT_MAP_VARIABLE]: '{}' }),
-      ...access.variables,
+      ...found.variables,
     };
+    const access = { ...found, variables };
     const warning = topology && (await searchWarning(app.monitor, topology, operation.signal));
     const name = topology?.name ?? id;
     return {
-      topology: {
-        id,
-        name,
-        access: { ...access, variables },
-        needsAddressMap,
-        warning,
-        remove,
-        keep,
-        isOurs,
-        release,
-      },
+      topology: { id, name, access, needsAddressMap, warning, remove, keep, isOurs, release },
       prepared,
     };
   } catch (error) {

@@ -4,8 +4,11 @@ import { offersIn } from '../../../../src/core/docker/records/reuse-offers';
 import { errorMessage } from '../../../../src/core/model/failure';
 import { NEVER } from '../../../../src/core/model/operation-context';
 import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';
-import { withoutSecrets } from '../../../../src/topologies/temporary/read-setup';
-import { assertRunning, assertUnused } from '../../../../src/topologies/temporary/reset-topology';
+import {
+  assertRunning,
+  assertUnused,
+  withoutSecrets,
+} from '../../../../src/topologies/temporary/reset-topology';
 import { isDue } from '../../../../src/topologies/temporary/run-cleanup';
 import { changed, replication, stopped } from '../../../fixtures/offline/broken';
 

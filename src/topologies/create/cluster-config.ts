@@ -1,7 +1,6 @@
 import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
-import type { ClusterSpec } from '../../core/model/spec';
-import { nodeCount } from '../../core/model/spec';
+import { type ClusterSpec, nodeCount } from '../../core/model/spec';
 
 /** A member of a cluster that is about to be created. */
 export interface PlannedClusterNode extends Pick<NodesConfLine, 'id' | 'address' | 'port' | 'shardId'> {

@@ -111,12 +111,10 @@ async function lacking(
   others: number,
 ): Promise<string | undefined> {
   const fields = fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]));
-  const knows = {
-    replicas: Number(fields?.get('num-slaves') ?? 0),
-    others: Number(fields?.get('num-other-sentinels') ?? 0),
-  };
-  if (knows.replicas >= replicas && knows.others >= others) return undefined;
-  return `${s.name} knows ${knows.replicas} of ${replicas} replicas and ${knows.others} of ${others} sentinels`;
+  const knownReplicas = Number(fields?.get('num-slaves') ?? 0);
+  const knownOthers = Number(fields?.get('num-other-sentinels') ?? 0);
+  if (knownReplicas >= replicas && knownOthers >= others) return undefined;
+  return `${s.name} knows ${knownReplicas} of ${replicas} replicas and ${knownOthers} of ${others} sentinels`;
 }
 
 /** Settings that SENTINEL MASTER reports and SENTINEL SET accepts. */

@@ -112,17 +112,9 @@ async function createOnce(
   wanted: Spec,
   given: Secrets,
   operation: OperationContext,
-  {
-    file,
-    id = randomUUID(),
-    machines,
-    beforeLaunch,
-    unconnected = false,
-    loadData,
-    temporary = false,
-    firstPublishedAs,
-  }: CreationOptions,
+  { id = randomUUID(), machines, beforeLaunch, unconnected = false, loadData, ...forLaunch }: CreationOptions,
 ): Promise<{ id: string }> {
+  const { file, temporary } = forLaunch;
   // A spec that was copied from another topology may say `seeded`, although no data is loaded into this one.
   const { seeded: _, ...unseeded } = wanted;
   const spec: Spec = loadData ? { ...unseeded, seeded: true } : unseeded;
@@ -169,15 +161,13 @@ async function createOnce(
         );
       }
       const launching = {
+        ...forLaunch,
         ...(loader ? lockedPlan(plan, loader) : plan),
         loader,
         topologyId: id,
-        file,
         start,
         containers,
         addition: undefined,
-        temporary,
-        firstPublishedAs,
         creator: work.creator,
       };
       return launchNodes(engine, launching, secrets, operation, connections);
@@ -192,11 +182,8 @@ async function createOnce(
       operation.step(text('Checking that the topology is ready'));
       assertChecks(await checkTopology(spec, nodes, PROOF_MS, operation.signal));
       const [first] = nodes;
-      const reached = await withReachableClients(
-        monitor,
-        wanted,
-        first && { host: first.address, port: first.port },
-      );
+      const address = first && { host: first.address, port: first.port };
+      const reached = await withReachableClients(monitor, wanted, address);
       if (reached !== wanted) throw new NotReached(reached);
     }
     const made = nodes.map(({ containerId: id, machine }) => ({ id, machine }));

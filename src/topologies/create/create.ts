@@ -1,18 +1,17 @@
 import type { Application } from '../../core/application';
 import { describePortOwner } from '../../core/docker/networks/port-holders';
 import { removeUnusedRecords } from '../../core/docker/records/image-records';
-import { errorMessage } from '../../core/model/failure';
 import { formatDuration } from '../../core/model/format';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { containerCount, type Spec, sharesNetwork } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import type { Seed } from '../backup/seed';
+import { warnOf } from '../nodes/node-handle';
 import { PartlyRemoved, removeTopology } from '../removal/remove-topology';
 import { runOperation } from '../run-operation';
 import { choosePorts } from './choose-ports';
-import type { CreationOptions } from './create-topology';
-import { createTopology } from './create-topology';
+import { type CreationOptions, createTopology } from './create-topology';
 import { secretsFor } from './new-secrets';
 import { settlePorts } from './published-ports';
 import { describeSize, sizeOf, specWarnings, summaryParts } from './spec-summary';
@@ -139,8 +138,8 @@ function removeRestLater(app: Application, topology: TopologySnapshot): void {
     unsubscribe();
     // Somebody else was faster, or another engine is used now.
     if (!rest) return;
-    tearDownTopology(app, topology, { signal: NEVER, step() {} }).catch((error: unknown) =>
-      log.warn(`removing the rest of ${topology.name}: ${errorMessage(error)}`),
+    tearDownTopology(app, topology, { signal: NEVER, step() {} }).catch(
+      warnOf(log, `removing the rest of ${topology.name}`),
     );
   });
 }

@@ -16,11 +16,8 @@ interface Placeable {
 /** Whether all traffic of a new topology is encrypted. An encrypted network does not cover published ports. */
 export const isEncrypted = (
   { tls }: Pick<Spec, 'tls'>,
-  {
-    encryptNetwork,
-    publishOn,
-  }: { readonly encryptNetwork?: boolean | undefined; readonly publishOn: string },
-): boolean => tls === true || (encryptNetwork === true && isLoopback(publishOn));
+  settings: { readonly encryptNetwork?: boolean | undefined; readonly publishOn: string },
+): boolean => tls === true || (settings.encryptNetwork === true && isLoopback(settings.publishOn));
 
 /** What to know about machines before a topology is spread over them. @param encrypted see {@link isEncrypted} */
 export function machineWarnings(

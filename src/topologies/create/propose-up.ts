@@ -114,17 +114,11 @@ function differingFields(made: Spec, asked: TopologyFields): string[] {
   // A spec omits these where they have their defaults.
   const omitted = { tls: false, clients: 'containers', masterName: made.name };
   const values: TopologyFields = { ...omitted, ...made };
-  return (
-    Object.entries(asked)
-      // Ports that were taken have been replaced by others, and a seed is only for a new topology.
-      .filter(
-        ([field, value]) =>
-          !field.endsWith('Port') &&
-          field !== 'seed' &&
-          JSON.stringify(values[field]) !== JSON.stringify(value),
-      )
-      .map(([field, value]) => `${field}=${value}`)
-  );
+  // Ports that were taken have been replaced by others, and a seed is only for a new topology.
+  return Object.entries(asked)
+    .filter(([field]) => !field.endsWith('Port') && field !== 'seed')
+    .filter(([field, value]) => JSON.stringify(values[field]) !== JSON.stringify(value))
+    .map(([field, value]) => `${field}=${value}`);
 }
 
 /** Whether a discovered topology has this name, or a Compose project whose servers are stopped. */

@@ -12,8 +12,7 @@ import type { Spec } from '../../core/model/spec';
 import { dataNodes } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
 import { runBatches, usersOf } from '../backup/lockout/admit-clients';
-import type { Loader } from '../backup/lockout/lockout';
-import { admissionCommands, commandRules, denyingRules } from '../backup/lockout/lockout';
+import { admissionCommands, commandRules, denyingRules, type Loader } from '../backup/lockout/lockout';
 import { ownConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import type { Plan } from './plan-topology';
@@ -41,13 +40,10 @@ export async function admitAfterSeed(
   await settleAll(
     dataNodes(existing(monitor.store.get(topologyId))).map(async (node) => {
       monitor.reopen(node);
-      const server = { name: node.name, connection: ownConnection(monitor, node) };
-      try {
-        const admission = admissionCommands(await usersOf(server), loader.user);
-        await runBatches(server, [...admission, [['CONFIG', 'REWRITE']]]);
-      } finally {
-        server.connection.close();
-      }
+      using connection = ownConnection(monitor, node);
+      const server = { name: node.name, connection };
+      const admission = admissionCommands(await usersOf(server), loader.user);
+      await runBatches(server, [...admission, [['CONFIG', 'REWRITE']]]);
     }),
   );
   // A query may have been under way on a connection that was closed.

@@ -5,7 +5,6 @@ import { formatDuration } from '../../core/model/format';
 import { versionInTag } from '../../core/model/images/version-in-tag';
 import { majorityOf } from '../../core/model/sizes';
 import type { AbsentMachine } from '../../core/model/snapshot';
-import type { ReplicationSpec, SentinelSpec } from '../../core/model/spec';
 import {
   type AppRights,
   type ClusterSpec,
@@ -13,6 +12,8 @@ import {
   dataNodeCount,
   masterNameOf,
   type Persistence,
+  type ReplicationSpec,
+  type SentinelSpec,
   type Spec,
   USUAL_RIGHTS,
 } from '../../core/model/spec';
@@ -46,14 +47,8 @@ export const describeClients = ({ clients }: Pick<ClusterSpec, 'clients'>): Text
   clients === 'host' ? text('clients on this machine') : text('clients in containers');
 
 export function describeAuth({ auth, appRights = USUAL_RIGHTS }: Spec): Text {
-  switch (auth) {
-    case 'none':
-      return text('no password');
-    case 'password':
-      return text('password');
-    case 'users':
-      return text('users; app: {0}', RIGHTS[appRights]);
-  }
+  if (auth === 'users') return text('users; app: {0}', RIGHTS[appRights]);
+  return auth === 'password' ? text('password') : text('no password');
 }
 
 const RIGHTS: Readonly<Record<AppRights, Text>> = {

@@ -6,8 +6,14 @@ import type { BundledModules } from '../../core/model/observed/evidence';
 import { configWord } from '../../core/model/quoting';
 import type { SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { SentinelSpec } from '../../core/model/spec';
-import { type AppRights, holderName, type Spec, sharesNetwork, USUAL_RIGHTS } from '../../core/model/spec';
+import {
+  type AppRights,
+  holderName,
+  type SentinelSpec,
+  type Spec,
+  sharesNetwork,
+  USUAL_RIGHTS,
+} from '../../core/model/spec';
 import { containerOf, dataNodes, ownSlots, topologyStructure } from '../../core/model/topology';
 import { freeName } from '../../core/model/validate-spec';
 import { allotSlots, type NodesConfLine, nodesConfText } from '../create/cluster-config';
@@ -79,19 +85,9 @@ export const blueprintSpec = (snapshot: TopologySnapshot): Spec =>
  * The blueprint of a topology in its current state: who is master, who replicates whom, who serves which slots, and
  * which addresses clients are given. Nodes that have yet to be connected get the roles that they were created for.
  */
-export function blueprintOf(
-  snapshot: TopologySnapshot,
-  {
-    name = plainName(snapshot.name),
-    ports,
-    server,
-    password,
-    modules,
-    entryPoint,
-    moduleConf = '',
-    spec = blueprintSpec(snapshot),
-  }: Beside,
-): Blueprint {
+export function blueprintOf(snapshot: TopologySnapshot, beside: Beside): Blueprint {
+  const { ports, server, password, modules, entryPoint } = beside;
+  const { name = plainName(snapshot.name), moduleConf = '', spec = blueprintSpec(snapshot) } = beside;
   const { shards: current, sentinels } = topologyStructure(snapshot);
   const intended = isConnected(snapshot) ? undefined : intendedShards(snapshot);
   const shards = intended ?? current;

@@ -66,17 +66,8 @@ function clientsNow(snapshot: TopologySnapshot, { clients = 'containers' }: Pick
  * The settings that are independent of the shape. A replication topology that was given sentinels has no sentinel
  * settings in its spec.
  */
-function commonOf({
-  name,
-  image,
-  firstPort,
-  auth,
-  appRights,
-  tls,
-  persistence,
-  maxmemoryMb,
-  extraConfig,
-}: Spec) {
+function commonOf(spec: Spec) {
+  const { name, image, firstPort, auth, appRights, tls, persistence, maxmemoryMb, extraConfig } = spec;
   return {
     name,
     image,

@@ -24,8 +24,7 @@ import {
 } from './blueprint';
 import { composeFiles } from './compose';
 import { intendedSpec } from './current-spec';
-import type { ExportedSpec } from './running-settings';
-import { runningSpec } from './running-settings';
+import { type ExportedSpec, runningSpec } from './running-settings';
 
 /** A folder for Docker Compose, or a shell script. */
 export type ExportForm = 'compose' | 'script';
@@ -73,11 +72,8 @@ export async function blueprintNow(
       next: text('Start all its nodes first.'),
     });
   }
-  const { modules, exportedEntryPoint, moduleConf } = await serverStartOf(
-    engine,
-    containerOf(first).image,
-    signal,
-  );
+  const { image } = containerOf(first);
+  const { modules, exportedEntryPoint, moduleConf } = await serverStartOf(engine, image, signal);
   const published = topology.nodes.flatMap((node) => publishedPort(node) ?? []);
   const { spec, remarks } = await runningSpec(monitor, found, blueprintSpec(topology), signal);
   const blueprint = blueprintOf(topology, {
@@ -85,7 +81,7 @@ export async function blueprintNow(
     // Compose prefixes everything it creates with the project's name, but a script's containers would clash with these.
     name: form === 'script' ? freeName(plainName(topology.name), namesInUse(monitor)) : undefined,
     ports: await freePortsFor(engine, published, highestPort(topology.shape)),
-    server: await serverVersionOf(engine, containerOf(first).image, signal),
+    server: await serverVersionOf(engine, image, signal),
     modules,
     entryPoint: exportedEntryPoint,
     moduleConf,

@@ -4,7 +4,6 @@ import { readFile } from '../../core/docker/files/files';
 import { networkAddresses } from '../../core/docker/networks/networks';
 import { hostAddresses, isInSubnet } from '../../core/model/addresses/subnets';
 import { CLUSTER_FILE, configurationFile } from './left-nodes';
-import { type Mention, mentionsIn, ownAddressIn, withAddresses } from './node-files';
 
 /** A node, with or without a container of its own. */
 export interface Addressee {
@@ -34,27 +33,21 @@ export async function assignAddresses(
   signal: AbortSignal,
 ): Promise<Map<number, string>> {
   const { subnet, gateway, held } = await networkAddresses(engine, network, signal);
-  const files = nodes.flatMap((node) =>
-    [configurationFile(node.isSentinel), ...(node.isSentinel ? [] : [CLUSTER_FILE])].map((path) => ({
-      node,
-      path,
-    })),
-  );
-  const contents = [];
-  for (const file of files)
-    contents.push({
-      ...file,
-      content: (await readFile(engine, file.node.access, file.path, signal))?.toString() ?? '',
-    });
+  const files: { node: Addressee; path: string; content: string }[] = [];
+  for (const node of nodes)
+    for (const path of [configurationFile(node.isSentinel), ...(node.isSentinel ? [] : [CLUSTER_FILE])]) {
+      const content = (await readFile(engine, node.access, path, signal))?.toString() ?? '';
+      files.push({ node, path, content });
+    }
   const known = [
     ...nodes.map(({ address }) => address),
     ...reserved,
-    ...contents.map(({ content }) => ownAddressIn(content)),
+    ...files.map(({ content }) => ownAddressIn(content)),
   ].flatMap((address) => address || []);
   const isNode = ({ node, path }: (typeof files)[number], { address, port }: Mention): boolean =>
     // Each node has its own port. So if the node on 7001 has `replicaof 10.0.0.5 7001`, that server is not one of ours.
     (port !== node.port || path === CLUSTER_FILE) && couldBeNodeAddress(address, subnet, known);
-  const mentions = contents.flatMap((file) => mentionsIn(file.content).filter((one) => isNode(file, one)));
+  const mentions = files.flatMap((file) => mentionsIn(file.content).filter((one) => isNode(file, one)));
 
   const assigned = new Map<number, string>();
   const taken = new Set([gateway, ...held, ...reserved]);
@@ -107,4 +100,44 @@ export function couldBeNodeAddress(address: string, subnet: string, known: reado
 function isAmongFirst(address: string, prefix: number): boolean {
   const gateway = hostAddresses(`${address}/${prefix}`, '')(0);
   return address !== gateway && isInSubnet(address, `${gateway}/${Math.max(prefix, 25)}`);
+}
+
+// Where the files of a topology's nodes name each other. Each node has its own port, which outlasts any address.
+
+/** Not all of the loopback range: the networks of the built-in engine lie in it. */
+const LOCALHOST = '127.0.0.1';
+
+/** `replicaof`, and what sentinels write about the master, its replicas and each other. */
+const IN_CONFIGURATION =
+  /^([ \t]*(?:replicaof|slaveof|sentinel (?:monitor|known-\S+) \S+) "?)(\d+\.\d+\.\d+\.\d+)(?="? (\d+))/gim;
+
+/** A line of nodes.conf. With TLS, only the bus port is in the same place in every version. */
+const IN_CLUSTER_FILE = /^([0-9a-f]{40} )(\d+\.\d+\.\d+\.\d+)(?=:\d+@(\d+))/gm;
+
+const BUS_OFFSET = 10_000;
+
+interface Mention {
+  readonly address: string;
+  readonly port: number;
+}
+
+/** The addresses of nodes in a redis.conf, a sentinel.conf or a nodes.conf. */
+function mentionsIn(content: string): Mention[] {
+  const found: Mention[] = [];
+  withAddresses(content, (mention) => {
+    found.push(mention);
+    return undefined;
+  });
+  return found;
+}
+
+/** The address that a cluster node has recorded for itself in its nodes.conf; undefined if there is none. */
+const ownAddressIn = (content: string): string | undefined =>
+  /^[0-9a-f]{40} (\d+\.\d+\.\d+\.\d+):\S+ myself\b/m.exec(content)?.[1];
+
+/** Such a file with other addresses. @param addressFor returns undefined to leave one as it is */
+export function withAddresses(content: string, addressFor: (mention: Mention) => string | undefined): string {
+  const replace = (offset: number) => (all: string, before: string, address: string, port: string) =>
+    address === LOCALHOST ? all : before + (addressFor({ address, port: Number(port) - offset }) ?? address);
+  return content.replace(IN_CONFIGURATION, replace(0)).replace(IN_CLUSTER_FILE, replace(BUS_OFFSET));
 }

@@ -63,13 +63,8 @@ export async function rebuildTopology(
     const [image = NEWEST_REDIS] = images;
     const spec = topology.spec ?? specFromFiles(topology.name, image, left);
     const owner = { topology: topology.id, name: topology.name, file: topology.file };
-    const labels = recoverLabels(
-      owner,
-      spec,
-      left,
-      rows.flatMap((row) => row.labels ?? []),
-      nodeSpecs,
-    );
+    const present = rows.flatMap((row) => row.labels ?? []);
+    const labels = recoverLabels(owner, spec, left, present, nodeSpecs);
     const nodes = [];
     for (const [i, node] of left.entries()) {
       const own = labels[i];
@@ -77,14 +72,12 @@ export async function rebuildTopology(
     }
     const holder = holderIn(await listTopologyContainers(engine), topology.id);
     const settings = await settingsOf(monitor, left, rows, holder);
-    const rebuild: RebuildContext = { engine, owner, spec, image, settings, rows, holder, nodes, operation };
+    const rebuild: RebuildContext = { engine, owner, image, settings, rows, holder, nodes, operation };
     await operation.proveLock?.();
     for (const node of nodes) await setSyncSnapshotAside(engine, node, node.image, operation);
     const networkId = await provideNetwork(rebuild);
-    await createNodes(
-      rebuild,
-      await (sharesNetwork(spec) ? inSharedNetwork : inOwnAddresses)(rebuild, networkId),
-    );
+    const connect = sharesNetwork(spec) ? inSharedNetwork : inOwnAddresses;
+    await createNodes(rebuild, await connect(rebuild, networkId));
   } finally {
     for (const id of opened) await removeContainer(engine, id);
     // Without containers, the topology seemed to have no passwords.

@@ -25,7 +25,6 @@ import {
 import { createHolder } from '../../core/docker/networks/shared-network';
 import { DATA_CONF, DATA_DIR } from '../../core/model/config/node-paths';
 import type { OperationContext } from '../../core/model/operation-context';
-import type { Spec } from '../../core/model/spec';
 import { holderName } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
@@ -42,7 +41,6 @@ type NewNode = LeftNode & { readonly labels: NodeLabels; readonly image: string 
 export interface RebuildContext {
   readonly engine: Engine;
   readonly owner: TopologyLabels;
-  readonly spec: Spec;
   readonly image: string;
   readonly settings: ContainerSettings;
   /** The containers of its nodes that are left, and that of a shared network. */
@@ -76,12 +74,8 @@ export async function settingsOf(
 }
 
 /** Creates the topology's network unless it exists. @returns its id @throws Failure, Cancelled */
-export async function provideNetwork({
-  engine,
-  owner,
-  settings,
-  operation,
-}: RebuildContext): Promise<string> {
+export async function provideNetwork(rebuild: RebuildContext): Promise<string> {
+  const { engine, owner, settings, operation } = rebuild;
   const networks = await listTopologyNetworks(engine, operation.signal);
   const present = networks.find(({ labels }) => labels[LABEL.topology] === owner.topology);
   if (present && !present.isInternal) return present.id;
@@ -132,10 +126,9 @@ export async function inOwnAddresses(rebuild: RebuildContext, networkId: string)
  * @throws Failure, Cancelled
  */
 export async function inSharedNetwork(rebuild: RebuildContext, networkId: string): Promise<Networking> {
-  const { engine, rows, holder, operation } = rebuild;
+  const { engine, owner, rows, holder, operation } = rebuild;
   const isUsable =
-    holder?.facts.networkName &&
-    !isInFormerNetwork(holder.facts, { id: networkId, name: rebuild.owner.name });
+    holder?.facts.networkName && !isInFormerNetwork(holder.facts, { id: networkId, name: owner.name });
   const id = isUsable ? holder.facts.id : await replaceHolder(rebuild);
   for (const { facts } of rows.filter(({ joins }) => !isUsable || (joins ?? id) !== id)) {
     await operation.proveLock?.();
@@ -145,16 +138,8 @@ export async function inSharedNetwork(rebuild: RebuildContext, networkId: string
   return () => ({ joinNetworkOf: id });
 }
 
-async function replaceHolder({
-  engine,
-  owner,
-  image,
-  settings,
-  rows,
-  holder,
-  nodes,
-  operation,
-}: RebuildContext): Promise<string> {
+async function replaceHolder(rebuild: RebuildContext): Promise<string> {
+  const { engine, owner, image, settings, rows, holder, nodes, operation } = rebuild;
   operation.step(text('Recreating {0}', holderName(owner.name)));
   await fetchImage(engine, image, operation);
   if (holder) await removeContainer(engine, holder.facts.id);

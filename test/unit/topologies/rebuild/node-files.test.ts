@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withAddresses } from '../../../../src/topologies/rebuild/node-files';
+import { withAddresses } from '../../../../src/topologies/rebuild/assign-addresses';
 
 test.each([
   ['a Docker network', '172.18.0.2', '172.19.0.2'],

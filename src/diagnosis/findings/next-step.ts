@@ -1,6 +1,5 @@
 import { shellLine } from '../../core/model/quoting';
 import { networksOf } from '../../core/model/rules/networks';
-import { advise, type Remedy } from '../../core/model/rules/remedy';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { isListed } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
@@ -10,6 +9,7 @@ import { isOwnHost, type Listener, listenersOf, setting, usesTls } from '../link
 import { isLoginAccepted } from '../links/handshake';
 import type { Link } from '../links/link';
 import { clientProgram } from '../repair/plans/by-hand';
+import { type Conditional, thatApply } from './define-rule';
 
 // For problems whose cause no rule knows: what was ruled out, and a command that shows more.
 
@@ -51,9 +51,9 @@ export const logCommand = (node: NodeSnapshot): string =>
       : commandOn(node, 'CONFIG', 'GET', 'logfile');
 
 /** @param ruledOut only what was really checked */
-export function nextStep(ruledOut: readonly Text[], next: Text): Remedy {
-  const list = joinTexts(ruledOut, ', ');
-  return advise(list ? text('Ruled out: {0}. {1}', list, next) : next);
+export function nextStep(ruledOut: Conditional<Text>, next: Text): Text {
+  const list = joinTexts(thatApply(ruledOut), ', ');
+  return list ? text('Ruled out: {0}. {1}', list, next) : next;
 }
 
 export const tryCommand = (command: string): Text => text('Next, run: {0}', command);
@@ -80,7 +80,7 @@ function handshakeOptions(link: Link): string[] | undefined {
 }
 
 /** For a link that is down although `checkLink` finds no mismatch. */
-export function unexplainedLink(link: Link): Remedy {
+export function unexplainedLink(link: Link): Text {
   const { from, to, dialed } = link;
   const { host, port } = dialed ?? { host: hostOf(to) ?? to.name, port: to.port };
   const tls = handshakeOptions(link) ?? tlsOptions(to);
@@ -119,7 +119,7 @@ const refusesLogins = ({ evidence }: NodeSnapshot): boolean =>
   Object.keys(evidence?.newErrors ?? {}).some((name) => /NOAUTH|WRONGPASS/.test(name));
 
 /** What cannot be why a link is down. That `checkLink` finds no mismatch is not enough: it finds none in what it cannot see. */
-function ruledOutFor(link: Link): Text[] {
+function ruledOutFor(link: Link): Conditional<Text> {
   const { from, to } = link;
   const listener = dialedListener(link);
   return [
@@ -131,5 +131,5 @@ function ruledOutFor(link: Link): Text[] {
       text('TLS on only one side'),
     hasAllSettings(from) && isLoginAccepted(link) && !refusesLogins(to) && text('the login'),
     hasCleanLog(link) && text('known errors in the log'),
-  ].flatMap((one) => one || []);
+  ];
 }

@@ -1,11 +1,10 @@
 // Nodes that the others cannot reach, and that we cannot see. They may well be running, and serving clients.
 
 import { isOutOfSight } from '../../core/model/rules/address-place';
-import { advise, type Remedy } from '../../core/model/rules/remedy';
-import type { Match } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
+import type { Cure, Found } from './define-rule';
 
 export function checkItsMachine({ name }: Pick<NodeSnapshot, 'name'>, { shape }: TopologySnapshot): Text {
   return shape === 'cluster'
@@ -24,21 +23,19 @@ export function checkItsMachine({ name }: Pick<NodeSnapshot, 'name'>, { shape }:
  */
 export function unlessOutOfSight(
   masters: readonly (NodeSnapshot | undefined)[],
-  remedy: Remedy,
+  remedy: Found['remedy'],
   snapshot: TopologySnapshot,
-): Pick<Match, 'remedy' | 'withheld'> {
+): Cure {
   const unseen = masters.find((node) => isOutOfSight(node, snapshot));
   if (!unseen) return { remedy };
   const check = checkItsMachine(unseen, snapshot);
-  if (remedy.kind !== 'action') return { remedy: advise(check) };
+  if (!('repair' in remedy)) return { remedy: check };
   if (remedy.repair.kind !== 'takeOver') return { remedy };
   return {
-    remedy: advise(
-      text(
-        '{0} {1}',
-        check,
-        text('Only if it has stopped for good, promote a replica with {0}.', userAction('failover')),
-      ),
+    remedy: text(
+      '{0} {1}',
+      check,
+      text('Only if it has stopped for good, promote a replica with {0}.', userAction('failover')),
     ),
     withheld: remedy.repair,
   };

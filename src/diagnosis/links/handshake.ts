@@ -10,7 +10,7 @@ import {
   type ServerAccess,
   type ShownLogin,
 } from '../../core/model/observed/evidence';
-import { advise, repairWith } from '../../core/model/rules/remedy';
+import { repairWith } from '../../core/model/rules/remedy';
 import { adviseRestart } from '../../core/model/rules/restart-advice';
 import { observation } from '../../core/model/rules/rule';
 import { recentRefusals, refusalLine } from '../../core/model/rules/server-records';
@@ -76,7 +76,7 @@ export function tlsMismatch(link: Link): Mismatch | undefined {
     evidence,
     remedy:
       listeners.length > 1
-        ? advise(text('Use the tls-port of {0}, or set “tls-replication no”.', to.name))
+        ? text('Use the tls-port of {0}, or set “tls-replication no”.', to.name)
         : adviseRestart(
             text('Give {0} a TLS port: set “tls-port {1}” and “port 0”.', to.name, listener.port),
             [to],
@@ -95,7 +95,7 @@ function protocolMismatch({ from, to }: Link): Mismatch | undefined {
     aspect: 'tls',
     cause: text('the nodes have no supported TLS version in common (tls-protocols)'),
     evidence: [from, to].map((node) => settingLine(node, 'tls-protocols')),
-    remedy: advise(text('Remove tls-protocols, or allow TLSv1.2 and TLSv1.3 on every node.')),
+    remedy: text('Remove tls-protocols, or allow TLSv1.2 and TLSv1.3 on every node.'),
   };
 }
 
@@ -119,10 +119,8 @@ export function purposeMismatch(link: Link): Mismatch | undefined {
       settingLine(from, 'tls-client-cert-file'),
       ...(kind === 'bus' ? [] : [settingLine(to, 'tls-auth-clients')]),
     ],
-    remedy: advise(
-      text(
-        'On every node, use a certificate for both serverAuth and clientAuth, or set tls-client-cert-file and tls-client-key-file to one for clients.',
-      ),
+    remedy: text(
+      'On every node, use a certificate for both serverAuth and clientAuth, or set tls-client-cert-file and tls-client-key-file to one for clients.',
     ),
   };
 }
@@ -144,10 +142,8 @@ export function trustMismatch(link: Link): Mismatch | undefined {
     evidence: (['tls-ca-cert-file', 'tls-cert-file'] as const).flatMap((name) =>
       ends.map((node) => settingLine(node, name)),
     ),
-    remedy: advise(
-      text(
-        'Check that each node’s certificate is valid, also for clients (clientAuth), and is signed by a CA in the other node’s tls-ca-cert-file.',
-      ),
+    remedy: text(
+      'Check that each node’s certificate is valid, also for clients (clientAuth), and is signed by a CA in the other node’s tls-ca-cert-file.',
     ),
   };
 }
@@ -176,7 +172,7 @@ export function protectionMismatch({ kind, from, to }: Link): Mismatch | undefin
     aspect: 'protectedMode',
     cause: text('the target node has “protected-mode yes” and no password'),
     evidence: [settingLine(to, 'protected-mode')],
-    remedy: advise(text('Set a password on all nodes, or set “protected-mode no”.')),
+    remedy: text('Set a password on all nodes, or set “protected-mode no”.'),
   };
 }
 
@@ -239,19 +235,15 @@ export function loginMismatch(link: Link): Mismatch | undefined {
     aspect === 'unwantedPassword'
       ? text('the replica sends a password, but the master has none')
       : text('the credentials that the target node requires are missing or wrong');
-  if (kind === 'replication')
-    return {
-      aspect,
-      cause,
-      evidence,
-      unnamedUser,
-      remedy: repairWith({ kind: 'setMasterPassword', nodes: [from.id] }),
-    };
+  if (kind === 'replication') {
+    const remedy = repairWith({ kind: 'setMasterPassword', nodes: [from.id] });
+    return { aspect, cause, evidence, unnamedUser, remedy };
+  }
   const remedy =
     kind === 'voting'
       ? text('Use the same requirepass on all sentinels, or set sentinel-user and sentinel-pass on each.')
       : USE_ONE_PASSWORD;
-  return { aspect, cause, evidence, remedy: advise(remedy) };
+  return { aspect, cause, evidence, remedy };
 }
 
 /** Whether the target is known to let the other end in. Passwords that could not be compared prove nothing. */
@@ -289,7 +281,7 @@ export function recordedLoginFailure(link: Link, { nodes }: TopologySnapshot): M
       aspect: 'wrongPassword',
       cause: text('that node rejects the login that its master accepts'),
       evidence: [refusalLine(to, entry)],
-      remedy: advise(text('Give {0} the same requirepass and users as its master.', to.name)),
+      remedy: text('Give {0} the same requirepass and users as its master.', to.name),
     };
   const directives = {
     replication: 'masteruser, masterauth',
@@ -300,6 +292,6 @@ export function recordedLoginFailure(link: Link, { nodes }: TopologySnapshot): M
     aspect: 'wrongPassword',
     cause: text('that node rejects the user name or password that it is sent'),
     evidence: [refusalLine(to, entry)],
-    remedy: advise(text('Correct the login settings on {0} ({1}).', from.name, directives)),
+    remedy: text('Correct the login settings on {0} ({1}).', from.name, directives),
   };
 }

@@ -41,5 +41,6 @@ export interface Mismatch {
   readonly unnamedUser?: string | undefined;
   /** The settings of both ends. */
   readonly evidence: readonly EvidenceLine[];
-  readonly remedy: Remedy;
+  /** A text is advice. */
+  readonly remedy: Remedy | Text;
 }

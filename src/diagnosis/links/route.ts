@@ -3,11 +3,11 @@
 import { isAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import { placeOf } from '../../core/model/rules/address-place';
 import { areApart, commonNetwork, HOST, networksOf, networkWords } from '../../core/model/rules/networks';
-import { advise, type Remedy, repairWith } from '../../core/model/rules/remedy';
+import { type Remedy, repairWith } from '../../core/model/rules/remedy';
 import { adviseRestart, withRecreation } from '../../core/model/rules/restart-advice';
 import { idsOf, observation } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { hostOf, observedRole } from '../../core/model/topology';
 import {
   type Announced,
@@ -29,9 +29,9 @@ export const CONNECT_NETWORKS = text(
 );
 
 /** @param network undefined if none is known that would do */
-export const joinRemedy = (nodes: readonly NodeSnapshot[], network: string | undefined): Remedy =>
+export const joinRemedy = (nodes: readonly NodeSnapshot[], network: string | undefined): Remedy | Text =>
   network === undefined
-    ? advise(CONNECT_NETWORKS)
+    ? CONNECT_NETWORKS
     : repairWith({ kind: 'joinNetwork', nodes: idsOf(nodes), network });
 
 export function networkMismatch(link: Link, snapshot: TopologySnapshot): Mismatch | undefined {
@@ -92,10 +92,8 @@ export function namesMismatch(link: Link): Mismatch | undefined {
     aspect: 'names',
     cause: text('sentinels do not resolve host names by default'),
     evidence: [settingLine(to, host.directive), settingLine(from, 'sentinel resolve-hostnames')],
-    remedy: advise(
-      text(
-        'Add “sentinel resolve-hostnames yes” to the configuration file (Redis 6.2 or later), or use an IP address.',
-      ),
+    remedy: text(
+      'Add “sentinel resolve-hostnames yes” to the configuration file (Redis 6.2 or later), or use an IP address.',
     ),
   };
 }
@@ -162,11 +160,9 @@ export function publicationMismatch(link: Link, snapshot: TopologySnapshot): Mis
     remedy:
       outside !== undefined && directive
         ? adviseRestart(text('Set “{0}” on {1}.', `${directive} ${outside}`, to.name), [to])
-        : advise(
-            withRecreation(
-              text('Publish the port of {0} with “{1}”.', to.name, `-p ${dialed.port}:${inside}`),
-              [to],
-            ),
+        : withRecreation(
+            text('Publish the port of {0} with “{1}”.', to.name, `-p ${dialed.port}:${inside}`),
+            [to],
           ),
   };
 }
@@ -202,12 +198,10 @@ function wronglyAnnounced(link: Link, wrong: readonly Announced[], isCertain: bo
     remedy:
       isCertain && from.intended !== 'sentinel'
         ? repairWith({ kind: 'setConfig', nodes: [to.id], settings: Object.fromEntries(unset) })
-        : advise(
-            text(
-              'Remove {0} from the configuration of {1}, or announce an address at which the other nodes can reach this node.',
-              directives,
-              to.name,
-            ),
+        : text(
+            'Remove {0} from the configuration of {1}, or announce an address at which the other nodes can reach this node.',
+            directives,
+            to.name,
           ),
   };
 }
@@ -222,8 +216,9 @@ export function portMismatch(link: Link): Mismatch | undefined {
     aspect: 'port',
     cause: text('it is expected to listen on port {0}, but is configured with {1}', dialed.port, ports),
     evidence: listeners.map(({ directive }) => settingLine(to, directive)),
-    remedy: advise(
-      text('Set {0} back to the expected port, or reconfigure the other nodes to use its new port.', to.name),
+    remedy: text(
+      'Set {0} back to the expected port, or reconfigure the other nodes to use its new port.',
+      to.name,
     ),
   };
 }

@@ -3,7 +3,7 @@ import { type Remedy, type Repair, repairWith } from '../../core/model/rules/rem
 import type { EvidenceLine, Match } from '../../core/model/rules/rule';
 import { recordLines } from '../../core/model/rules/server-records';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/group-by';
 import { checkLink } from './check-link';
 import type { Link, Mismatch } from './link';
@@ -68,11 +68,11 @@ export function describeUnreached({
 }
 
 /** The remedy of a mismatch, for all the nodes that need the same repair. */
-export function sharedRemedy({ remedy }: Mismatch, all: readonly (Mismatch | undefined)[]): Remedy {
-  if (remedy.kind !== 'action' || !('nodes' in remedy.repair)) return remedy;
+export function sharedRemedy({ remedy }: Mismatch, all: readonly (Mismatch | undefined)[]): Remedy | Text {
+  if (!('repair' in remedy) || !('nodes' in remedy.repair)) return remedy;
   const withoutNodes = (repair: Repair): string => JSON.stringify({ ...repair, nodes: [] });
   const nodes = all.flatMap((one) => {
-    const other = one?.remedy.kind === 'action' ? one.remedy.repair : undefined;
+    const other = one && 'repair' in one.remedy ? one.remedy.repair : undefined;
     return other && 'nodes' in other && withoutNodes(other) === withoutNodes(remedy.repair)
       ? other.nodes
       : [];

@@ -2,11 +2,10 @@ import { isLoopback } from '../../../core/model/addresses/addresses';
 import type { MisannouncedEvidence } from '../../../core/model/observed/evidence';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart, hasFixedAddress } from '../../../core/model/rules/networks';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import {
   evidenceLine,
   idsOf,
-  type Match,
   observation,
   oncePerSnapshot,
   replicasIn,
@@ -20,7 +19,7 @@ import { announcementMismatch } from '../../links/route';
 import { announcesPublishedPort } from '../../repair/plans/announcements';
 import { clusteredIn, wrongAnnouncement } from '../../repair/plans/cluster';
 import { staleLinks } from '../../repair/plans/meet';
-import { defineRule, type Found } from '../define-rule';
+import { asMatch, defineRule, type Found } from '../define-rule';
 import { type ClusterMember, distinctEntries, membersIn, parties, peerLine, saidOf } from './cluster-views';
 
 interface Drifted {
@@ -118,7 +117,7 @@ export const driftedAddress = defineRule({
           observation(node, `address ${own.join(', ')}`),
         ])
         .slice(0, 12),
-      explains: [...DISCONNECTED, { rules: ['cut-peers', 'bus-unreachable'] }],
+      explains: [...DISCONNECTED, 'cut-peers', 'bus-unreachable'],
       remedy: repairWith({ kind: isLoose ? 'fixAddress' : 'reintroduceNodes', nodes: idsOf(nodes) }),
     };
   },
@@ -160,9 +159,9 @@ export const misannounced = defineRule({
       wrong: wrongAnnouncement({ node, self }, snapshot),
     }));
     return [
-      ...unreachableAnnouncements(tried.flatMap(({ node, wrong }) => (wrong ? { node, ...wrong } : []))),
+      unreachableAnnouncements(tried.flatMap(({ node, wrong }) => (wrong ? { node, ...wrong } : []))),
       ...tried.flatMap(({ node, wrong }) => (wrong ? [] : wrongRedirection(node, snapshot))),
-    ];
+    ].flat();
   },
 });
 
@@ -182,49 +181,42 @@ function awaitsAddress(node: NodeSnapshot): boolean {
 }
 
 /** One finding for all, because a node that is corrected alone may reach nobody to tell. */
-function unreachableAnnouncements(all: readonly (MisannouncedEvidence & { node: NodeSnapshot })[]): Match[] {
+function unreachableAnnouncements(
+  all: readonly (MisannouncedEvidence & { node: NodeSnapshot })[],
+): Found | [] {
   const [first] = all;
   if (!first) return [];
   const nodes = idsOf(all.map(({ node }) => node));
   const address = `${first.ip}:${first.port}`;
   const repair = { kind: 'correctAnnouncement', nodes } as const;
-  return [
-    {
-      about: nodes.join(' '),
-      what:
-        all.length > 1
-          ? text(
-              '{0} nodes announce addresses at which they do not respond, such as {1}',
-              all.length,
-              address,
-            )
-          : text('{0} announces the address {1}, but does not respond there', first.node.name, address),
-      why: text(
-        'Clients are redirected to the announced address, and replicas try to connect to it. Neither can reach the node there.',
-      ),
-      nodes,
-      evidence: all
-        .slice(0, 3)
-        .flatMap(({ node, ip, port, met }) => [
-          ...Object.entries(node.evidence?.config?.announced ?? {}).map(([name, value]) =>
-            evidenceLine(node, `${name} ${value}`),
+  return {
+    what:
+      all.length > 1
+        ? text('{0} nodes announce addresses at which they do not respond, such as {1}', all.length, address)
+        : text('{0} announces the address {1}, but does not respond there', first.node.name, address),
+    why: text(
+      'Clients are redirected to the announced address, and replicas try to connect to it. Neither can reach the node there.',
+    ),
+    nodes,
+    evidence: all
+      .slice(0, 3)
+      .flatMap(({ node, ip, port, met }) => [
+        ...Object.entries(node.evidence?.config?.announced ?? {}).map(([name, value]) =>
+          evidenceLine(node, `${name} ${value}`),
+        ),
+        observation(node, `${ip}:${port}: ${met}`),
+      ]),
+    explains: [...DISCONNECTED, NOT_JOINED, 'bus-unreachable'],
+    ...(all.every(({ node }) => awaitsAddress(node))
+      ? {
+          remedy: text(
+            'The files announce this address for clients outside Docker. Change it to an address of the Docker host that both the containers and your clients can reach, and start the project again.',
           ),
-          observation(node, `${ip}:${port}: ${met}`),
-        ]),
-      explains: [...DISCONNECTED, NOT_JOINED, { rules: ['bus-unreachable'] }],
-      ...(all.every(({ node }) => awaitsAddress(node))
-        ? {
-            remedy: advise(
-              text(
-                'The files announce this address for clients outside Docker. Change it to an address of the Docker host that both the containers and your clients can reach, and start the project again.',
-              ),
-            ),
-            withheld: repair,
-          }
-        : { remedy: repairWith(repair) }),
-      ...(all.length > 1 && { parts: all.flatMap((one) => unreachableAnnouncements([one])) }),
-    },
-  ];
+          withheld: repair,
+        }
+      : { remedy: repairWith(repair) }),
+    ...(all.length > 1 && { parts: all.flatMap((one) => unreachableAnnouncements([one])).map(asMatch) }),
+  };
 }
 
 /** What trying the address cannot show: a server that asks for a password does not say which node it is. */

@@ -1,11 +1,10 @@
 import { namesOf } from '../../../core/model/node-names';
 import { areApart, commonNetwork, networksOf } from '../../../core/model/rules/networks';
-import { advise, type Remedy } from '../../../core/model/rules/remedy';
 import { observation, oncePerSnapshot } from '../../../core/model/rules/rule';
 import { DISCONNECTED, NOT_JOINED } from '../../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { isAt, isReached, peersById } from '../../../core/model/topology';
+import { clusterOf, isAt, isReached, peersById } from '../../../core/model/topology';
 import { LINK_INPUTS } from '../../links/link';
 import { joinRemedy } from '../../links/route';
 import {
@@ -89,7 +88,9 @@ export const cutPeers = defineRule({
 });
 
 /** If some nodes share no network, connects the minority to the network of the majority. */
-function joined(cut: readonly { readonly from: ClusterMember; readonly to: ClusterMember }[]): Remedy {
+function joined(
+  cut: readonly { readonly from: ClusterMember; readonly to: ClusterMember }[],
+): Found['remedy'] {
   const apart = cut.filter(({ from, to }) => areApart(from.node, to.node));
   const nodes = [...new Set(apart.flatMap(({ from, to }) => [from.node, to.node]))];
   const network = commonNetwork(nodes);
@@ -102,7 +103,7 @@ function downLinks(snapshot: TopologySnapshot): DownLink[] {
   const { members, strangers } = parties(snapshot);
   const entries = distinctEntries(members);
   return snapshot.nodes.flatMap((to) => {
-    const id = to.answer.kind === 'data' ? to.answer.cluster?.myId : undefined;
+    const id = clusterOf(to)?.myId;
     const isWell = id !== undefined && strangers.length === 0 && entries.get(id)?.every(isReached);
     // A wrong announced address has a finding of its own.
     if (isWell || !isRunning(to) || to.evidence?.misannounced) return [];
@@ -137,6 +138,7 @@ export const deafBus = defineRule({
         alone.has(to) ||
         (mismatch && (mismatch.aspect !== 'network' || links.length === snapshot.nodes.length - 1)),
     );
+    const mismatches = unreached.map(({ mismatch }) => mismatch);
     return unreached.map((one): Found => {
       const { to, mismatch } = one;
       const match = {
@@ -153,17 +155,12 @@ export const deafBus = defineRule({
             to.name,
             alone.get(to)?.busPort ?? '',
           ),
-          remedy: advise(
-            text('Open the bus port between the nodes. By default it is the client port plus 10000.'),
-          ),
+          remedy: text('Open the bus port between the nodes. By default it is the client port plus 10000.'),
           explains: DISCONNECTED,
         };
       return {
         ...match,
-        remedy: sharedRemedy(
-          mismatch,
-          unreached.map((other) => other.mismatch),
-        ),
+        remedy: sharedRemedy(mismatch, mismatches),
         explains: [
           ...DISCONNECTED,
           NOT_JOINED,

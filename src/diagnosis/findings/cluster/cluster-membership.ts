@@ -1,7 +1,7 @@
 import { turnsUsAway } from '../../../core/model/answers/refusals';
 import { namesOf } from '../../../core/model/node-names';
 import { mayBeOutOfSight } from '../../../core/model/rules/address-place';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { downOrMoved, evidenceLine, idsOf, replicasIn, wakeNodes } from '../../../core/model/rules/rule';
 import { DISCONNECTED } from '../../../core/model/rules/symptoms';
 import { formatSlots } from '../../../core/model/slot-ranges';
@@ -119,7 +119,7 @@ export const leftovers = defineRule({
       return {
         ...match,
         what: text('The other nodes cannot reach {0}', address),
-        remedy: advise(text('{0} {1}', checkItsMachine({ name: address }, snapshot), ifGone)),
+        remedy: text('{0} {1}', checkItsMachine({ name: address }, snapshot), ifGone),
         withheld: forget,
       };
     });
@@ -189,13 +189,11 @@ export const lostMajority = defineRule({
         orphans.length > 0
           ? repairWith({ kind: 'takeOver', replicas: orphans.map(({ node }) => node.id) })
           : (wakeNodes(gone) ??
-              advise(
-                gone.some(({ container }) => container)
-                  ? text(
-                      'Start the masters that are not responding. If one is running, a restart loses what it has not saved.',
-                    )
-                  : downOrMoved(away.map(({ ip, port }) => `${ip}:${port}`).join(', ')),
-              )),
+              (gone.some(({ container }) => container)
+                ? text(
+                    'Start the masters that are not responding. If one is running, a restart loses what it has not saved.',
+                  )
+                : downOrMoved(away.map(({ ip, port }) => `${ip}:${port}`).join(', ')))),
         snapshot,
       ),
     };
@@ -236,16 +234,16 @@ export const strangers = defineRule({
         nodes: [node.id],
         evidence: [
           evidenceLine(node, `cluster_known_nodes:${view.peers.length}`),
-          ...(alone && setting(node, 'cluster-config-file')
-            ? [settingLine(node, 'cluster-config-file')]
-            : []),
+          alone &&
+            setting(node, 'cluster-config-file') !== undefined &&
+            settingLine(node, 'cluster-config-file'),
           ...others.slice(0, 3).map((p) => peerLine(node, p)),
         ],
-        explains: self.slots.length > 0 && !elsewhere ? [{ rules: ['unassigned-slots', 'refuses-all'] }] : [],
+        explains: self.slots.length > 0 && !elsewhere ? ['unassigned-slots', 'refuses-all'] : [],
         remedy:
           alone || !elsewhere
             ? repairWith({ kind: 'reintroduceNodes', nodes: [node.id] })
-            : advise(text('Leave it as it is, and keep the two clusters on separate networks.')),
+            : text('Leave it as it is, and keep the two clusters on separate networks.'),
       };
     });
   },
@@ -283,12 +281,10 @@ const lostIdentity = (
   ),
   nodes: [node.id],
   evidence: [evidenceLine(node, 'cluster_known_nodes:1'), ...linesAbout(former.id, members).slice(0, 3)],
-  explains: [{ rules: ['owner-away', 'refuses-all', 'lost-majority'] }],
-  remedy: advise(
-    text(
-      'Start the node with its old volume. If that volume no longer exists, the node’s keys are lost. In that case, run “CLUSTER FORGET {0}” on the other nodes, then use {1}.',
-      former.id,
-      userAction('repair'),
-    ),
+  explains: ['owner-away', 'refuses-all', 'lost-majority'],
+  remedy: text(
+    'Start the node with its old volume. If that volume no longer exists, the node’s keys are lost. In that case, run “CLUSTER FORGET {0}” on the other nodes, then use {1}.',
+    former.id,
+    userAction('repair'),
   ),
 });

@@ -1,13 +1,13 @@
 import { turnsUsAway } from '../../../core/model/answers/refusals';
 import { namesOf } from '../../../core/model/node-names';
-import { advise, type Remedy, repairWith } from '../../../core/model/rules/remedy';
-import { evidenceLine, idsOf, type Match, observation, wakeNodes } from '../../../core/model/rules/rule';
+import { repairWith } from '../../../core/model/rules/remedy';
+import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
 import { countSlots, formatSlots, includesSlot, rangesWhere } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { text } from '../../../core/model/text';
+import { type Text, text } from '../../../core/model/text';
 import { isAloneByChoice, isMasterElsewhere, nodeAt } from '../../../core/model/topology';
 import { distinctBy, groupBy } from '../../../core/model/util/group-by';
-import { defineRule, quoteSome } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 import { unlessOutOfSight } from '../out-of-sight';
 import { isGone, lostElectorate } from './cluster-membership';
 import {
@@ -48,7 +48,7 @@ export const ownerAway = defineRule({
   },
 });
 
-function awayOwner(snapshot: TopologySnapshot, members: readonly ClusterMember[], peer: ClusterPeer): Match {
+function awayOwner(snapshot: TopologySnapshot, members: readonly ClusterMember[], peer: ClusterPeer): Found {
   const node = nodeAt(snapshot, peer.ip, peer.port);
   const name = node?.name ?? `${peer.ip}:${peer.port}`;
   const replicas = members.filter((m) => m.self.masterId === peer.id);
@@ -59,18 +59,16 @@ function awayOwner(snapshot: TopologySnapshot, members: readonly ClusterMember[]
     nodes: node ? [node.id] : [],
     evidence: linesAbout(peer.id, members).slice(0, 6),
     ...unlessOutOfSight([node], remedyFor(node, replicas), snapshot),
-    explains: [{ rules: ['refuses-all'] }],
+    explains: ['refuses-all'],
   };
 }
 
-function remedyFor(node: NodeSnapshot | undefined, replicas: readonly ClusterMember[]): Remedy {
+function remedyFor(node: NodeSnapshot | undefined, replicas: readonly ClusterMember[]): Found['remedy'] {
   if (replicas.length > 0) return repairWith({ kind: 'takeOver', replicas: replicas.map((r) => r.node.id) });
   return (
     wakeNodes(node ? [node] : []) ??
-    advise(
-      text(
-        'It has no replica that could take over. Restart the node if it is down, or else tell the others its current address with CLUSTER MEET.',
-      ),
+    text(
+      'It has no replica that could take over. Restart the node if it is down, or else tell the others its current address with CLUSTER MEET.',
     )
   );
 }
@@ -161,7 +159,7 @@ export const unassignedSlots = defineRule({
         ...strays.slice(0, 6),
       ],
       remedy: repairWith({ kind: 'coverSlots', slots }),
-      explains: [{ rules: ['refuses-all'] }],
+      explains: ['refuses-all'],
     };
   },
 });
@@ -274,10 +272,10 @@ export const bareMaster = defineRule({
 });
 
 /** A pod that is down has a new address, so the cluster's entry for a replaced master does not lead to it. */
-function awaitPods({ nodes }: TopologySnapshot, { peers }: ClusterView): Remedy | undefined {
+function awaitPods({ nodes }: TopologySnapshot, { peers }: ClusterView): Text | undefined {
   const down = nodes.filter(({ pod, answer }) => pod && answer.kind === 'unreachable');
   if (down.length === 0 || !peers.some((peer) => isMaster(peer) && peer.slots.length === 0)) return undefined;
-  return advise(text('Get {0} running first: an old master returns as a replica.', namesOf(down)));
+  return text('Get {0} running first: an old master returns as a replica.', namesOf(down));
 }
 
 /**
@@ -350,10 +348,8 @@ export const unreachableRedirection = defineRule({
       ),
       remedy: canBePublished(snapshot)
         ? repairWith({ kind: 'publishPort', nodes: idsOf(nodes) })
-        : advise(
-            text(
-              'Run the client in a container on the same network, use an address map, or let the nodes announce a host name that is reachable from here.',
-            ),
+        : text(
+            'Run the client in a container on the same network, use an address map, or let the nodes announce a host name that is reachable from here.',
           ),
     };
   },

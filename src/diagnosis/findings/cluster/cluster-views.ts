@@ -110,6 +110,10 @@ const lineOf = ({ id, ip, port, busPort, flags, configEpoch, linkConnected }: Cl
 /** How a node lists a peer, as evidence. */
 export const peerLine = (by: NodeSnapshot, peer: ClusterPeer): EvidenceLine => evidenceLine(by, lineOf(peer));
 
+/** How much of a cluster a node knows, as evidence. */
+export const extentLine = (node: NodeSnapshot, { peers, slotsAssigned }: ClusterView): EvidenceLine =>
+  evidenceLine(node, `cluster_known_nodes:${peers.length}, cluster_slots_assigned:${slotsAssigned}`);
+
 /** How the other members list a node, as evidence. */
 export const linesAbout = (id: string, members: readonly ClusterMember[]): EvidenceLine[] =>
   saidOf(id, members).map(({ by, peer }) => peerLine(by.node, peer));

@@ -1,11 +1,12 @@
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
 import { repairWith } from '../../../core/model/rules/remedy';
-import { type EvidenceLine, evidenceLine, type Match, observation } from '../../../core/model/rules/rule';
+import { type EvidenceLine, evidenceLine, observation } from '../../../core/model/rules/rule';
 import { formatSlots, rangesOf } from '../../../core/model/slot-ranges';
-import type { TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
+import { getOrCreate } from '../../../core/model/util/cache';
 import { groupBy } from '../../../core/model/util/group-by';
-import { defineRule } from '../define-rule';
+import { defineRule, type Found } from '../define-rule';
 import { type ClusterMember, claimedAt, membersIn, slotClaims } from './cluster-views';
 
 /**
@@ -27,7 +28,7 @@ export const openSlotsRule = defineRule({
   },
 });
 
-function finding(alike: readonly [OpenedSlot, ...OpenedSlot[]], snapshot: TopologySnapshot): Match {
+function finding(alike: readonly [OpenedSlot, ...OpenedSlot[]], snapshot: TopologySnapshot): Found {
   const [first] = alike;
   const slots = alike.map((o) => o.slot);
   const ranges = formatSlots(rangesOf(slots));
@@ -50,7 +51,7 @@ function finding(alike: readonly [OpenedSlot, ...OpenedSlot[]], snapshot: Topolo
 }
 
 function lines({ node, view }: ClusterMember, { slot }: OpenedSlot): EvidenceLine[] {
-  const keys = node.evidence?.strayKeys?.find((k) => k.slot === slot)?.keys;
+  const keys = keysIn(node, slot);
   const marks = view.open.filter((o) => o.slot === slot);
   return marks.flatMap(({ kind, peerId }) => [
     evidenceLine(node, `[${slot}-${kind === 'migrating' ? '>' : '<'}-${peerId.slice(0, 8)}…]`),
@@ -78,9 +79,7 @@ function opened(snapshot: TopologySnapshot): OpenedSlot[] {
   for (const member of members) {
     for (const { slot, kind } of member.view.open) {
       if (isCopied(member, slot, members)) continue;
-      const at = found.get(slot) ?? { migrating: [], importing: [] };
-      at[kind].push(member);
-      found.set(slot, at);
+      getOrCreate(found, slot, () => ({ migrating: [], importing: [] }))[kind].push(member);
     }
   }
   return [...found].sort(([a], [b]) => a - b).map(([slot, at]) => ({ slot, ...at, owners: ownersOf(slot) }));
@@ -96,7 +95,8 @@ function wayOpen({ slot, migrating, importing, owners }: OpenedSlot): WayOpen {
   const [source] = migrating;
   const [target] = importing;
   if (source && !owners.includes(source)) return 'notOwner';
-  if (importing.length > 1) return importing.some((m) => keysIn(m, slot) > 0) ? 'severalWithKeys' : 'several';
+  if (importing.length > 1)
+    return importing.some((m) => keysIn(m.node, slot)) ? 'severalWithKeys' : 'several';
   if (source && target) {
     const to = source.view.open.find((o) => o.slot === slot)?.peerId;
     return to === target.view.myId ? 'moving' : 'elsewhere';
@@ -104,8 +104,8 @@ function wayOpen({ slot, migrating, importing, owners }: OpenedSlot): WayOpen {
   return source ? 'onlyMigrating' : 'onlyImporting';
 }
 
-const keysIn = ({ node }: ClusterMember, slot: number): number =>
-  node.evidence?.strayKeys?.find((k) => k.slot === slot)?.keys ?? 0;
+const keysIn = ({ evidence }: NodeSnapshot, slot: number): number | undefined =>
+  evidence?.strayKeys?.find((k) => k.slot === slot)?.keys;
 
 const names = (members: readonly ClusterMember[]) => members.map((m) => m.node.name).join(', ');
 

@@ -1,5 +1,4 @@
 import { someNames } from '../../../core/model/node-names';
-import { advise } from '../../../core/model/rules/remedy';
 import { idsOf, observation } from '../../../core/model/rules/rule';
 import { text } from '../../../core/model/text';
 import { ownSlots } from '../../../core/model/topology';
@@ -28,9 +27,7 @@ export const timeSeriesOneShard = defineRule({
       evidence: untold
         .slice(0, 5)
         .map((node) => observation(node, 'INFO commandstats: no timeseries.REFRESHCLUSTER')),
-      remedy: advise(
-        text('Send TIMESERIES.REFRESHCLUSTER to every node, and again after each restart or failover.'),
-      ),
+      remedy: text('Send TIMESERIES.REFRESHCLUSTER to every node, and again after each restart or failover.'),
     };
   },
 });

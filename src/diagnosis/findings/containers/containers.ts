@@ -2,16 +2,16 @@ import { formatBytes } from '../../../core/model/format';
 import { namesOf, someNames } from '../../../core/model/node-names';
 import { isBelow, type ModulesEvidence } from '../../../core/model/observed/evidence';
 import { HOST, networksOf } from '../../../core/model/rules/networks';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
-import { evidenceLine, idsOf, observation, reconnect, saidOnce } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation, reconnect } from '../../../core/model/rules/rule';
 import { exitsOf, symptomsOfAbsence } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { processOf, runnerOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { containerOf, isPaused } from '../../../core/model/topology';
 import { SOON_MS } from '../../../topologies/create/tls';
-import { defineRule, type Found, quoteSome } from '../define-rule';
+import { defineRule, type Found, foundOnce, quoteSome } from '../define-rule';
 
 export const cutOff = defineRule({
   id: 'cut-off',
@@ -122,15 +122,13 @@ export const hanging = defineRule({
         evidenceLine(node, node.answer.kind === 'unreachable' ? node.answer.cause : ''),
         observation(node, `CPU: ${Math.round((node.evidence?.coreShare ?? 0) * 100)} % of a core`),
       ],
-      remedy: advise(
-        node.evidence?.isStartedByHand
-          ? text(
-              'If you know what the server is working on, wait. Otherwise kill its process and start it again by hand, which loses what it has not saved.',
-            )
-          : text(
-              'If you know what the server is working on, wait. Otherwise restart the node, which loses what it has not saved: it does not respond even to SHUTDOWN or SCRIPT KILL.',
-            ),
-      ),
+      remedy: node.evidence?.isStartedByHand
+        ? text(
+            'If you know what the server is working on, wait. Otherwise kill its process and start it again by hand, which loses what it has not saved.',
+          )
+        : text(
+            'If you know what the server is working on, wait. Otherwise restart the node, which loses what it has not saved: it does not respond even to SHUTDOWN or SCRIPT KILL.',
+          ),
       explains: symptomsOfAbsence([node], snapshot),
     })),
 });
@@ -166,10 +164,9 @@ export const modulesTwice = defineRule({
   },
 });
 
-const why = () =>
-  text(
-    'The image’s entry point loads its modules at every start, and CONFIG REWRITE, which is part of every failover, also adds them to the configuration file. A server exits if it has to load a module twice. Starting or restarting a node from here removes the duplicates first; Docker does not.',
-  );
+const WHY_TWICE = text(
+  'The image’s entry point loads its modules at every start, and CONFIG REWRITE, which is part of every failover, also adds them to the configuration file. A server exits if it has to load a module twice. Starting or restarting a node from here removes the duplicates first; Docker does not.',
+);
 
 function hasEnded({ node, modules }: Affected, all: readonly Affected[]): Found {
   // A container that the engine keeps restarting cannot be started, only re-created.
@@ -177,7 +174,7 @@ function hasEnded({ node, modules }: Affected, all: readonly Affected[]): Found 
   return {
     severity: 'error',
     what: text('{0} exited because it had to load a module twice', node.name),
-    why: why(),
+    why: WHY_TWICE,
     nodes: [node.id],
     evidence: [evidenceLine(node, modules.ended ?? ''), ...linesOf({ node, modules })],
     remedy: repairWith({ kind: stopped ? 'startNodes' : 'loadModulesOnce', nodes: [node.id] }),
@@ -190,7 +187,7 @@ function willEnd(affected: readonly Affected[]): Found {
   return {
     severity: 'warning',
     what: text('These nodes will not start again when Docker restarts them: {0}', namesOf(nodes)),
-    why: why(),
+    why: WHY_TWICE,
     nodes: idsOf(nodes),
     evidence: affected.flatMap(linesOf),
     remedy: repairWith({ kind: 'loadModulesOnce', nodes: idsOf(nodes) }),
@@ -214,10 +211,9 @@ export const noVolume = defineRule({
       const mounts = container.mounts.map(({ destination }) => destination);
       return mounts.some((mount) => isBelow(config.dir, mount)) ? [] : { node, dir: config.dir, mounts };
     });
-    return saidOnce(exposed, (all) => {
+    return foundOnce(exposed, (all) => {
       const nodes = all.map(({ node }) => node);
       return {
-        about: idsOf(nodes).join(' '),
         what:
           all.length === 1
             ? text('{0} stores its data in {1}, which is not on a volume', namesOf(nodes), all[0].dir)
@@ -264,8 +260,8 @@ export const outOfMemory = defineRule({
         evidenceLine(node, `OOMKilled, ${runnerOf(node)?.status}`),
         observation(node, `memory limit ${formatBytes(processOf(node)?.memoryLimit ?? 0)}`),
       ],
-      remedy: advise(
-        text('Give the container more memory, or set maxmemory well below the container’s memory limit.'),
+      remedy: text(
+        'Give the container more memory, or set maxmemory well below the container’s memory limit.',
       ),
       explains: exitsOf([node]),
     })),
@@ -327,13 +323,11 @@ export const portTaken = defineRule({
         why: text('Only one of them can run at a time.'),
         nodes: [node.id],
         evidence: [observation(node, `${containerOf(node).status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
-        remedy: advise(
-          withRecreation(
-            isOnHost
-              ? text('Give each server a port of its own, with “--port” or in its configuration file.')
-              : text('Recreate one of the containers with a different port.'),
-            [node],
-          ),
+        remedy: withRecreation(
+          isOnHost
+            ? text('Give each server a port of its own, with “--port” or in its configuration file.')
+            : text('Recreate one of the containers with a different port.'),
+          [node],
         ),
         explains: exitsOf([node]),
       };

@@ -7,7 +7,7 @@ import {
   UNRESOLVED_NAME,
 } from '../../../core/logs/known-messages';
 import { someNames } from '../../../core/model/node-names';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { adviseRestart } from '../../../core/model/rules/restart-advice';
 import { type EvidenceLine, evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
@@ -108,7 +108,7 @@ function exitOf(nodes: readonly [NodeSnapshot, ...NodeSnapshot[]], snapshot: Top
       meaning === CRASH
         ? CRASH.advice
         : text('Until the cause is fixed, the server is likely to exit again each time it is started.'),
-    remedy: meaning === CRASH ? start : advise(meaning?.advice ?? readLog(first)),
+    remedy: meaning === CRASH ? start : (meaning?.advice ?? readLog(first)),
     explains: symptomsOfAbsence(nodes, snapshot),
   };
 }
@@ -150,7 +150,7 @@ export const restarting = defineRule({
           evidenceLine(node, `RestartCount ${processOf(node)?.restartCount ?? '?'}`),
         ],
         ...((meaning === DAMAGED_AOF && mendInPod(node, snapshot)) || {
-          remedy: advise(meaning?.advice ?? readLog(node)),
+          remedy: meaning?.advice ?? readLog(node),
         }),
         explains: symptomsOfAbsence([node], snapshot),
       };
@@ -180,7 +180,7 @@ export const notListening = defineRule({
         why: text('Its container is running, but its log does not show a running server.'),
         nodes: [node.id],
         evidence: logEvidence(node),
-        remedy: advise(meaning?.advice ?? readLog(node)),
+        remedy: meaning?.advice ?? readLog(node),
         explains: [...symptomsOfAbsence([node], snapshot), { rules: ['server-down'], on: [node.id] }],
       };
     }),

@@ -1,8 +1,8 @@
 import { sentinelViews } from '../../../core/model/health/node-health';
 import { machinesOf } from '../../../core/model/machines';
 import { someNames } from '../../../core/model/node-names';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
-import { idsOf, type Match } from '../../../core/model/rules/rule';
+import { repairWith } from '../../../core/model/rules/remedy';
+import { idsOf } from '../../../core/model/rules/rule';
 import { majorityOf } from '../../../core/model/sizes';
 import { formatSlots, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -11,7 +11,7 @@ import { ownSlots, topologyStructure, votingMasters } from '../../../core/model/
 import { userAction } from '../../../core/model/user-actions';
 import { vitalMachines } from '../../../topologies/create/placement';
 import { unseenMachinesOf } from '../../../topologies/create/unseen-machines';
-import { defineRule } from '../define-rule';
+import { defineRule, type Found } from '../define-rule';
 
 export const machineAway = defineRule({
   id: 'machine-away',
@@ -27,10 +27,8 @@ export const machineAway = defineRule({
           machine,
         ),
         why: text('Any nodes on that machine are not shown, and are unavailable to the topology.'),
-        remedy: advise(
-          text(
-            'Start the machine. If it is gone permanently, remove it from the Swarm with "docker node rm".',
-          ),
+        remedy: text(
+          'Start the machine. If it is gone permanently, remove it from the Swarm with "docker node rm".',
         ),
       }),
     );
@@ -39,8 +37,8 @@ export const machineAway = defineRule({
       return match(machine, 'away', there, {
         what: text('{0} is not responding, and neither are its nodes: {1}', machine, someNames(there)),
         why: text('Until the machine responds again, these nodes are unavailable to the topology.'),
-        remedy: advise(
-          text('Start the machine or restore its network connection. Then start any stopped nodes on it.'),
+        remedy: text(
+          'Start the machine or restore its network connection. Then start any stopped nodes on it.',
         ),
       });
     });
@@ -102,8 +100,8 @@ const match = (
   machine: string,
   what: string,
   nodes: readonly NodeSnapshot[],
-  said: Pick<Match, 'what' | 'why' | 'remedy'>,
-): Match => ({
+  said: Pick<Found, 'what' | 'why' | 'remedy'>,
+): Found => ({
   about: `${what}:${machine}`,
   nodes: idsOf(nodes),
   // The engines say where a node is. The nodes themselves do not know.
@@ -112,7 +110,7 @@ const match = (
 });
 
 /** Shards with replicas, all of which are on the machine of their master. */
-function shardsOnOne(machines: readonly string[], snapshot: TopologySnapshot): Match[] {
+function shardsOnOne(machines: readonly string[], snapshot: TopologySnapshot): Found[] {
   const shards = topologyStructure(snapshot).shards.flatMap(({ master, replicas }) =>
     master && replicas.length > 0 ? [{ master, nodes: [master, ...replicas] }] : [],
   );
@@ -131,15 +129,16 @@ function shardsOnOne(machines: readonly string[], snapshot: TopologySnapshot): M
             ? text('If {0} fails, slots {1} are not served', machine, formatSlots(slots))
             : text('If {0} fails, no replica can take over', machine),
         why: text('The master and all its replicas are on this machine.'),
-        remedy: advise(
-          text('Use {0}. The new replica will be created on another machine.', userAction('addReplica')),
+        remedy: text(
+          'Use {0}. The new replica will be created on another machine.',
+          userAction('addReplica'),
         ),
       },
     );
   });
 }
 
-function mostMasters(snapshot: TopologySnapshot): Match[] {
+function mostMasters(snapshot: TopologySnapshot): Found[] {
   const masters = votingMasters(snapshot);
   if (masters.length < MIN_VOTERS) return [];
   return vitalMachines(masters, majorityOf(masters.length)).map((machine) => {
@@ -159,7 +158,7 @@ function mostMasters(snapshot: TopologySnapshot): Match[] {
   });
 }
 
-function mostSentinels(snapshot: TopologySnapshot): Match[] {
+function mostSentinels(snapshot: TopologySnapshot): Found[] {
   const { sentinels } = topologyStructure(snapshot);
   if (sentinels.length < MIN_VOTERS) return [];
   const quorum = Math.max(0, ...sentinelViews(snapshot).map(({ view }) => view.quorum));
@@ -173,10 +172,8 @@ function mostSentinels(snapshot: TopologySnapshot): Match[] {
         sentinels.length,
       ),
       why: text('A failover needs the quorum and a majority of all sentinels.'),
-      remedy: advise(
-        text(
-          'Use at least 3 machines. Each sentinel that you add is created on the machine with the fewest sentinels.',
-        ),
+      remedy: text(
+        'Use at least 3 machines. Each sentinel that you add is created on the machine with the fewest sentinels.',
       ),
     });
   });

@@ -1,6 +1,6 @@
 import { describeMissing } from '../../../core/model/health/describe-missing';
 import { shellLine } from '../../../core/model/quoting';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { observation, type Rule } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import { text } from '../../../core/model/text';
@@ -55,7 +55,7 @@ const partsRemoved = defineRule({
       nodes: [],
       evidence: quoteSome(missing.nodes, (node) => observation(node, `volume ${node.remains.volumeName}`)),
       remedy: repairWith({ kind: 'rebuild' }),
-      explains: [{ rules: [...WITHOUT_A_NODE, ...(isDown ? (['cut-off', 'exited'] as const) : [])] }],
+      explains: [WITHOUT_A_NODE, isDown && ['cut-off', 'exited']],
     };
   },
 });
@@ -79,13 +79,13 @@ const unfinishedRestore = defineRule({
       return {
         ...common,
         why: text('No data is missing, but clients may still be unable to read or write it.'),
-        remedy: advise(text('The next operation on the topology lets them in again.')),
+        remedy: text('The next operation on the topology lets them in again.'),
       };
     const keep = shellLine(...(engineOf(snapshot).docker ?? ['docker']), 'volume', 'rm', volume);
     return {
       ...common,
       why: text('The previous data may already have been deleted, and the new data may be incomplete.'),
-      remedy: advise(
+      remedy:
         backup === undefined
           ? text('Run the restore or import again. To keep the data as it is now instead, run this:')
           : text(
@@ -94,7 +94,6 @@ const unfinishedRestore = defineRule({
               userAction('restore'),
               backup,
             ),
-      ),
       commands: [backup === undefined ? keep : ownCommand(snapshot, 'restore', backup, '--yes')],
     };
   },

@@ -1,7 +1,6 @@
 import { describeSplit, hurtsClients, splitConsequence } from '../../../core/model/health/describe-split';
 import { splitOf } from '../../../core/model/health/sides';
 import { namesOf } from '../../../core/model/node-names';
-import { advise } from '../../../core/model/rules/remedy';
 import { idsOf, observation } from '../../../core/model/rules/rule';
 import { text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
@@ -10,7 +9,6 @@ import { defineRule } from '../define-rule';
 /** Healing can discard writes, and the partition was made on purpose, so a repair leaves it alone. */
 export const partitioned = defineRule({
   id: 'partitioned',
-  needs: [],
   summary: 'Some nodes were partitioned from the others, and the partition has not been healed',
   severities: ['error', 'warning'],
   find: (snapshot) => {
@@ -35,8 +33,8 @@ export const partitioned = defineRule({
             ),
           ),
       ),
-      remedy: advise(text('Use {0}.', userAction('heal'))),
-      explains: [{ rules: ['too-few-good-replicas'] }],
+      remedy: text('Use {0}.', userAction('heal')),
+      explains: ['too-few-good-replicas'],
     };
   },
 });

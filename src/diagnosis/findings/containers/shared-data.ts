@@ -1,7 +1,6 @@
 import { dataFilesOf } from '../../../core/model/config/data-files';
 import { someNames } from '../../../core/model/node-names';
 import type { DataFile } from '../../../core/model/observed/evidence';
-import { advise } from '../../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
@@ -71,11 +70,9 @@ export const sharedData = defineRule({
           node: name,
           words: `(${setting} → ${place})`,
         })),
-        remedy: advise(
-          text(
-            'Back up their data before you restart any of them. Then give each server its own volume or folder, or its own value for {0}.',
-            settings.join(', '),
-          ),
+        remedy: text(
+          'Back up their data before you restart any of them. Then give each server its own volume or folder, or its own value for {0}.',
+          settings.join(', '),
         ),
       };
     });

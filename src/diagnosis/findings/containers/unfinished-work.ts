@@ -1,7 +1,7 @@
 /** A creation, an addition or a change whose process has ended before it was done. */
 
 import { namesOf } from '../../../core/model/node-names';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
 import { defineRule } from '../define-rule';
@@ -22,7 +22,7 @@ export const unfinishedCreation = defineRule({
       evidence: [],
       // Loading the seed again could overwrite what programs have written since.
       remedy: spec?.seeded
-        ? advise(text('Remove it, which deletes its data, and create it again.'))
+        ? text('Remove it, which deletes its data, and create it again.')
         : repairWith({ kind: 'finishCreation' }),
     };
   },
@@ -46,7 +46,7 @@ export const unfinishedAddition = defineRule({
       evidence: nodes.map(({ name, container }) => ({ node: name, words: `(container ${container.state})` })),
       remedy: repairWith({ kind: 'settleAddition', addition: nodes[0].addition }),
       // The members may know the new nodes already. Forgetting them would leave their containers behind.
-      explains: [{ rules: ['leftovers', 'not-in-cluster', 'stale-replicas', 'stale-sentinels'] }],
+      explains: ['leftovers', 'not-in-cluster', 'stale-replicas', 'stale-sentinels'],
     })),
 });
 
@@ -67,7 +67,7 @@ export const unfinishedChange = defineRule({
       evidence: change.fields.length > 0 ? [{ node: name, words: `(${change.fields.join(', ')})` }] : [],
       remedy: change.request
         ? repairWith({ kind: 'finishChange', request: change.request })
-        : advise(text('If it was interrupted, apply it again.')),
+        : text('If it was interrupted, apply it again.'),
     };
   },
 });

@@ -1,7 +1,7 @@
 import { someNames } from '../../../core/model/node-names';
 import { isWritten, splitByChoice } from '../../../core/model/rules/owners-choice';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
-import { evidenceLine, idsOf, type Match, saidOnce, shardsIn } from '../../../core/model/rules/rule';
+import { repairWith } from '../../../core/model/rules/remedy';
+import { evidenceLine, idsOf, shardsIn } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { sourceCan } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
@@ -10,7 +10,7 @@ import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
 import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
 import { LINK_INPUTS } from '../../links/link';
 import { membersIn } from '../cluster/cluster-views';
-import { defineRule, quoteSome } from '../define-rule';
+import { asMatch, defineRule, type Found, foundOnce, quoteSome } from '../define-rule';
 import { brokenLinks } from '../replication/replication-links';
 import { opinionsIn } from '../sentinel/sentinel-views';
 
@@ -60,7 +60,7 @@ export const failoverLogin = defineRule({
       evidence: failing.slice(0, 3).flatMap(({ mismatch }) => mismatch.evidence),
       remedy: lacksPassword
         ? repairWith({ kind: 'setMasterPassword', nodes: idsOf(nodes) })
-        : advise(USE_ONE_PASSWORD),
+        : USE_ONE_PASSWORD,
     };
   },
 });
@@ -91,22 +91,20 @@ export const failoverWrites = defineRule({
   find: (snapshot) => {
     // Whoever sets this for a topology that is created here wants to see its effect.
     if (snapshot.shape === 'replication' || snapshot.origin === 'created') return [];
-    return saidOnce(demandingReplicas(snapshot), (nodes) => ({
-      about: idsOf(nodes).join(' '),
+    return foundOnce(demandingReplicas(snapshot), (nodes) => ({
       what: text('After a failover, {0} would reject writes for lack of replicas', someNames(nodes)),
       why: text('Until the old master is back, the new one has one replica fewer.'),
       nodes: idsOf(nodes),
       evidence: quoteSome(nodes, (node) =>
         evidenceLine(node, `min-replicas-to-write ${node.evidence?.config?.minReplicasToWrite}`),
       ),
-      remedy: advise(text('Add a replica, or lower min-replicas-to-write.')),
+      remedy: text('Add a replica, or lower min-replicas-to-write.'),
     }));
   },
 });
 
 export const noReplica = defineRule({
   id: 'no-replica',
-  needs: [],
   summary: 'Sentinels monitor a master that has no replica',
   severities: ['warning', 'info'],
   afterMs: 10_000,
@@ -121,7 +119,7 @@ export const noReplica = defineRule({
       why: text('If the master fails, the sentinels have no replica to promote.'),
       nodes: [only.id],
       evidence: [evidenceLine(only, 'connected_slaves:0')],
-      remedy: advise(text('Add a replica, or set replicaof on the server that was meant to be one.')),
+      remedy: text('Add a replica, or set replicaof on the server that was meant to be one.'),
     };
   },
 });
@@ -142,8 +140,7 @@ export const failoverDisabled = defineRule({
     const disabled = shardsIn(snapshot).flatMap(({ master, replicas }) =>
       master && ownSlots(master).length > 0 && replicas.every(neverFailsOver) ? replicas : [],
     );
-    const matchOf = (nodes: readonly NodeSnapshot[]): Match => ({
-      about: idsOf(nodes).join(' '),
+    const matchOf = (nodes: readonly NodeSnapshot[]): Found => ({
       what: text('Automatic failover is turned off on {0}', someNames(nodes)),
       why: text('If the master of such a replica fails, there is no other replica that can take over.'),
       nodes: idsOf(nodes),
@@ -157,7 +154,7 @@ export const failoverDisabled = defineRule({
     return splitByChoice(
       disabled,
       (node) => isWritten(node, snapshot, 'cluster-replica-no-failover', 'yes'),
-      (nodes) => (nodes.length === 0 ? [] : [matchOf(nodes)]),
+      (nodes) => (nodes.length === 0 ? [] : [asMatch(matchOf(nodes))]),
     );
   },
 });
@@ -223,13 +220,11 @@ export const tooFewMasters = defineRule({
       ),
       nodes: [],
       evidence: [evidenceLine(member.node, `cluster_size:${voters}`)],
-      remedy: advise(
-        isManaged
-          ? text(
-              'A managed service promotes replicas itself; that was not checked. If this is not a managed service, use at least 3 masters.',
-            )
-          : text('Spread the slots over at least 3 masters.'),
-      ),
+      remedy: isManaged
+        ? text(
+            'A managed service promotes replicas itself; that was not checked. If this is not a managed service, use at least 3 masters.',
+          )
+        : text('Spread the slots over at least 3 masters.'),
     };
   },
 });

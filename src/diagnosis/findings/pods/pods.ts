@@ -4,21 +4,19 @@ import { topologyHealth } from '../../../core/model/health/topology-health';
 import { maskSecrets } from '../../../core/model/mask';
 import { someNames } from '../../../core/model/node-names';
 import { shortStatus } from '../../../core/model/observed/pod-facts';
-import { advise } from '../../../core/model/rules/remedy';
-import { evidenceLine, idsOf, observation, type Rule, type Symptoms } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation, type Rule } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence } from '../../../core/model/rules/symptoms';
 import { render, type Text, text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
 import { groupBy } from '../../../core/model/util/group-by';
 import { describeLine, logLine } from '../../kubernetes/kubectl-lines';
 import { isRestarting } from '../containers/exits';
-import { defineRule, type Found, quoteSome } from '../define-rule';
+import { defineRule, type Explained, type Found, quoteSome } from '../define-rule';
 import { tryCommand } from '../next-step';
 import { type InPod, inPods, podNames, serviceMissesMaster } from './services';
 
 const podNotRunning = defineRule({
   id: 'pod-not-running',
-  needs: [],
   uses: ['log'],
   summary: 'A pod is pending, cannot start its container, or has failed',
   severities: ['error'],
@@ -44,7 +42,7 @@ const podNotRunning = defineRule({
         why: text('It serves no clients, and takes no part in replication or a failover.'),
         nodes: idsOf(nodes),
         evidence: quoteSome(nodes, (node) => evidenceLine(node, node.pod.status)),
-        remedy: advise(tryCommand(pod.waitsFor ? logLine(pod) : describeLine(pod))),
+        remedy: tryCommand(pod.waitsFor ? logLine(pod) : describeLine(pod)),
         explains: symptomsOfAbsence(nodes, snapshot),
       };
     }),
@@ -52,7 +50,6 @@ const podNotRunning = defineRule({
 
 const podNotReady = defineRule({
   id: 'pod-not-ready',
-  needs: [],
   summary: 'A server responds, but its pod is not ready',
   severities: ['warning'],
   // Charts wait up to 20 s before the first probe.
@@ -70,22 +67,18 @@ const podNotReady = defineRule({
           ),
           nodes: [node.id],
           evidence: [evidenceLine(node, pod.notReady)],
-          remedy: advise(tryCommand(describeLine(pod))),
+          remedy: tryCommand(describeLine(pod)),
         };
       }),
 });
 
 /** Pods that have restarted since have the new password, and the others turn them away. */
-const OF_CHANGED_PASSWORD: readonly Symptoms[] = [
-  {
-    rules: [
-      'link-wrong-password',
-      'restarting',
-      'pod-not-ready',
-      'sentinel-cannot-reach',
-      'unreachable-replica',
-    ],
-  },
+const OF_CHANGED_PASSWORD: Explained = [
+  'link-wrong-password',
+  'restarting',
+  'pod-not-ready',
+  'sentinel-cannot-reach',
+  'unreachable-replica',
 ];
 
 function howToAsk(node: InPod): Text {
@@ -132,7 +125,6 @@ function whatIsUnchecked(same: readonly [InPod, ...InPod[]]): Text {
 /** The pod is there, so a verdict without it would be one on a part of the topology. */
 const podNotChecked = defineRule({
   id: 'pod-not-checked',
-  needs: [],
   summary: 'The server in a running pod could not be queried',
   severities: ['warning'],
   afterMs: 3000,
@@ -149,7 +141,7 @@ const podNotChecked = defineRule({
         .flatMap((node) =>
           'cause' in node.answer && node.answer.cause ? evidenceLine(node, node.answer.cause) : [],
         ),
-      remedy: advise(howToAsk(same[0])),
+      remedy: howToAsk(same[0]),
       ...(changedSecretOf(same[0]) !== undefined && { explains: OF_CHANGED_PASSWORD }),
     })),
 });
@@ -157,17 +149,17 @@ const podNotChecked = defineRule({
 /** Shown only if no other finding explains why a topology is not healthy (evaluate-rules.ts). */
 export const podsUnwell = defineRule({
   id: 'pods-unwell',
-  needs: [],
   summary: 'Servers in pods are not healthy, and no other finding says why',
   severities: ['warning'],
   afterMs: 30_000,
   find: (snapshot) => {
     const all = inPods(snapshot.nodes);
-    if (all.length === 0) return [];
+    const [first] = all;
+    if (!first) return [];
     const { level, sentence } = topologyHealth(snapshot);
     if (level !== 'warning' && level !== 'error') return [];
     const unwell = all.filter((node) => nodeHealth(node, snapshot).level !== 'ok');
-    return (unwell[0] ? [unwell[0]] : all.slice(0, 1)).map((node) => ({
+    return {
       about: 'pods',
       what: sentence,
       why: text(
@@ -175,8 +167,8 @@ export const podsUnwell = defineRule({
       ),
       nodes: idsOf(unwell),
       evidence: quoteSome(unwell, (one) => observation(one, render(nodeHealth(one, snapshot).sentence))),
-      remedy: advise(tryCommand(logLine(node.pod))),
-    }));
+      remedy: tryCommand(logLine((unwell[0] ?? first).pod)),
+    };
   },
 });
 

@@ -1,17 +1,14 @@
 import { someNames } from '../../../core/model/node-names';
 import type { PodFacts, PodService } from '../../../core/model/observed/pod-facts';
-import { advise } from '../../../core/model/rules/remedy';
-import { evidenceLine, idsOf, type Match, observation } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
 import { failingOver } from '../../../topologies/failover/plan-failover';
 import { labelLine, patchServiceLine } from '../../kubernetes/kubectl-lines';
 import { isSelected, POD_NAME_LABEL } from '../../kubernetes/services';
-import { defineRule } from '../define-rule';
+import { type Cure, defineRule, type Found } from '../define-rule';
 import { onlyMaster } from '../replication/replication-links';
-
-type Cure = Pick<Match, 'remedy' | 'commands'>;
 
 const selectedBy = (name: string, nodes: readonly InPod[]): InPod[] =>
   nodes.filter(({ pod }) => pod.services.some((one) => one.name === name && isSelected(one)));
@@ -34,11 +31,9 @@ function moveLabel(service: PodService, master: InPod, replicas: readonly InPod[
   if (isEmpty ? value !== undefined : replicas.some(({ pod }) => pod.owner !== master.pod.owner))
     return undefined;
   return {
-    remedy: advise(
-      text(
-        'Move the label {0} to the master. An operator or script should do that after each failover, so look at its log too.',
-        label,
-      ),
+    remedy: text(
+      'Move the label {0} to the master. An operator or script should do that after each failover, so look at its log too.',
+      label,
     ),
     commands: [
       ...replicas.map(({ pod }) => labelLine(pod, label, value)),
@@ -50,11 +45,9 @@ function moveLabel(service: PodService, master: InPod, replicas: readonly InPod[
 function changeSelector({ name, differing }: PodService, master: InPod): Cure {
   if (!master.pod.hasNameLabel)
     return {
-      remedy: advise(
-        text(
-          'Change the Service’s selector so that it selects only {0}, or fail over to the pod that it is meant for.',
-          master.name,
-        ),
+      remedy: text(
+        'Change the Service’s selector so that it selects only {0}, or fail over to the pod that it is meant for.',
+        master.name,
       ),
     };
   const selector = {
@@ -62,17 +55,15 @@ function changeSelector({ name, differing }: PodService, master: InPod): Cure {
     [POD_NAME_LABEL]: master.pod.name,
   };
   return {
-    remedy: advise(
-      text(
-        'Let the Service select {0} by its name. It then follows no failover, and a chart may give the pods their old roles when they restart, so check again after that.',
-        master.name,
-      ),
+    remedy: text(
+      'Let the Service select {0} by its name. It then follows no failover, and a chart may give the pods their old roles when they restart, so check again after that.',
+      master.name,
     ),
     commands: [patchServiceLine(master.pod, name, { spec: { selector } })],
   };
 }
 
-function wrongPods(service: PodService, master: InPod, replicas: readonly InPod[]): Match {
+function wrongPods(service: PodService, master: InPod, replicas: readonly InPod[]): Found {
   const { name, isEmpty } = service;
   return {
     about: name,
@@ -90,7 +81,7 @@ function wrongPods(service: PodService, master: InPod, replicas: readonly InPod[
   };
 }
 
-function wrongPort({ name, targets }: PodService, master: InPod): Match {
+function wrongPort({ name, targets }: PodService, master: InPod): Found {
   const patch = [{ op: 'replace', path: '/spec/ports/0/targetPort', value: master.port }];
   return {
     about: name,
@@ -107,9 +98,7 @@ function wrongPort({ name, targets }: PodService, master: InPod): Match {
       { node: name, words: `targetPort ${targets.join(', ')}` },
       observation(master, `answers on port ${master.port}`),
     ],
-    remedy: advise(
-      text('Correct its targetPort, and make the same change in the manifest or the chart’s values.'),
-    ),
+    remedy: text('Correct its targetPort, and make the same change in the manifest or the chart’s values.'),
     commands: [patchServiceLine(master.pod, name, patch)],
   };
 }
@@ -125,7 +114,6 @@ const leadsNowhere = ({ targets, isHeadless }: PodService, master: InPod): boole
 
 export const serviceMissesMaster = defineRule({
   id: 'service-misses-master',
-  needs: [],
   summary: 'A Service for writes selects a replica or no pod, or has the wrong port',
   severities: ['error'],
   // Operators move the label some seconds after a failover.
@@ -136,12 +124,12 @@ export const serviceMissesMaster = defineRule({
     const data = inPods(dataNodes(snapshot));
     return master.pod.services
       .filter((service) => isForWrites(service, data))
-      .flatMap((service): Match[] => {
+      .flatMap((service): Found | [] => {
         const replicas = selectedBy(service.name, data).filter((node) => observedRole(node) === 'replica');
         const reachesData = service.targets.length === 0 || service.targets.includes(master.port);
         if (reachesData && (replicas.length > 0 || service.isEmpty))
-          return [wrongPods(service, master, replicas)];
-        return isSelected(service) && leadsNowhere(service, master) ? [wrongPort(service, master)] : [];
+          return wrongPods(service, master, replicas);
+        return isSelected(service) && leadsNowhere(service, master) ? wrongPort(service, master) : [];
       });
   },
 });

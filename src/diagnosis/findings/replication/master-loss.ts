@@ -1,5 +1,4 @@
 import { someNames } from '../../../core/model/node-names';
-import { advise } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, observation, replicasIn, shardsIn } from '../../../core/model/rules/rule';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -60,7 +59,7 @@ export const sentinelsWithMaster = defineRule({
           `${known - lost.length} of ${known} sentinels would be left, ${needed} are needed`,
         ),
       ],
-      remedy: advise(text('Run at least 3 sentinels with a quorum of 2, each in a container of its own.')),
+      remedy: text('Run at least 3 sentinels with a quorum of 2, each in a container of its own.'),
     };
   },
 });
@@ -103,10 +102,8 @@ export const slowLookups = defineRule({
           : evidenceLine(first.node, `master_host:${first.name}`),
         ...nodes.map((node) => observation(node, 'no DNS reply about an unknown name within 2 s')),
       ],
-      remedy: advise(
-        text(
-          'Give the nodes fixed IP addresses and use those, or give them a DNS server that answers at once.',
-        ),
+      remedy: text(
+        'Give the nodes fixed IP addresses and use those, or give them a DNS server that answers at once.',
       ),
     };
   },

@@ -4,7 +4,7 @@ import { formatCount } from '../../../core/model/format';
 import { isBeingChecked, isBeingDemoted, isSilent } from '../../../core/model/health/node-health';
 import { namesOf, someNames } from '../../../core/model/node-names';
 import { isOutOfSight, placeOf } from '../../../core/model/rules/address-place';
-import { advise, type Remedy, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import {
   evidenceLine,
   idsOf,
@@ -32,7 +32,7 @@ import { boundAddresses } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
 import { LINK_INPUTS } from '../../links/link';
 import { masterPlace } from '../../repair/plans/repair-plan';
-import { defineRule, quoteSome } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 import { unlessOutOfSight } from '../out-of-sight';
 import { masterLine, opinionsIn } from '../sentinel/sentinel-views';
 import { failoverEvidence, stalledFailover } from '../sentinel/stalled-failover';
@@ -88,10 +88,10 @@ export const demotedMaster = defineRule({
         evidence: [
           evidenceLine(node, linkFields(facts)),
           observation(node, 'no replicaof in its command or file'),
-          ...(open ? [observation(node, `reachable at ${open}; requirepass is not set`)] : []),
+          open !== undefined && observation(node, `reachable at ${open}; requirepass is not set`),
         ],
         remedy: repairWith({ kind: 'takeOver', replicas: [node.id] }),
-        explains: [{ rules: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'] }],
+        explains: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'],
       };
     });
   },
@@ -100,7 +100,6 @@ export const demotedMaster = defineRule({
 /** No node answers as master, and sentinels, if any, have not promoted one either. */
 export const noMaster = defineRule({
   id: 'no-master',
-  needs: [],
   uses: LINK_INPUTS,
   summary: 'No master is responding',
   severities: ['error'],
@@ -116,7 +115,8 @@ export const noMaster = defineRule({
     // A master that turns us away may well be serving others.
     if (replicas.some(({ node }) => turnsUsAway(masterOf(node, snapshot)))) return [];
     // Replicas in a ring have no master either, but that has its own finding.
-    if (brokenLinks(snapshot).some(({ cause }) => cause === 'ring' || cause === 'itself')) return [];
+    if (brokenLinks(snapshot).some(({ cause }) => cause === 'link-ring' || cause === 'link-to-itself'))
+      return [];
     const masters = replicas.map(({ node }) => masterOf(node, snapshot));
     const unseen = masters.find((master) => isOutOfSight(master, snapshot));
     const cutOff = replicas.filter((_, i) => masters[i] === unseen).map(({ node }) => node);
@@ -136,12 +136,12 @@ export const noMaster = defineRule({
         ...failoverEvidence(snapshot),
       ],
       ...unlessOutOfSight(masters, remedyFor(snapshot, data), snapshot),
-      explains: replicas.some(({ facts }) => facts.priority !== 0) ? [{ rules: ['no-candidate'] }] : [],
+      explains: replicas.some(({ facts }) => facts.priority !== 0) ? ['no-candidate'] : [],
     };
   },
 });
 
-function remedyFor(snapshot: TopologySnapshot, data: readonly NodeSnapshot[]): Remedy {
+function remedyFor(snapshot: TopologySnapshot, data: readonly NodeSnapshot[]): Found['remedy'] {
   const woken = wakeNodes(data);
   if (woken) return woken;
   return snapshot.shape === 'replication'
@@ -151,7 +151,6 @@ function remedyFor(snapshot: TopologySnapshot, data: readonly NodeSnapshot[]): R
 
 export const upstreamAway = defineRule({
   id: 'upstream-away',
-  needs: [],
   uses: LINK_INPUTS,
   summary: 'A replica replicates a node that is down, although there is a master',
   severities: ['error'],
@@ -162,7 +161,7 @@ export const upstreamAway = defineRule({
     const master = onlyMaster(snapshot);
     if (snapshot.shape === 'cluster' || !master || failingOver(snapshot) !== undefined) return [];
     const cutOff = brokenLinks(snapshot).flatMap(({ cause, master: upstream, ...replica }) =>
-      cause === 'masterAway' && upstream && isSilent(upstream) && !turnsUsAway(upstream)
+      cause === 'upstream-away' && upstream && isSilent(upstream) && !turnsUsAway(upstream)
         ? { ...replica, upstream }
         : [],
     );
@@ -188,7 +187,8 @@ export const upstreamAway = defineRule({
         remedy: woken ?? repairWith({ kind: 'repoint', replicas: idsOf(nodes), master: master.id }),
         explains: [
           ...nodes.flatMap((node) => symptomsOfLostReplica(node, snapshot)),
-          { rules: ['no-candidate', 'too-few-good-replicas'] },
+          'no-candidate',
+          'too-few-good-replicas',
         ],
       };
     });
@@ -205,7 +205,6 @@ function abandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
 
 export const twoMasters = defineRule({
   id: 'two-masters',
-  needs: [],
   uses: ['container', 'config'],
   summary: 'Several nodes claim to be master',
   severities: ['error'],
@@ -262,11 +261,7 @@ export const twoMasters = defineRule({
       remedy:
         chosen && isClear
           ? repairWith({ kind: 'repoint', replicas: idsOf(others), master: chosen.id })
-          : advise(
-              text(
-                'Compare their data, decide which one should be master, and make the others its replicas.',
-              ),
-            ),
+          : text('Compare their data, decide which one should be master, and make the others its replicas.'),
     };
   },
 });

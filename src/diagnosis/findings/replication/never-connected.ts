@@ -3,7 +3,7 @@ import { hasLostEveryone } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart, commonNetwork, networkWords } from '../../../core/model/rules/networks';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import {
   evidenceLine,
   idsOf,
@@ -21,14 +21,22 @@ import { type Text, text } from '../../../core/model/text';
 import { addressOf, hostOf, isAt, keysOf, masterOf, nodeAt, onlyMaster } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
 import { isOwnHost } from '../../links/ends';
-import type { Mismatch } from '../../links/link';
-import { LINK_INPUTS } from '../../links/link';
+import { LINK_INPUTS, type Mismatch } from '../../links/link';
 import { bindMismatch, portMismatch } from '../../links/route';
 import { clusteredIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
+import { extentLine } from '../cluster/cluster-views';
 import { defineRule, type Found, quoteSome } from '../define-rule';
 import { commandOn } from '../next-step';
-import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
+import {
+  addressIn,
+  idsOfSentinels,
+  knownSentinels,
+  linkToMaster,
+  type MonitoringSentinel,
+  opinionsIn,
+  viewLine,
+} from '../sentinel/sentinel-views';
 
 const clusterNeverCreated = defineRule({
   id: 'cluster-never-created',
@@ -58,16 +66,9 @@ const clusterNeverCreated = defineRule({
             '“cluster-enabled yes” only prepares a node. Until “redis-cli --cluster create” has succeeded, reads and writes fail with CLUSTERDOWN. A node that starts without its nodes.conf is alone again.',
           ),
       nodes: nodes.map(({ node }) => node.id),
-      evidence: quoteSome(nodes, ({ node, view }) =>
-        evidenceLine(
-          node,
-          `cluster_known_nodes:${view.peers.length}, cluster_slots_assigned:${view.slotsAssigned}`,
-        ),
-      ),
+      evidence: quoteSome(nodes, ({ node, view }) => extentLine(node, view)),
       remedy: repairWith({ kind: 'createCluster' }),
-      explains: [
-        { rules: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'] },
-      ],
+      explains: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'],
     };
   },
 });
@@ -89,9 +90,6 @@ const unconnectedSentinels = (snapshot: TopologySnapshot): MonitoringSentinel[] 
   opinionsIn(snapshot).filter(
     ({ view }) => view.flags.includes('disconnected') || view.flags.includes('s_down'),
   );
-
-const viewLine = ({ node, view }: MonitoringSentinel) =>
-  evidenceLine(node, `${view.masterName} ${view.masterIp}:${view.masterPort} ${view.flags.join(',')}`);
 
 /** Whether a host leads a node to its own container, which is not the master's. */
 const isOwnContainer = (host: string, node: NodeSnapshot, master: NodeSnapshot | undefined): boolean =>
@@ -135,7 +133,6 @@ const isAbandoned = (
 
 const sentinelWrongAddress = defineRule({
   id: 'sentinel-wrong-address',
-  needs: [],
   uses: LINK_INPUTS,
   summary: 'Sentinels monitor an address that is not the master’s, such as 127.0.0.1',
   severities: ['error'],
@@ -166,23 +163,16 @@ const sentinelWrongAddress = defineRule({
         'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
       ),
       nodes: sentinels,
-      evidence: [...(mismatchAtMaster(first, master)?.evidence ?? []), ...lost.map(viewLine)],
+      evidence: [mismatchAtMaster(first, master)?.evidence, ...lost.map(viewLine)],
       remedy: master
         ? repairWith({ kind: 'monitorMaster', sentinels, masterName: first.view.masterName })
-        : advise(
-            text(
-              'In “sentinel monitor”, use the master’s address on a network that it shares with the sentinels.',
-            ),
+        : text(
+            'In “sentinel monitor”, use the master’s address on a network that it shares with the sentinels.',
           ),
       explains: [
-        { rules: MASTER_NOT_REACHED },
+        ...MASTER_NOT_REACHED,
         { rules: ['stale-replicas', 'stale-sentinels'], on: sentinels },
-        ...(first.node.container
-          ? []
-          : [
-              { rules: ['no-candidate'] as const },
-              { rules: ['server-down'] as const, on: idsOf(forgotten) },
-            ]),
+        !first.node.container && ['no-candidate', { rules: ['server-down'], on: idsOf(forgotten) }],
       ],
     };
   },
@@ -197,7 +187,7 @@ function wrongAddress(sentinel: MonitoringSentinel, names: string, master: NodeS
       monitored.name,
       master.name,
     );
-  const address = `${view.masterIp}:${view.masterPort}`;
+  const address = addressIn(view);
   if (!master || isOwnContainer(view.masterIp, node, master))
     return text(
       'On {1}, “sentinel monitor” has the loopback address {0}, which is the sentinel’s own container',
@@ -225,12 +215,11 @@ function wrongAddress(sentinel: MonitoringSentinel, names: string, master: NodeS
 
 /** Why nothing answers at an address that does lead to the master's container. */
 function mismatchAtMaster(
-  { node, view }: MonitoringSentinel,
+  sentinel: MonitoringSentinel,
   master: NodeSnapshot | undefined,
 ): Mismatch | undefined {
-  if (!master || !isOwnHost(master, view.masterIp)) return undefined;
-  const dialed = { host: view.masterIp, port: view.masterPort };
-  const link = { kind: 'monitoring', from: node, to: master, dialed } as const;
+  if (!master || !isOwnHost(master, sentinel.view.masterIp)) return undefined;
+  const link = linkToMaster(sentinel, master);
   return portMismatch(link) ?? bindMismatch(link);
 }
 
@@ -261,14 +250,13 @@ const sentinelOtherNetwork = defineRule({
       nodes: idsOf(apart),
       evidence: [master, ...apart].map((node) => observation(node, networkWords(node))),
       remedy: repairWith({ kind: 'joinNetwork', nodes: idsOf(apart), network }),
-      explains: [{ rules: [...MASTER_NOT_REACHED, 'sentinel-wrong-address'] }],
+      explains: [...MASTER_NOT_REACHED, 'sentinel-wrong-address'],
     };
   },
 });
 
 const sameSentinelId = defineRule({
   id: 'same-sentinel-id',
-  needs: [],
   summary: 'Sentinels have the same id, because sentinel.conf was copied or is shared',
   severities: ['error'],
   repairs: ['renewSentinelIds'],
@@ -289,14 +277,13 @@ const sameSentinelId = defineRule({
         nodes: idsOf(nodes),
         evidence: nodes.map((node) => evidenceLine(node, id)),
         remedy: repairWith({ kind: 'renewSentinelIds', sentinels: idsOf(nodes) }),
-        explains: [{ rules: NO_MAJORITY }],
+        explains: NO_MAJORITY,
       };
     }),
 });
 
 const sentinelsApart = defineRule({
   id: 'sentinels-apart',
-  needs: [],
   uses: LINK_INPUTS,
   summary: 'Sentinels monitor the same master, but have not found each other',
   severities: ['error'],
@@ -305,11 +292,9 @@ const sentinelsApart = defineRule({
   settleMs: 4000,
   find: (snapshot) => {
     const all = opinionsIn(snapshot);
-    const masterOf = ({ view }: MonitoringSentinel) =>
-      `${view.masterName} ${view.masterIp}:${view.masterPort}`;
+    const masterOf = ({ view }: MonitoringSentinel) => `${view.masterName} ${addressIn(view)}`;
     const apart = all.filter(
-      (one) =>
-        one.view.otherSentinels.length < all.filter((other) => masterOf(other) === masterOf(one)).length - 1,
+      (one) => knownSentinels(one.view) < all.filter((other) => masterOf(other) === masterOf(one)).length,
     );
     const [first] = apart;
     if (!first) return [];
@@ -324,13 +309,11 @@ const sentinelsApart = defineRule({
       evidence: apart.map(({ node, view }) =>
         evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
       ),
-      remedy: advise(
-        text(
-          'Sentinels discover each other through a Pub/Sub channel on the master, where each must announce a unique address. This command shows what they announce: {0}',
-          commandOn(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
-        ),
+      remedy: text(
+        'Sentinels discover each other through a Pub/Sub channel on the master, where each must announce a unique address. This command shows what they announce: {0}',
+        commandOn(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
       ),
-      explains: [{ rules: ['quorum-too-large', 'no-quorum'] }],
+      explains: ['quorum-too-large', 'no-quorum'],
     };
   },
 });

@@ -1,21 +1,19 @@
 import { hasAllKeysOf } from '../../../core/model/copies/compare-replies';
 import { formatCount } from '../../../core/model/format';
-import { advise } from '../../../core/model/rules/remedy';
-import type { Match } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, keysOf, observedRole } from '../../../core/model/topology';
-import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';
-import { adviceOf, commandsOf, send } from '../../repair/plans/by-hand';
-import { type ManualStep, masterPlace, noRepair } from '../../repair/plans/repair-plan';
+import { adviceOf, commandsOf, promotionSteps } from '../../repair/plans/by-hand';
+import { type ManualStep, masterPlace } from '../../repair/plans/repair-plan';
+import type { Cure } from '../define-rule';
 import { opinionsIn } from '../sentinel/sentinel-views';
 
 /**
  * The commands that give a master to nodes which are all replicas. After a restart, their offsets say nothing about each
  * other, so the data of every node that may have more is copied first. Sentinels leave nodes alone while they have no master.
  */
-export function breakLoop(snapshot: TopologySnapshot): Pick<Match, 'remedy' | 'commands'> | undefined {
+export function breakLoop(snapshot: TopologySnapshot): Cure | undefined {
   const data = dataNodes(snapshot);
   if (data.some((node) => observedRole(node) !== 'replica') || failingOver(snapshot) !== undefined)
     return undefined;
@@ -30,17 +28,12 @@ export function breakLoop(snapshot: TopologySnapshot): Pick<Match, 'remedy' | 'c
   const copies = others
     .filter((node) => !hasAllKeysOf(heir, node))
     .map(({ id }): ManualStep => ({ kind: 'saveCopy', node: id }));
-  const follow = replicaOfCommand(masterPlace(snapshot, heir));
   const next = text(
     'Make {0} the master (keys: {1}), and the other nodes its replicas. They then take over its data.',
     heir.name,
     formatCount(keysOf(heir)),
   );
-  const plan = noRepair(next, next, [
-    ...copies,
-    send(heir, 'REPLICAOF', 'NO', 'ONE'),
-    ...others.map((node) => send(node, ...follow)),
-  ]);
+  const plan = { next, byHand: [...copies, ...promotionSteps(masterPlace(snapshot, heir), others)] };
   const commands = commandsOf(plan, snapshot);
-  return { remedy: advise(adviceOf(plan, commands) ?? next), commands };
+  return { remedy: adviceOf(plan, commands) ?? next, commands };
 }

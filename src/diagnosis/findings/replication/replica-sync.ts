@@ -2,7 +2,7 @@ import { bufferOverflows } from '../../../core/logs/log-causes';
 import { formatBytes } from '../../../core/model/format';
 import { lastingLag } from '../../../core/model/health/replica-lag';
 import type { LogEntry } from '../../../core/model/observed/evidence';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { evidenceLine, mastersIn, replicasIn } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
@@ -13,7 +13,6 @@ import { commandOn, logCommand, nextStep, tryCommand } from '../next-step';
 
 export const replicaBehind = defineRule({
   id: 'replica-behind',
-  needs: [],
   uses: ['config', 'acl'],
   summary: 'A connected replica stays behind its master',
   severities: ['warning'],
@@ -34,11 +33,9 @@ export const replicaBehind = defineRule({
             `slave_repl_offset:${facts.offset}, master_last_io_seconds_ago:${facts.lastIoSeconds}`,
           ),
         ],
-        remedy: advise(
-          text(
-            'Its replication link is up, so the lag comes from its CPU limit, slow commands, the network or CLIENT PAUSE. Next, run: {0}',
-            commandOn(node, 'SLOWLOG', 'GET'),
-          ),
+        remedy: text(
+          'Its replication link is up, so the lag comes from its CPU limit, slow commands, the network or CLIENT PAUSE. Next, run: {0}',
+          commandOn(node, 'SLOWLOG', 'GET'),
         ),
         explains: symptomsOfLostReplica(node, snapshot),
       };
@@ -76,7 +73,6 @@ function whySyncsRepeat(log: readonly LogEntry[] | undefined, overflow: LogEntry
 /** A master that keeps starting full syncs, according to its counters or its log. */
 export const syncLoop = defineRule({
   id: 'sync-loop',
-  needs: [],
   uses: ['config', 'log', 'acl'],
   summary: 'Full synchronizations are repeated again and again',
   severities: ['error'],
@@ -114,14 +110,12 @@ export const syncLoop = defineRule({
         nodes: [node.id],
         evidence: [
           evidenceLine(node, `sync_full:${counters.fullSyncs}`),
-          ...(config
-            ? [evidenceLine(node, `client-output-buffer-limit … slave ${config.replicaBufferLimit}`)]
-            : []),
-          ...(last ? [evidenceLine(node, last.message.replace(/ (?!addr=|omem=)[\w-]+=\S*/g, ''))] : []),
+          config && evidenceLine(node, `client-output-buffer-limit … slave ${config.replicaBufferLimit}`),
+          last && evidenceLine(node, last.message.replace(/ (?!addr=|omem=)[\w-]+=\S*/g, '')),
         ],
         remedy: hasOtherCause
           ? nextStep(
-              isRuledOut ? [text('the output buffer limit')] : [],
+              [isRuledOut && text('the output buffer limit')],
               tryCommand(logCommand(unlinked[0]?.node ?? node)),
             )
           : repairWith({ kind: 'enlargeReplicaBuffer', node: node.id }),

@@ -3,18 +3,18 @@ import { latestEntries, unresolvedNames } from '../../../core/logs/log-causes';
 import { fullSyncOf } from '../../../core/model/health/full-sync';
 import { isOutOfSight } from '../../../core/model/rules/address-place';
 import { areApart, commonNetwork } from '../../../core/model/rules/networks';
-import { advise, type Remedy, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import {
   type EvidenceLine,
   evidenceLine,
   idsOf,
   linkFields,
-  type Match,
   observation,
   type ReplicaNode,
   type Rule,
   replicasIn,
 } from '../../../core/model/rules/rule';
+import type { RuleId } from '../../../core/model/rules/rule-id';
 import { recordLines } from '../../../core/model/rules/server-records';
 import {
   replicasOf,
@@ -36,27 +36,23 @@ import { only } from '../../../core/model/util/group-by';
 import { mayBeOver, missingName, whyUnresolved } from '../../kubernetes/pod-names';
 import { checkLink } from '../../links/check-link';
 import { boundAddresses, isOwnHost, isOwnLoopback } from '../../links/ends';
-import type { Link, Mismatch } from '../../links/link';
-import { LINK_INPUTS } from '../../links/link';
+import { LINK_INPUTS, type Link, type Mismatch } from '../../links/link';
 import { joinRemedy } from '../../links/route';
 import { isRunning } from '../../links/unreached';
-import { defineRule, type RuleDefinition } from '../define-rule';
+import {
+  type Conditional,
+  type Cure,
+  defineRule,
+  type Explained,
+  type Found,
+  type RuleDefinition,
+} from '../define-rule';
 import { commandOn, unexplainedLink } from '../next-step';
 import { checkItsMachine } from '../out-of-sight';
 import { breakLoop } from './replica-loop';
 
-type LinkCause =
-  | 'itself'
-  | 'ring'
-  | 'otherNetwork'
-  | 'noPassword'
-  | 'wrongPassword'
-  | 'protectedMode'
-  | 'wrongPort'
-  | 'masterAway'
-  | 'syncFails'
-  | 'refused'
-  | 'unexplained';
+/** The rule that reports a broken link. */
+type LinkCause = Extract<RuleId, `link-${string}` | 'sync-fails' | 'upstream-away'>;
 
 /** A replica without a link to its master, and the likely cause. */
 interface BrokenLink extends ReplicaNode {
@@ -101,22 +97,22 @@ function meantMaster({ node, facts }: ReplicaNode, { nodes }: TopologySnapshot):
 
 /** The mismatches that have a rule of their own. */
 const CAUSES: Partial<Record<Mismatch['aspect'], LinkCause>> = {
-  network: 'otherNetwork',
-  port: 'wrongPort',
-  protectedMode: 'protectedMode',
-  noPassword: 'noPassword',
-  noName: 'wrongPassword',
-  unknownName: 'wrongPassword',
-  wrongPassword: 'wrongPassword',
+  network: 'link-other-network',
+  port: 'link-wrong-port',
+  protectedMode: 'link-protected-mode',
+  noPassword: 'link-without-password',
+  noName: 'link-wrong-password',
+  unknownName: 'link-wrong-password',
+  wrongPassword: 'link-wrong-password',
 };
 
 function causeOf(link: Omit<BrokenLink, 'cause'>, snapshot: TopologySnapshot): LinkCause {
   const { node, facts, master, mismatch } = link;
-  if (master === node || masterOf(node, snapshot) === node) return 'itself';
-  if (facts.masterPort === node.port && isOwnLoopback(node, facts.masterHost)) return 'itself';
-  if (master && isInRing(node, snapshot)) return 'ring';
-  if (master?.answer.kind === 'sentinel') return 'wrongPort';
-  if (mismatch) return CAUSES[mismatch.aspect] ?? 'syncFails';
+  if (master === node || masterOf(node, snapshot) === node) return 'link-to-itself';
+  if (facts.masterPort === node.port && isOwnLoopback(node, facts.masterHost)) return 'link-to-itself';
+  if (master && isInRing(node, snapshot)) return 'link-ring';
+  if (master?.answer.kind === 'sentinel') return 'link-wrong-port';
+  if (mismatch) return CAUSES[mismatch.aspect] ?? 'sync-fails';
   // An address without a container that has never answered is more likely a mistake than a master that is away.
   const isUnknown =
     !master ||
@@ -127,17 +123,17 @@ function causeOf(link: Omit<BrokenLink, 'cause'>, snapshot: TopologySnapshot): L
   const { linkError = '' } = node.evidence ?? {};
   const isRejected = /WRONGPASS|invalid password|invalid username-password/i.test(linkError);
   // A master that rejects our login too is not away.
-  if (isRejected && master?.answer.kind === 'notAsked') return 'wrongPassword';
-  if (!isUnknown && master.answer.kind !== 'data') return 'masterAway';
+  if (isRejected && master?.answer.kind === 'notAsked') return 'link-wrong-password';
+  if (!isUnknown && master.answer.kind !== 'data') return 'upstream-away';
   const meant = master ? undefined : meantMaster(link, snapshot);
-  if (meant && meant.port !== facts.masterPort) return 'wrongPort';
+  if (meant && meant.port !== facts.masterPort) return 'link-wrong-port';
   // The settings agree, or could not be read.
-  if (isRejected) return 'wrongPassword';
-  if (/NOAUTH/.test(linkError)) return 'noPassword';
-  if (/-DENIED|protected mode/.test(linkError)) return 'protectedMode';
-  if (loggedObstacle(node)) return 'syncFails';
-  if (cannotResolve(link)) return 'refused';
-  return isUnknown ? 'refused' : 'unexplained';
+  if (isRejected) return 'link-wrong-password';
+  if (/NOAUTH/.test(linkError)) return 'link-without-password';
+  if (/-DENIED|protected mode/.test(linkError)) return 'link-protected-mode';
+  if (loggedObstacle(node)) return 'sync-fails';
+  if (cannotResolve(link)) return 'link-refused';
+  return isUnknown ? 'link-refused' : 'link-unexplained';
 }
 
 /** A name can mean a pod that the cluster's DNS does not know by it. The replica's latest attempt decides. */
@@ -165,26 +161,25 @@ export function isInRing(start: NodeSnapshot, snapshot: TopologySnapshot): boole
 }
 
 /** What a replica reports about its broken link. */
-function linkEvidence({ node, facts, master, cause, mismatch }: BrokenLink): EvidenceLine[] {
+function linkEvidence({ node, facts, master, cause, mismatch }: BrokenLink): Conditional<EvidenceLine> {
   const seconds =
     facts.linkDownSeconds === undefined ? '' : `, master_link_down_since_seconds:${facts.linkDownSeconds}`;
   const state = evidenceLine(node, `${linkFields(facts)}${seconds}`);
   const log = node.evidence?.linkError;
   const rejectsReads = node.evidence?.settings?.['replica-serve-stale-data'] === 'no';
-  const peerLog = cause === 'unexplained' ? latestEntries(master?.evidence?.log ?? [], 10_000) : [];
+  const peerLog = cause === 'link-unexplained' ? latestEntries(master?.evidence?.log ?? [], 10_000) : [];
   const peerError = peerLog.findLast(
     ({ level, message }) =>
       level === 'warning' && /error|fail[e ]|timedout/i.test(message) && !message.startsWith('WARNING'),
   );
   return [
     state,
-    ...(mismatch?.evidence ?? []),
-    ...(log === undefined ? [] : [evidenceLine(node, log)]),
-    ...(master && peerError ? [evidenceLine(master, peerError.message)] : []),
-    ...(master && cause === 'unexplained' ? recordLines(master) : []),
-    ...(rejectsReads
-      ? [evidenceLine(node, 'replica-serve-stale-data no'), observation(node, 'reads fail with MASTERDOWN')]
-      : []),
+    mismatch?.evidence,
+    log !== undefined && evidenceLine(node, log),
+    master && peerError && evidenceLine(master, peerError.message),
+    master && cause === 'link-unexplained' && recordLines(master),
+    rejectsReads && evidenceLine(node, 'replica-serve-stale-data no'),
+    rejectsReads && observation(node, 'reads fail with MASTERDOWN'),
   ];
 }
 
@@ -194,23 +189,38 @@ export function onlyMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined
   return only(mastersOf(snapshot));
 }
 
-interface LinkRule extends Pick<RuleDefinition, 'id' | 'needs' | 'summary' | 'repairs' | 'settleMs'> {
+interface LinkRule extends Pick<RuleDefinition, 'needs' | 'summary' | 'repairs' | 'settleMs'> {
+  readonly id: LinkCause;
   readonly what: (link: BrokenLink, snapshot: TopologySnapshot) => Text;
   readonly why: Text;
-  readonly remedy: (link: BrokenLink, master: NodeSnapshot | undefined) => Remedy;
+  readonly remedy: (link: BrokenLink, master: NodeSnapshot | undefined) => Found['remedy'];
   /** Follows `why`. */
   readonly hint?: (link: BrokenLink) => Text | undefined;
   /** Takes the place of `remedy`. */
-  readonly byHand?: (
-    link: BrokenLink,
-    snapshot: TopologySnapshot,
-  ) => Pick<Match, 'remedy' | 'commands'> | undefined;
+  readonly byHand?: (link: BrokenLink, snapshot: TopologySnapshot) => Cure | undefined;
+}
+
+function symptomsOf(link: BrokenLink, snapshot: TopologySnapshot): Explained {
+  const { node, facts, master, cause, mismatch } = link;
+  const keepsUsOut = mismatch && master && isRunning(master) && !observedRole(master);
+  return [
+    ...symptomsOfLostReplica(node, snapshot),
+    // A replica without a link refuses its own replicas (NOMASTERLINK).
+    { rules: ['link-unexplained'], on: idsOf(replicasOf([node], snapshot)) },
+    // It keeps us out as well, or we cannot see it, so nothing shows that it is down.
+    (keepsUsOut || farMasterOf(link, snapshot)) && 'no-master',
+    // The commands for pods cure the whole loop.
+    cause === 'link-ring' &&
+      node.pod && ['link-ring', 'link-unexplained', 'chained-replica', SENTINELS_WITHOUT_MASTER],
+    facts.priority !== 0 && 'no-candidate',
+    cause === 'sync-fails' && master && { rules: ['sync-loop'], on: [master.id] },
+  ];
 }
 
 const withHint = (why: Text, hint: Text | undefined): Text => (hint && joinTexts([why, hint], ' ')) ?? why;
 
 /** Creates the rule for one cause of a broken link. */
-function linkRule(cause: LinkCause, { what, why, hint, remedy, byHand, ...rule }: LinkRule): Rule {
+function linkRule({ what, why, hint, remedy, byHand, ...rule }: LinkRule): Rule {
   return defineRule({
     ...rule,
     uses: LINK_INPUTS,
@@ -218,45 +228,25 @@ function linkRule(cause: LinkCause, { what, why, hint, remedy, byHand, ...rule }
     afterMs: 8000,
     find: (snapshot) =>
       brokenLinks(snapshot)
-        .filter((link) => link.cause === cause)
+        .filter((link) => link.cause === rule.id)
         .map((link) => ({
           what: what(link, snapshot),
           why: withHint(why, hint?.(link)),
           nodes: [link.node.id],
           evidence: linkEvidence(link),
           ...(byHand?.(link, snapshot) ?? { remedy: remedy(link, onlyMaster(snapshot)) }),
-          explains: [
-            ...symptomsOfLostReplica(link.node, snapshot),
-            // A replica without a link refuses its own replicas (NOMASTERLINK).
-            { rules: ['link-unexplained'], on: idsOf(replicasOf([link.node], snapshot)) },
-            // It keeps us out as well, or we cannot see it, so nothing shows that it is down.
-            ...((link.mismatch && link.master && isRunning(link.master) && !observedRole(link.master)) ||
-            farMasterOf(link, snapshot)
-              ? [{ rules: ['no-master'] as const }]
-              : []),
-            // The commands for pods cure the whole loop.
-            ...(cause === 'ring' && link.node.pod
-              ? [
-                  { rules: ['link-ring', 'link-unexplained', 'chained-replica'] as const },
-                  SENTINELS_WITHOUT_MASTER,
-                ]
-              : []),
-            ...(link.facts.priority === 0 ? [] : [{ rules: ['no-candidate'] as const }]),
-            ...(cause === 'syncFails' && link.master
-              ? [{ rules: ['sync-loop'] as const, on: [link.master.id] }]
-              : []),
-          ],
+          explains: symptomsOf(link, snapshot),
         })),
   });
 }
 
 /** Points the replica to the only master. If there is none or several, that must be repaired first. */
-const followMasterRemedy = ({ node }: BrokenLink, master: NodeSnapshot | undefined): Remedy =>
+const followMasterRemedy = ({ node }: BrokenLink, master: NodeSnapshot | undefined): Found['remedy'] =>
   master && master !== node
     ? repairWith({ kind: 'repoint', replicas: [node.id], master: master.id })
-    : advise(text('First decide which node should be the master.'));
+    : text('First decide which node should be the master.');
 
-export const linkOtherNetwork = linkRule('otherNetwork', {
+export const linkOtherNetwork = linkRule({
   id: 'link-other-network',
   needs: ['container'],
   summary: 'A replica shares no network with its master',
@@ -268,14 +258,14 @@ export const linkOtherNetwork = linkRule('otherNetwork', {
   remedy: ({ node, master }) => joinRemedy([node], master && commonNetwork([master])),
 });
 
-export const linkProtectedMode = linkRule('protectedMode', {
+export const linkProtectedMode = linkRule({
   id: 'link-protected-mode',
   needs: ['log'],
   summary: 'A master in protected mode rejects its replica',
   what: ({ node, address }) =>
     text('The master {1} is in protected mode and rejects {0}', node.name, address),
   why: text('Without a password, protected mode accepts only clients from the same container.'),
-  remedy: () => advise(text('Set a password on all nodes, or set “protected-mode no” on the master.')),
+  remedy: () => text('Set a password on all nodes, or set “protected-mode no” on the master.'),
 });
 
 /** A replica's master if that may be on another machine, and there is none here that could be meant instead. */
@@ -284,9 +274,8 @@ const farMasterOf = ({ master }: BrokenLink, snapshot: TopologySnapshot): NodeSn
     ? master
     : undefined;
 
-export const linkRefused = linkRule('refused', {
+export const linkRefused = linkRule({
   id: 'link-refused',
-  needs: [],
   summary: 'A replica replicates a server that is not one of these nodes',
   repairs: ['repoint'],
   what: (link, snapshot) => {
@@ -302,13 +291,12 @@ export const linkRefused = linkRule('refused', {
   hint: ({ master, facts }) => master?.pod && whyUnresolved(facts.masterHost, master.pod),
   byHand: (link, snapshot) => {
     const master = farMasterOf(link, snapshot);
-    return master && { remedy: advise(checkItsMachine(master, snapshot)) };
+    return master && { remedy: checkItsMachine(master, snapshot) };
   },
 });
 
-export const linkRing = linkRule('ring', {
+export const linkRing = linkRule({
   id: 'link-ring',
-  needs: [],
   summary: 'Replicas replicate each other',
   repairs: ['repoint', 'takeOver'],
   what: ({ node, address }) =>
@@ -320,9 +308,8 @@ export const linkRing = linkRule('ring', {
   byHand: ({ node }, snapshot) => (node.pod ? breakLoop(snapshot) : undefined),
 });
 
-export const linkToItself = linkRule('itself', {
+export const linkToItself = linkRule({
   id: 'link-to-itself',
-  needs: [],
   summary: 'A replica is configured to replicate itself',
   repairs: ['repoint'],
   what: ({ node, address }) => text('{0} is configured to replicate itself ({1})', node.name, address),
@@ -335,20 +322,17 @@ export const linkToItself = linkRule('itself', {
     );
     if (!isMeant || others.length === 0) return undefined;
     return {
-      remedy: advise(
-        text(
-          'There is no master. The other nodes follow {0} and have no more keys than it, so make it the master. They then take over its data.',
-          node.name,
-        ),
+      remedy: text(
+        'There is no master. The other nodes follow {0} and have no more keys than it, so make it the master. They then take over its data.',
+        node.name,
       ),
       commands: [commandOn(node, 'REPLICAOF', 'NO', 'ONE')],
     };
   },
 });
 
-export const linkUnexplained = linkRule('unexplained', {
+export const linkUnexplained = linkRule({
   id: 'link-unexplained',
-  needs: [],
   summary: 'A replica is not connected to its master, although the master responds',
   // By default, a master waits five seconds for more replicas before it sends its snapshot.
   settleMs: 7000,
@@ -369,7 +353,7 @@ export const linkUnexplained = linkRule('unexplained', {
     unexplainedLink({ kind: 'replication', from: node, to: master, dialed }),
 });
 
-export const syncFails = linkRule('syncFails', {
+export const syncFails = linkRule({
   id: 'sync-fails',
   needs: ['config', 'log'],
   summary: 'A replica cannot synchronize, for a reason that its log or the settings show',
@@ -388,7 +372,7 @@ export const syncFails = linkRule('syncFails', {
       master?.container && facts.masterHost.includes(':') && boundAddresses(master).includes('0.0.0.0');
     if (mismatch?.aspect === 'bind' && hasOtherWay && !link.master?.container)
       return followMasterRemedy(link, master);
-    return mismatch?.remedy ?? advise(text('{0}', loggedObstacle(node)?.advice ?? ''));
+    return mismatch?.remedy ?? text('{0}', loggedObstacle(node)?.advice ?? '');
   },
   byHand: ({ node, mismatch }, snapshot) => {
     const refused = /NOPERM.* run the '([\w|-]+)' command/.exec(node.evidence?.linkError ?? '')?.[1];
@@ -396,13 +380,13 @@ export const syncFails = linkRule('syncFails', {
     const user = node.evidence?.config?.masterLogin?.user || 'default';
     const answering = dataNodes(snapshot).filter(({ answer }) => answer.kind === 'data');
     return {
-      remedy: advise(text('Give the user {0} the permission {1} on every node.', user, `+${refused}`)),
+      remedy: text('Give the user {0} the permission {1} on every node.', user, `+${refused}`),
       commands: answering.map((one) => commandOn(one, 'ACL', 'SETUSER', user, `+${refused}`)),
     };
   },
 });
 
-export const linkWithoutPassword = linkRule('noPassword', {
+export const linkWithoutPassword = linkRule({
   id: 'link-without-password',
   needs: ['config'],
   summary: 'A replica sends no password, but its master requires one',
@@ -413,7 +397,7 @@ export const linkWithoutPassword = linkRule('noPassword', {
   remedy: ({ node }) => repairWith({ kind: 'setMasterPassword', nodes: [node.id] }),
 });
 
-export const linkWrongPassword = linkRule('wrongPassword', {
+export const linkWrongPassword = linkRule({
   id: 'link-wrong-password',
   needs: ['config'],
   summary: 'A master rejects the user or password of its replica',
@@ -431,9 +415,8 @@ export const linkWrongPassword = linkRule('wrongPassword', {
   remedy: ({ node }) => repairWith({ kind: 'setMasterPassword', nodes: [node.id] }),
 });
 
-export const linkWrongPort = linkRule('wrongPort', {
+export const linkWrongPort = linkRule({
   id: 'link-wrong-port',
-  needs: [],
   summary: 'A replica looks for its master at the wrong port',
   repairs: ['repoint'],
   what: ({ node, address }) =>

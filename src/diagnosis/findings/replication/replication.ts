@@ -1,7 +1,7 @@
 import { formatBytes } from '../../../core/model/format';
 import { namesOf, someNames } from '../../../core/model/node-names';
 import { isWritten, splitByChoice } from '../../../core/model/rules/owners-choice';
-import { advise, type Remedy, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
 import {
   evidenceLine,
@@ -11,7 +11,6 @@ import {
   observation,
   type ReplicaNode,
   replicasIn,
-  saidOnce,
 } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, ServerFacts } from '../../../core/model/snapshot';
 import { processOf } from '../../../core/model/sources';
@@ -19,12 +18,11 @@ import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
 import { offsetRate } from '../../../core/monitor/history/replication-history';
 import { LINK_INPUTS } from '../../links/link';
-import { defineRule, quoteSome } from '../define-rule';
+import { defineRule, type Found, foundOnce, quoteSome } from '../define-rule';
 import { brokenLinks, onlyMaster } from './replication-links';
 
 export const chainedReplica = defineRule({
   id: 'chained-replica',
-  needs: [],
   uses: LINK_INPUTS,
   summary: 'A replica replicates another replica',
   severities: ['info'],
@@ -42,11 +40,9 @@ export const chainedReplica = defineRule({
       snapshot.shape === 'replication' &&
       isWritten(node, snapshot, 'replicaof', `${facts.masterHost} ${facts.masterPort}`);
     return splitByChoice(chained, isChosen, (some) =>
-      saidOnce(some, (all) => {
+      foundOnce(some, (all) => {
         const nodes = all.map(({ node }) => node);
-        const repair = only && ({ kind: 'repoint', replicas: idsOf(nodes), master: only.id } as const);
         return {
-          about: idsOf(nodes).join(' '),
           what:
             all.length === 1
               ? text('{0} replicates {1}, which is itself a replica', namesOf(nodes), all[0].above.name)
@@ -61,7 +57,9 @@ export const chainedReplica = defineRule({
               evidenceLine(node, linkFields(facts)),
               evidenceLine(above, 'role:slave'),
             ]),
-          remedy: repair ? repairWith(repair) : advise(text('First decide which node should be the master.')),
+          remedy: only
+            ? repairWith({ kind: 'repoint', replicas: idsOf(nodes), master: only.id })
+            : text('First decide which node should be the master.'),
         };
       }),
     );
@@ -87,8 +85,9 @@ export const differingImages = defineRule({
         evidence: same.map((n) =>
           observation(n, `image ${n.evidence?.container?.imageId.slice(0, 19) ?? '?'}`),
         ),
-        remedy: advise(
-          withRecreation(text('Use a tag with a specific version, and recreate the older containers.'), same),
+        remedy: withRecreation(
+          text('Use a tag with a specific version, and recreate the older containers.'),
+          same,
         ),
       };
     });
@@ -153,7 +152,7 @@ export const outdatedAtStart = defineRule({
           observation(node, `starts with appendonly ${isOn ? 'no' : 'yes'}`),
         ],
         remedy: isOn
-          ? advise(text('Save the setting in the node’s configuration file with CONFIG REWRITE.'))
+          ? text('Save the setting in the node’s configuration file with CONFIG REWRITE.')
           : repairWith({ kind: 'enablePersistence', nodes: [node.id] }),
       };
     }),
@@ -161,7 +160,6 @@ export const outdatedAtStart = defineRule({
 
 export const mixedVersions = defineRule({
   id: 'mixed-versions',
-  needs: [],
   summary: 'Nodes run different versions',
   severities: ['info'],
   find: ({ nodes }) => {
@@ -176,7 +174,7 @@ export const mixedVersions = defineRule({
       why: text('A replica that is older than its master may not understand the replication stream.'),
       nodes: told.map((v) => v.node.id),
       evidence: told.map(({ node, version }) => observation(node, version)),
-      remedy: advise(text('Upgrade all nodes to the same version, replicas first.')),
+      remedy: text('Upgrade all nodes to the same version, replicas first.'),
     };
   },
 });
@@ -194,7 +192,6 @@ const MB = 1024 * 1024;
 /** A backlog that fills within seconds at the write rate of the last minute. */
 export const smallBacklog = defineRule({
   id: 'small-backlog',
-  needs: [],
   uses: ['container'],
   summary: 'The replication backlog holds only a few seconds of writes',
   severities: ['info'],
@@ -234,7 +231,7 @@ export const smallBacklog = defineRule({
 const BACKLOG_SHARE = 0.1;
 
 /** A backlog for a minute of writes, or for less if memory is limited. @param rate bytes written per second */
-function largerBacklog({ id, answer, evidence }: NodeSnapshot, rate: number): Remedy {
+function largerBacklog({ id, answer, evidence }: NodeSnapshot, rate: number): Found['remedy'] {
   const limits = [
     answer.kind === 'data' ? answer.server.maxMemory : 0,
     evidence?.container?.memoryLimit ?? 0,
@@ -243,11 +240,9 @@ function largerBacklog({ id, answer, evidence }: NodeSnapshot, rate: number): Re
   const bytes = Math.min(Math.ceil((rate * 60) / MB), most) * MB;
   return bytes >= rate * SHOULD_LAST
     ? repairWith({ kind: 'enlargeBacklog', node: id, bytes })
-    : advise(
-        text(
-          'Give the server more memory first, because a backlog for {0} s of writes would take more than a tenth of its memory.',
-          SHOULD_LAST,
-        ),
+    : text(
+        'Give the server more memory first, because a backlog for {0} s of writes would take more than a tenth of its memory.',
+        SHOULD_LAST,
       );
 }
 
@@ -289,7 +284,7 @@ export const tooFewGoodReplicas = defineRule({
           ),
           observation(node, `replicas that are online and within the lag: ${good}`),
         ],
-        remedy: advise(text('Restore the missing replicas, or lower min-replicas-to-write.')),
+        remedy: text('Restore the missing replicas, or lower min-replicas-to-write.'),
       };
     }),
 });
@@ -315,27 +310,24 @@ export const unlimitedMemory = defineRule({
         : [{ node, usedMemory, machine: counters.machineMemory }];
     });
     if (free.length === 0) return [];
+    const large = free.map(({ node }) => node);
     return {
       about: 'memory',
-      what: text(
-        'Large nodes have no memory limit and share a host: {0}',
-        free.map((f) => f.node.name).join(', '),
-      ),
+      what: text('Large nodes have no memory limit and share a host: {0}', namesOf(large)),
       why: text(
         'If one grows too large, the host runs out of memory, and its kernel kills one of the processes.',
       ),
-      nodes: free.map((f) => f.node.id),
+      nodes: idsOf(large),
       evidence: free.map(({ node, usedMemory, machine }) =>
         observation(node, `maxmemory 0, used_memory ${formatBytes(usedMemory)} of ${formatBytes(machine)}`),
       ),
-      remedy: advise(text('Set maxmemory and an eviction policy.')),
+      remedy: text('Set maxmemory and an eviction policy.'),
     };
   },
 });
 
 export const writableReplica = defineRule({
   id: 'writable-replica',
-  needs: [],
   uses: ['container'],
   summary: 'A replica accepts writes',
   severities: ['warning'],
@@ -345,8 +337,7 @@ export const writableReplica = defineRule({
       replicasIn(snapshot).flatMap(({ node, facts }) => (facts.readOnly ? [] : node)),
       (node) => isWritten(node, snapshot, 'replica-read-only', 'no'),
       (some) =>
-        saidOnce(some, (nodes) => ({
-          about: idsOf(nodes).join(' '),
+        foundOnce(some, (nodes) => ({
           what:
             nodes.length === 1
               ? text('{0} is a replica but accepts writes', namesOf(nodes))

@@ -1,7 +1,6 @@
 import { isDown } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import type { ForeignSentinel } from '../../../core/model/observed/evidence';
-import { advise } from '../../../core/model/rules/remedy';
 import { evidenceLine, mastersIn, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
@@ -9,7 +8,7 @@ import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
 import { resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { defineRule } from '../define-rule';
-import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
+import { addressIn, idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
 const hasLiveMaster = ({ masterRunId, flags }: SentinelView): boolean =>
   Boolean(masterRunId) && !isDown(flags);
@@ -33,7 +32,7 @@ export function foreignSentinels(node: NodeSnapshot, others: readonly NodeSnapsh
       const shared = liveReplicas(own).find(({ runId }) => liveReplicas(view).some((r) => r.runId === runId));
       if (isSameGroup || !(shared || (isPeer && view.masterName === own.masterName))) return [];
       const sharedReplica = shared && `${shared.ip}:${shared.port}`;
-      return [{ name, master: `${view.masterIp}:${view.masterPort}`, sharedReplica }];
+      return [{ name, master: addressIn(view), sharedReplica }];
     });
   });
 }
@@ -55,7 +54,6 @@ function rivalsWithin(sentinel: MonitoringSentinel, snapshot: TopologySnapshot):
 
 export const mixedGroups = defineRule({
   id: 'mixed-groups',
-  needs: [],
   summary: 'Two separate Sentinel setups are connected by mistake',
   severities: ['error'],
   afterMs: 10_000,
@@ -81,36 +79,30 @@ export const mixedGroups = defineRule({
       evidence: [
         evidenceLine(
           node,
-          `${view.masterName} ${view.masterIp}:${view.masterPort}, num-other-sentinels ${view.otherSentinels.length}`,
+          `${view.masterName} ${addressIn(view)}, num-other-sentinels ${view.otherSentinels.length}`,
         ),
         ...foreign.slice(0, 1).map(({ name, master }) => observation(node, `${name} monitors ${master}`)),
-        ...(replica ? [observation(node, `both groups list the replica ${replica}`)] : []),
+        replica !== undefined && observation(node, `both groups list the replica ${replica}`),
       ],
-      remedy: advise(
-        text(
-          'Back up the master of each group. Move each master, with its replicas and sentinels, to a separate network. Make every replica replicate the master of its own group. Then send “{0}” to one sentinel at a time, waiting 30 s in between.',
-          resetCommand(view.masterName).join(' '),
-        ),
+      remedy: text(
+        'Back up the master of each group. Move each master, with its replicas and sentinels, to a separate network. Make every replica replicate the master of its own group. Then send “{0}” to one sentinel at a time, waiting 30 s in between.',
+        resetCommand(view.masterName).join(' '),
       ),
       // Their repairs would decide for one master, and overwrite the other's data.
       explains: [
-        {
-          rules: [
-            'masters-differ',
-            'names-differ',
-            'two-masters',
-            'two-addresses',
-            'no-quorum',
-            'no-replica',
-            'sentinels-apart',
-            'stale-replicas',
-            'stale-sentinels',
-            'link-refused',
-            'link-unexplained',
-            'unreachable-replica',
-            'sentinel-cannot-reach',
-          ],
-        },
+        'masters-differ',
+        'names-differ',
+        'two-masters',
+        'two-addresses',
+        'no-quorum',
+        'no-replica',
+        'sentinels-apart',
+        'stale-replicas',
+        'stale-sentinels',
+        'link-refused',
+        'link-unexplained',
+        'unreachable-replica',
+        'sentinel-cannot-reach',
       ],
     };
   },

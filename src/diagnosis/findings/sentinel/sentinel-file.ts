@@ -2,7 +2,7 @@ import { DISK_MESSAGES, meaningOf } from '../../../core/logs/known-messages';
 import { configSaveErrorLine } from '../../../core/logs/log-causes';
 import { blockingMount } from '../../../core/model/config/data-files';
 import { namesOf } from '../../../core/model/node-names';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
 import { exitsOf } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
@@ -59,9 +59,8 @@ function failedSaves(nodes: readonly NodeSnapshot[]): Found | [] {
     ),
     nodes: idsOf(sentinels),
     evidence: failed.map(({ node, line }) => evidenceLine(node, line)),
-    remedy: advise(
+    remedy:
       meaningOf(failed[0]?.line, DISK_MESSAGES)?.advice ??
-        text('Move the sentinel’s configuration to a writable folder.'),
-    ),
+      text('Move the sentinel’s configuration to a writable folder.'),
   };
 }

@@ -4,16 +4,16 @@ import { isDown } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart } from '../../../core/model/rules/networks';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import {
   evidenceLine,
   idsOf,
-  type Match,
   observation,
   oncePerSnapshot,
   type Symptoms,
   wakeNodes,
 } from '../../../core/model/rules/rule';
+import type { RuleId } from '../../../core/model/rules/rule-id';
 import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type {
   NodeSnapshot,
@@ -21,7 +21,7 @@ import type {
   SentinelView,
   TopologySnapshot,
 } from '../../../core/model/snapshot';
-import { text } from '../../../core/model/text';
+import { type Text, text } from '../../../core/model/text';
 import {
   isAt,
   isMasterElsewhere,
@@ -34,8 +34,7 @@ import { groupBy } from '../../../core/model/util/group-by';
 import { mayBeOver, whyUnresolved } from '../../kubernetes/pod-names';
 import { cannotComeUp, checkLink } from '../../links/check-link';
 import { announcementOf, hasName } from '../../links/ends';
-import type { Link } from '../../links/link';
-import { LINK_INPUTS } from '../../links/link';
+import { LINK_INPUTS, type Link } from '../../links/link';
 import {
   alsoUnreached,
   type DownLink,
@@ -44,12 +43,11 @@ import {
   type Unreached,
   unreachedNodes,
 } from '../../links/unreached';
-import { defineRule, quoteSome } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 import { unexplainedLink } from '../next-step';
 import { onlyMaster } from '../replication/replication-links';
-import type { MonitoringSentinel } from './sentinel-views';
-import { idsOfSentinels, masterLine, opinionsIn } from './sentinel-views';
-import { runningButUnreached } from './silent-peers';
+import { idsOfSentinels, type MonitoringSentinel, masterLine, opinionsIn } from './sentinel-views';
+import { type Peers, runningButUnreached } from './silent-peers';
 
 // A failover needs the sentinels to reach the master, each other and a replica (sentinelSelectSlave in sentinel.c).
 
@@ -111,18 +109,11 @@ export const unresolvedName = defineRule({
         evidence: quoteSome(same, ({ node, line }) => evidenceLine(node, line)),
         remedy:
           wakeNodes(named) ??
-          advise(
-            inPods
-              ? (hint ??
-                  text(
-                    'Check the spelling, and that the headless Service has “publishNotReadyAddresses: true”.',
-                  ))
-              : UNRESOLVED_NAME.advice,
-          ),
-        explains: [
-          { rules: ['tilt'], on: idsOf(nodes) },
-          ...(isStuck ? [{ rules: ['no-master'] as const }, SENTINELS_WITHOUT_MASTER] : []),
-        ],
+          (inPods
+            ? (hint ??
+              text('Check the spelling, and that the headless Service has “publishNotReadyAddresses: true”.'))
+            : UNRESOLVED_NAME.advice),
+        explains: [{ rules: ['tilt'], on: idsOf(nodes) }, isStuck && ['no-master', SENTINELS_WITHOUT_MASTER]],
       };
     });
   },
@@ -195,40 +186,47 @@ const unreachedBySentinels = oncePerSnapshot((snapshot): readonly Unreached[] =>
   ),
 );
 
-const isReplica = ({ to }: Unreached, snapshot: TopologySnapshot): boolean =>
-  to.intended !== 'sentinel' &&
-  !opinionsIn(snapshot).some(({ view }) => isAt(to, view.masterIp, view.masterPort));
+/** The part that a node has for the sentinels that do not reach it. */
+function roleOf({ to }: Unreached, snapshot: TopologySnapshot): 'sentinel' | 'master' | 'replica' {
+  if (to.intended === 'sentinel') return 'sentinel';
+  const isMonitored = opinionsIn(snapshot).some(({ view }) => isAt(to, view.masterIp, view.masterPort));
+  return isMonitored ? 'master' : 'replica';
+}
 
-/** @param symptoms what follows if the cause is known */
-function matchOf(
-  one: Unreached,
-  snapshot: TopologySnapshot,
-  symptoms: readonly Symptoms[],
-): Omit<Match, 'why'> {
-  const { mismatch } = one;
-  return {
-    ...describeUnreached(one),
-    remedy: mismatch?.remedy ?? unexplainedLink(one.links[0]),
-    isLasting: cannotComeUp(one.links[0], snapshot),
-    // Not a quorum above the number of running sentinels: that stays too large when they all reach each other.
-    explains: [
-      ...(isReplica(one, snapshot) ? [] : [{ rules: ['no-quorum', 'sentinels-apart'] as const }]),
-      ...(mismatch
-        ? [
-            ...symptoms,
-            {
-              rules: ['sentinel-cannot-reach', 'unreachable-replica'] as const,
-              on: alsoUnreached(mismatch, unreachedBySentinels(snapshot)),
-            },
-          ]
-        : []),
-    ],
-  };
+/** What follows if it is known why a node is not reached. */
+const SYMPTOMS: Readonly<Record<ReturnType<typeof roleOf>, readonly (Symptoms | RuleId)[]>> = {
+  sentinel: ['unresolved-name', 'stale-sentinels'],
+  master: [SENTINELS_WITHOUT_MASTER, 'no-master', 'masters-differ'],
+  replica: ['stale-replicas', 'unresolved-name'],
+};
+
+/** @param peers `otherSentinels` includes the master */
+function findUnreached(snapshot: TopologySnapshot, peers: Peers, why: Text): Found[] {
+  const all = unreachedBySentinels(snapshot);
+  const here = all.flatMap((one): Omit<Found, 'why'> | [] => {
+    const { mismatch, links } = one;
+    const role = roleOf(one, snapshot);
+    if ((role === 'replica') !== (peers === 'replicas')) return [];
+    return {
+      ...describeUnreached(one),
+      remedy: mismatch?.remedy ?? unexplainedLink(links[0]),
+      isLasting: cannotComeUp(links[0], snapshot),
+      // Not a quorum above the number of running sentinels: that stays too large when they all reach each other.
+      explains: [
+        role !== 'replica' && ['no-quorum', 'sentinels-apart'],
+        mismatch && SYMPTOMS[role],
+        mismatch && {
+          rules: ['sentinel-cannot-reach', 'unreachable-replica'],
+          on: alsoUnreached(mismatch, all),
+        },
+      ],
+    };
+  });
+  return [...here, ...runningButUnreached(snapshot, peers, all)].map((found) => ({ ...found, why }));
 }
 
 export const sentinelCannotReach = defineRule({
   id: 'sentinel-cannot-reach',
-  needs: [],
   uses: LINK_INPUTS,
   summary: 'Sentinels cannot reach a master or another sentinel that is responding',
   severities: ['warning'],
@@ -236,28 +234,15 @@ export const sentinelCannotReach = defineRule({
   afterMs: 15_000,
   settleMs: 3000,
   find: (snapshot) =>
-    [
-      ...unreachedBySentinels(snapshot)
-        .filter((one) => !isReplica(one, snapshot))
-        .map((one) =>
-          matchOf(
-            one,
-            snapshot,
-            one.to.intended === 'sentinel'
-              ? [{ rules: ['unresolved-name', 'stale-sentinels'] }]
-              : [SENTINELS_WITHOUT_MASTER, { rules: ['no-master', 'masters-differ'] }],
-          ),
-        ),
-      ...runningButUnreached(snapshot, 'otherSentinels', unreachedBySentinels(snapshot)),
-    ].map((match) => ({
-      ...match,
-      why: text('The node is responding, but these sentinels consider it down, so a failover may not work.'),
-    })),
+    findUnreached(
+      snapshot,
+      'otherSentinels',
+      text('The node is responding, but these sentinels consider it down, so a failover may not work.'),
+    ),
 });
 
 export const unreachableReplica = defineRule({
   id: 'unreachable-replica',
-  needs: [],
   uses: LINK_INPUTS,
   summary: 'Sentinels do not know a replica, or cannot reach it',
   severities: ['warning'],
@@ -266,15 +251,7 @@ export const unreachableReplica = defineRule({
   afterMs: 20_000,
   settleMs: 12_000,
   find: (snapshot) =>
-    [
-      ...unreachedBySentinels(snapshot)
-        .filter((one) => isReplica(one, snapshot))
-        .map((one) => matchOf(one, snapshot, [{ rules: ['stale-replicas', 'unresolved-name'] }])),
-      ...runningButUnreached(snapshot, 'replicas', unreachedBySentinels(snapshot)),
-    ].map((match) => ({
-      ...match,
-      why: text('Sentinels promote only a replica that they are connected to.'),
-    })),
+    findUnreached(snapshot, 'replicas', text('Sentinels promote only a replica that they are connected to.')),
 });
 
 const runIdOf = (node: NodeSnapshot | undefined): string | undefined =>
@@ -282,7 +259,6 @@ const runIdOf = (node: NodeSnapshot | undefined): string | undefined =>
 
 export const monitorsReplica = defineRule({
   id: 'monitors-replica',
-  needs: [],
   summary: 'All sentinels mistake a replica for the master',
   severities: ['error'],
   repairs: ['monitorMaster'],
@@ -308,7 +284,7 @@ export const monitorsReplica = defineRule({
         sentinels: idsOfSentinels(opinions),
         masterName: opinions[0]?.view.masterName ?? '',
       }),
-      explains: [SENTINELS_WITHOUT_MASTER, { rules: ['two-addresses'] }],
+      explains: [SENTINELS_WITHOUT_MASTER, 'two-addresses'],
     };
   },
 });

@@ -2,8 +2,7 @@ import { changedSecretOf } from '../../../core/model/answers/refusals';
 import { formatDuration } from '../../../core/model/format';
 import { namesOf } from '../../../core/model/node-names';
 import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
-import { advise, type Repair, repairWith } from '../../../core/model/rules/remedy';
-import type { EvidenceLine } from '../../../core/model/rules/rule';
+import { type Repair, repairWith } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, replicasIn, sentinelsIn, wakeNodes } from '../../../core/model/rules/rule';
 import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import { majorityOf } from '../../../core/model/sizes';
@@ -24,11 +23,9 @@ import {
 } from './sentinel-views';
 
 /** A sentinel whose login, according to its configuration file, is rejected by a server it monitors. */
-interface Refused {
+interface Refused extends Mismatch {
   readonly sentinel: MonitoringSentinel;
   readonly by: NodeSnapshot;
-  readonly fault: Mismatch['aspect'];
-  readonly evidence: readonly EvidenceLine[];
 }
 
 /** Sentinels that lack the master's password or log in as a user the master rejects. */
@@ -42,9 +39,9 @@ export const noAuthPass = defineRule({
   afterMs: 10_000,
   find: (snapshot) => {
     const refused = opinionsIn(snapshot).flatMap((sentinel) => refusal(sentinel, snapshot) ?? []);
-    const lacking = refused.filter((r) => r.fault === 'noPassword');
-    const strange = refused.filter((r) => r.fault === 'noName' || r.fault === 'unknownName');
-    const wrong = refused.filter((r) => r.fault === 'wrongPassword');
+    const lacking = refused.filter((r) => r.aspect === 'noPassword');
+    const strange = refused.filter((r) => r.aspect === 'noName' || r.aspect === 'unknownName');
+    const wrong = refused.filter((r) => r.aspect === 'wrongPassword');
     return [
       found(lacking, (names) => text('Sentinels do not know the master’s password: {0}', names)),
       found(strange, (names) => text('The master rejects the user these sentinels log in as: {0}', names)),
@@ -60,7 +57,7 @@ function refusal(sentinel: MonitoringSentinel, { nodes }: TopologySnapshot): Ref
   for (const by of [...nodes.filter(isMaster), ...nodes.filter((node) => !isMaster(node))]) {
     const mismatch =
       by.intended !== 'sentinel' && loginMismatch({ kind: 'monitoring', from: sentinel.node, to: by });
-    if (mismatch) return { sentinel, by, fault: mismatch.aspect, evidence: mismatch.evidence };
+    if (mismatch) return { ...mismatch, sentinel, by };
   }
   return undefined;
 }
@@ -69,30 +66,29 @@ function found(refused: readonly Refused[], what: (names: string) => Text): Foun
   const [first] = refused;
   if (!first) return [];
   const sentinels = refused.map((r) => r.sentinel.node);
+  const isByMaster = observedRole(first.by) === 'master';
   return {
     what:
-      observedRole(first.by) === 'master' || first.fault === 'wrongPassword'
+      isByMaster || first.aspect === 'wrongPassword'
         ? what(namesOf(sentinels))
         : text('These sentinels cannot log in to {0}: {1}', first.by.name, namesOf(sentinels)),
-    why:
-      observedRole(first.by) === 'master'
-        ? text(
-            'The master rejects their commands, so they consider it down and cannot promote a replica either.',
-          )
-        : text(
-            'Sentinels use one login for the master and all its replicas. They consider a replica with another password down, and cannot promote it.',
-          ),
+    why: isByMaster
+      ? text(
+          'The master rejects their commands, so they consider it down and cannot promote a replica either.',
+        )
+      : text(
+          'Sentinels use one login for the master and all its replicas. They consider a replica with another password down, and cannot promote it.',
+        ),
     nodes: idsOf(sentinels),
     evidence: refused.flatMap(({ evidence }, i) => (i === 0 ? evidence : evidence.slice(0, 1))),
     // Sentinels have one password for all nodes, so the master's does not help with a replica that has another.
-    remedy:
-      observedRole(first.by) !== 'master'
-        ? advise(USE_ONE_PASSWORD)
-        : repairWith({
-            kind: 'setSentinelPassword',
-            sentinels: idsOf(sentinels),
-            masterName: first.sentinel.view.masterName,
-          }),
+    remedy: isByMaster
+      ? repairWith({
+          kind: 'setSentinelPassword',
+          sentinels: idsOf(sentinels),
+          masterName: first.sentinel.view.masterName,
+        })
+      : USE_ONE_PASSWORD,
     explains: [SENTINELS_WITHOUT_MASTER],
   };
 }
@@ -165,11 +161,9 @@ export const noQuorum = defineRule({
       evidence: without.map(({ node, view }) => evidenceLine(node, view.quorumVerdict)),
       remedy:
         wakeNodes(sentinelNodes(snapshot)) ??
-        advise(
-          text(
-            'This command lists the missing sentinels as s_down. Start them if they are stopped: {0}',
-            commandOn(first.node, 'SENTINEL', 'SENTINELS', first.view.masterName),
-          ),
+        text(
+          'This command lists the missing sentinels as s_down. Start them if they are stopped: {0}',
+          commandOn(first.node, 'SENTINEL', 'SENTINELS', first.view.masterName),
         ),
     };
   },
@@ -184,7 +178,6 @@ const MAX_FAILOVER_MS = 3_600_000;
 
 export const oddTimes = defineRule({
   id: 'sentinel-timeouts',
-  needs: [],
   uses: ['container'],
   summary: 'The sentinels’ timeouts are far too short or too long',
   severities: ['warning', 'info'],
@@ -226,7 +219,7 @@ export const oddTimes = defineRule({
       ...(isChosen
         ? {
             severity: 'info',
-            remedy: advise(text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.')),
+            remedy: text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.'),
             withheld: repair,
           }
         : {
@@ -268,7 +261,6 @@ const asksTooMuch = (view: SentinelView): boolean => view.quorum > knownSentinel
 
 export const quorumTooLarge = defineRule({
   id: 'quorum-too-large',
-  needs: [],
   uses: ['container'],
   summary: 'The quorum is larger than the number of sentinels',
   severities: ['error'],
@@ -316,7 +308,6 @@ export const quorumTooLarge = defineRule({
 /** A sentinel that noticed a jump of its clock or was not scheduled for a while. */
 export const tilt = defineRule({
   id: 'tilt',
-  needs: [],
   uses: ['log'],
   summary: 'A sentinel is in TILT mode, in which it only observes',
   severities: ['warning'],
@@ -333,10 +324,8 @@ export const tilt = defineRule({
           evidenceLine(node, 'sentinel_tilt:1'),
           ...(node.evidence?.log ?? []).slice(-2).map(({ message }) => evidenceLine(node, message)),
         ],
-        remedy: advise(
-          text(
-            'TILT mode ends by itself. If it happens again, check the machine’s load, disk and clock, and how long host names take to resolve.',
-          ),
+        remedy: text(
+          'TILT mode ends by itself. If it happens again, check the machine’s load, disk and clock, and how long host names take to resolve.',
         ),
       })),
 });
@@ -344,7 +333,6 @@ export const tilt = defineRule({
 /** Fewer than three sentinels: if one of two fails, the other has no majority. */
 export const tooFewSentinels = defineRule({
   id: 'too-few-sentinels',
-  needs: [],
   summary: 'There are fewer than three sentinels',
   severities: ['info'],
   afterMs: 5000,
@@ -364,7 +352,7 @@ export const tooFewSentinels = defineRule({
       evidence: opinions.map(({ node, view }) =>
         evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
       ),
-      remedy: advise(text('Add sentinels until there are 3, on machines that do not fail at the same time.')),
+      remedy: text('Add sentinels until there are 3, on machines that do not fail at the same time.'),
     };
   },
 });

@@ -2,12 +2,11 @@ import { isAddress } from '../../../core/model/addresses/addresses';
 import { MASTER_NAME } from '../../../core/model/exercise-steps';
 import { namesOf } from '../../../core/model/node-names';
 import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
-import type { EvidenceLine } from '../../../core/model/rules/rule';
+import { repairWith } from '../../../core/model/rules/remedy';
 import {
+  type EvidenceLine,
   evidenceLine,
   linkFields,
-  type Match,
   mastersIn,
   observation,
   replicasIn,
@@ -21,8 +20,8 @@ import { hostOf, nodeAt, observedRole, onlyMaster } from '../../../core/model/to
 import { groupBy } from '../../../core/model/util/group-by';
 import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
-import { LINK_INPUTS } from '../../links/link';
-import { defineRule } from '../define-rule';
+import { LINK_INPUTS, type Link } from '../../links/link';
+import { defineRule, type Found } from '../define-rule';
 import { unexplainedLink } from '../next-step';
 
 /** A responding sentinel that monitors a master. */
@@ -37,7 +36,7 @@ export const opinionsIn = (snapshot: TopologySnapshot): MonitoringSentinel[] =>
     view ? { node, answer, view, monitored: nodeAt(snapshot, view.masterIp, view.masterPort) } : [],
   );
 
-const addressIn = ({ masterIp, masterPort }: SentinelView): string => `${masterIp}:${masterPort}`;
+export const addressIn = ({ masterIp, masterPort }: SentinelView): string => `${masterIp}:${masterPort}`;
 
 /** What a sentinel's configuration says about this topology's master. It may monitor others as well. */
 export const monitoredIn = ({ evidence, monitors }: NodeSnapshot): readonly MonitoredEvidence[] | undefined =>
@@ -49,6 +48,17 @@ export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly str
 /** Which master a sentinel names, as evidence. */
 export const masterLine = ({ node, view }: Pick<MonitoringSentinel, 'node' | 'view'>): EvidenceLine =>
   evidenceLine(node, `${view.masterName} ${addressIn(view)}`);
+
+/** The same with the flags that it has for that master. */
+export const viewLine = ({ node, view }: MonitoringSentinel): EvidenceLine =>
+  evidenceLine(node, `${view.masterName} ${addressIn(view)} ${view.flags.join(',')}`);
+
+export const linkToMaster = ({ node, view }: MonitoringSentinel, to: NodeSnapshot): Link => ({
+  kind: 'monitoring',
+  from: node,
+  to,
+  dialed: { host: view.masterIp, port: view.masterPort },
+});
 
 /** Number of sentinels that this one knows, itself included. */
 export const knownSentinels = (view: SentinelView): number => 1 + view.otherSentinels.length;
@@ -68,7 +78,6 @@ const adviceOnSuspended = ({ node, view }: MonitoringSentinel): Text =>
 
 export const ghostFailover = defineRule({
   id: 'ghost-failover',
-  needs: [],
   uses: LINK_INPUTS,
   summary: 'Sentinels keep trying to replace a master that is responding',
   severities: ['error'],
@@ -83,8 +92,7 @@ export const ghostFailover = defineRule({
     const [first] = failing;
     const to = first?.monitored;
     if (!first || !to) return [];
-    const dialed = { host: first.view.masterIp, port: first.view.masterPort };
-    const link = { kind: 'monitoring', from: first.node, to, dialed } as const;
+    const link = linkToMaster(first, to);
     const mismatch = checkLink(link, snapshot);
     const suspended = failing.find(
       ({ answer, view }) =>
@@ -104,11 +112,11 @@ export const ghostFailover = defineRule({
         evidenceLine(node, `${view.flags.join(',')} ${view.failoverState ?? ''}`.trim()),
       ),
       remedy: mismatch
-        ? advise(text('The sentinels cannot reach {0}: {1}.', to.name, mismatch.cause))
+        ? text('The sentinels cannot reach {0}: {1}.', to.name, mismatch.cause)
         : suspended
-          ? advise(adviceOnSuspended(suspended))
+          ? adviceOnSuspended(suspended)
           : unexplainedLink(link),
-      explains: [{ rules: ['sentinel-cannot-reach', 'unreachable-replica'] }],
+      explains: ['sentinel-cannot-reach', 'unreachable-replica'],
     };
   },
 });
@@ -116,7 +124,6 @@ export const ghostFailover = defineRule({
 /** A sentinel that monitors nothing, for example after SENTINEL REMOVE. */
 export const idleSentinel = defineRule({
   id: 'idle-sentinel',
-  needs: [],
   summary: 'A sentinel does not monitor any master',
   severities: ['error'],
   repairs: ['monitorMaster'],
@@ -132,18 +139,13 @@ export const idleSentinel = defineRule({
         evidence: [observation(node, 'lists no master')],
         remedy: model
           ? repairWith({ kind: 'monitorMaster', sentinels: [node.id], masterName: model.view.masterName })
-          : advise(
-              text(
-                'First decide which node should be master, and which master name the sentinels should use.',
-              ),
-            ),
+          : text('First decide which node should be master, and which master name the sentinels should use.'),
       }));
   },
 });
 
 export const mastersDiffer = defineRule({
   id: 'masters-differ',
-  needs: [],
   summary: 'Sentinels disagree about the master',
   severities: ['error'],
   repairs: ['monitorMaster'],
@@ -156,11 +158,9 @@ export const mastersDiffer = defineRule({
     const opinions = opinionsIn(snapshot).filter(({ view }) => view.failoverState !== 'reconf_slaves');
     // One sentinel may know a master by its name, and another by its address.
     const alike = groupBy(opinions, ({ view, monitored }) => monitored ?? addressIn(view));
-    const groups = new Map<string, MonitoringSentinel[]>(
-      alike.map((same) => [addressIn(same[0].view), same]),
-    );
+    const groups = new Map(alike.map((same) => [addressIn(same[0].view), same]));
     if (groups.size < 2) return [];
-    const wrong = astray(snapshot, groups);
+    const wrong = astray(snapshot, [...groups.values()]);
     const nodes = wrong.map((o) => o.node);
     return {
       about: [...groups.keys()].sort().join(' '),
@@ -177,29 +177,23 @@ export const mastersDiffer = defineRule({
               sentinels: idsOfSentinels(wrong),
               masterName: opinions[0]?.view.masterName ?? '',
             })
-          : advise(
-              text('First decide which node should be master. Sentinels that disagree: {0}', namesOf(nodes)),
-            ),
+          : text('First decide which node should be master. Sentinels that disagree: {0}', namesOf(nodes)),
       explains: [MISSING_SENTINELS, { rules: ['settings-differ'], on: idsOfSentinels(wrong) }],
     };
   },
 });
 
 /** The sentinels that do not report the only responding master. Without one, those outside the largest group. */
-function astray(
-  snapshot: TopologySnapshot,
-  groups: ReadonlyMap<string, readonly MonitoringSentinel[]>,
-): MonitoringSentinel[] {
+function astray(snapshot: TopologySnapshot, groups: readonly MonitoringSentinel[][]): MonitoringSentinel[] {
   const master = onlyMaster(snapshot);
-  if (master) return [...groups.values()].flat().filter(({ monitored }) => monitored !== master);
-  const [, ...rest] = [...groups.values()].sort((a, b) => b.length - a.length);
+  if (master) return groups.flat().filter(({ monitored }) => monitored !== master);
+  const [, ...rest] = groups.toSorted((a, b) => b.length - a.length);
   return rest.flat();
 }
 
 /** Sentinels that monitor under different names never vote together. */
 export const namesDiffer = defineRule({
   id: 'names-differ',
-  needs: [],
   summary: 'Sentinels monitor the master under different names',
   severities: ['error'],
   afterMs: 5000,
@@ -219,14 +213,14 @@ export const namesDiffer = defineRule({
       ),
       nodes: told.map((s) => s.node.id),
       evidence: told.map(({ node, names }) => observation(node, `monitors ${names.join(', ') || '-'}`)),
-      remedy: advise(text('Choose one name, and use it on every sentinel.')),
+      remedy: text('Choose one name, and use it on every sentinel.'),
       explains: [MISSING_SENTINELS],
     };
   },
 });
 
 /** In an exercise the right name is known, so even the first sentinel can be wrong. */
-const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
+const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Found[] =>
   names
     .filter((name) => name !== MASTER_NAME)
     .map((name) => ({
@@ -242,12 +236,10 @@ const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
       ),
       nodes: [node.id],
       evidence: [observation(node, `monitors ${names.join(', ')}`)],
-      remedy: advise(
-        text(
-          'Run “SENTINEL REMOVE {0}” on this sentinel, then make it monitor the master under the name “{1}”.',
-          name,
-          MASTER_NAME,
-        ),
+      remedy: text(
+        'Run “SENTINEL REMOVE {0}” on this sentinel, then make it monitor the master under the name “{1}”.',
+        name,
+        MASTER_NAME,
       ),
       explains: [MISSING_SENTINELS],
     }));
@@ -258,7 +250,6 @@ const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Match[] =>
  */
 export const twoAddresses = defineRule({
   id: 'two-addresses',
-  needs: [],
   summary: 'Sentinels and replicas use different addresses for the master',
   severities: ['warning'],
   afterMs: 15_000,
@@ -292,8 +283,8 @@ export const twoAddresses = defineRule({
         ...opinions.map(masterLine),
         ...other.map(({ node, facts }) => evidenceLine(node, linkFields(facts))),
       ],
-      remedy: advise(
-        text('Put sentinels, master and replicas on one network, and use only addresses of that network.'),
+      remedy: text(
+        'Put sentinels, master and replicas on one network, and use only addresses of that network.',
       ),
     };
   },
@@ -329,7 +320,7 @@ export const unmonitoredName = defineRule({
         remedy:
           file.monitors.length === 1
             ? repairWith({ kind: 'moveSentinelFile', sentinels: [node.id], path: file.path })
-            : advise(text('Correct the master name in {0}, then start the sentinel again.', file.path)),
+            : text('Correct the master name in {0}, then start the sentinel again.', file.path),
         explains: /No such \w+ with specified name/.test(node.evidence?.fatalLine ?? '')
           ? exitsOf(nodes.filter((n) => n.evidence?.fatalLine?.includes('with specified name')))
           : [],

@@ -4,8 +4,14 @@ import { isAddress } from '../../../core/model/addresses/addresses';
 import { isDown, peerReportsIn } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import { mayBeOutOfSight } from '../../../core/model/rules/address-place';
-import { advise, type Repair, repairWith } from '../../../core/model/rules/remedy';
-import { evidenceLine, type Match, observation, saidOnce, wakeNodes } from '../../../core/model/rules/rule';
+import { type Repair, repairWith } from '../../../core/model/rules/remedy';
+import {
+  type EvidenceLine,
+  evidenceLine,
+  type Match,
+  observation,
+  wakeNodes,
+} from '../../../core/model/rules/rule';
 import type {
   SentinelEntry,
   SentinelPeer,
@@ -18,7 +24,7 @@ import { isAt, sentinelNodes } from '../../../core/model/topology';
 import { lacksContext, mayBeOurs } from '../../../topologies/create/unseen-machines';
 import { resetCommand } from '../../../topologies/failover/sentinel-reset';
 import type { Unreached } from '../../links/unreached';
-import { defineRule } from '../define-rule';
+import { defineRule, type Found, foundOnce } from '../define-rule';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
 /** Whether the peer that a sentinel considers down may still have a container or a pod. Then it is not stale, only down. */
@@ -43,7 +49,7 @@ const HEARD_MS = 6000;
 const keepsGreeting = ({ lastHelloMs, lastReplyMs = 0 }: SentinelPeer): boolean =>
   lastHelloMs < HEARD_MS && lastReplyMs - lastHelloMs > HEARD_MS / 2;
 
-type Peers = 'replicas' | 'otherSentinels';
+export type Peers = 'replicas' | 'otherSentinels';
 
 /** What shows that a peer is running, although the sentinel cannot reach it. */
 function signOfLife(
@@ -96,7 +102,7 @@ const listersOf = (peers: readonly SilentPeer[]): MonitoringSentinel[] => [
   ...new Set(peers.flatMap(({ by }) => by)),
 ];
 
-const listings = (peers: readonly SilentPeer[]): Match['evidence'] =>
+const listings = (peers: readonly SilentPeer[]): EvidenceLine[] =>
   peers.flatMap((one) =>
     one.by.map(({ node }) => evidenceLine(node, `${addressOf(one)} ${one.peer.flags.join(',')}`)),
   );
@@ -109,7 +115,7 @@ export function runningButUnreached(
   snapshot: TopologySnapshot,
   peers: Peers,
   known: readonly Unreached[],
-): Omit<Match, 'why'>[] {
+): Omit<Found, 'why'>[] {
   const dialed = known.flatMap(({ links }) => links.flatMap((link) => link.dialed ?? []));
   const running = silentPeers(snapshot, peers).filter(
     ({ peer, signOfLife }) =>
@@ -136,14 +142,12 @@ export function runningButUnreached(
           ),
       nodes: idsOfSentinels(listersOf(running)),
       evidence: [observation(lister.node, `${addressOf(first)}: ${first.signOfLife}`), ...listings(running)],
-      remedy: advise(
-        text(
-          'Each machine must be able to reach that address. In every such container, publish the port, and set “{0}” to the address of its machine and “{1}” to the published port, or use the host’s network. Check that no firewall blocks the port. Then send “{2}” to one sentinel at a time.',
-          ...settings,
-          resetCommand(lister.view.masterName).join(' '),
-        ),
+      remedy: text(
+        'Each machine must be able to reach that address. In every such container, publish the port, and set “{0}” to the address of its machine and “{1}” to the published port, or use the host’s network. Check that no firewall blocks the port. Then send “{2}” to one sentinel at a time.',
+        ...settings,
+        resetCommand(lister.view.masterName).join(' '),
       ),
-      explains: [{ rules: isSentinel ? ['no-quorum'] : ['no-candidate'] }],
+      explains: [isSentinel ? 'no-quorum' : 'no-candidate'],
     },
   ];
 }
@@ -154,33 +158,29 @@ function stale(
   words: { what: (address: string) => Text; why: Text },
 ): Match[] {
   const silent = silentPeers(snapshot, peers).filter(({ signOfLife }) => signOfLife === undefined);
-  return saidOnce(silent, (all) => {
+  return foundOnce(silent, (all) => {
     const by = listersOf(all);
     const masterName = by[0]?.view.masterName ?? '';
     const reset: Repair = { kind: 'resetSentinels', sentinels: idsOfSentinels(by), masterName };
-    const match = {
+    const isOutOfSight = all.some(({ peer }) => mayBeOutOfSight(peer.ip, snapshot));
+    const hasName = by[0]?.node.pod && all.some(({ peer }) => !isAddress(peer.ip));
+    return {
       about: all[0].key,
+      what: isOutOfSight
+        ? text('Sentinels cannot reach {0}, and no container here has that address', addressesOf(all))
+        : words.what(addressesOf(all)),
       why: words.why,
       nodes: idsOfSentinels(by),
       evidence: listings(all),
+      remedy: isOutOfSight
+        ? text(
+            'Check on its machine that it is running, and can be reached at that address. If you have removed it for good, send “{0}” to one sentinel at a time.',
+            resetCommand(masterName).join(' '),
+          )
+        : repairWith(reset),
+      ...(isOutOfSight && { withheld: reset }),
       // Each failed lookup of its name blocks a sentinel.
-      explains:
-        by[0]?.node.pod && all.some(({ peer }) => !isAddress(peer.ip))
-          ? [{ rules: ['tilt'] as const, on: idsOfSentinels(by) }]
-          : [],
-    };
-    if (!all.some(({ peer }) => mayBeOutOfSight(peer.ip, snapshot)))
-      return { ...match, what: words.what(addressesOf(all)), remedy: repairWith(reset) };
-    return {
-      ...match,
-      what: text('Sentinels cannot reach {0}, and no container here has that address', addressesOf(all)),
-      remedy: advise(
-        text(
-          'Check on its machine that it is running, and can be reached at that address. If you have removed it for good, send “{0}” to one sentinel at a time.',
-          resetCommand(masterName).join(' '),
-        ),
-      ),
-      withheld: reset,
+      explains: [hasName && { rules: ['tilt'], on: idsOfSentinels(by) }],
     };
   });
 }
@@ -203,10 +203,7 @@ export const staleSentinels = defineRule({
       ...match,
       // If the stale entries also cause `no-quorum`, this finding explains that error and takes its severity (causes.ts).
       severity: 'info',
-      explains: [
-        ...(match.explains ?? []),
-        ...(wakeNodes(sentinelNodes(snapshot)) ? [] : [{ rules: ['no-quorum'] as const }]),
-      ],
+      explains: [match.explains, !wakeNodes(sentinelNodes(snapshot)) && 'no-quorum'],
     })),
 });
 

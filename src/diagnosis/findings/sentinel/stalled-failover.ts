@@ -1,13 +1,12 @@
 import { formatDuration } from '../../../core/model/format';
 import { detectionTimeMs } from '../../../core/model/health/outage';
-import type { Remedy } from '../../../core/model/rules/remedy';
 import { type EvidenceLine, evidenceLine } from '../../../core/model/rules/rule';
 import { recordLines } from '../../../core/model/rules/server-records';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { isListed } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { commandOn, logCommand, nextStep, tryCommand } from '../next-step';
-import { type MonitoringSentinel, opinionsIn } from './sentinel-views';
+import { type MonitoringSentinel, opinionsIn, viewLine } from './sentinel-views';
 
 // How far the sentinels have got with replacing a master that is gone.
 
@@ -17,12 +16,13 @@ const withFlag = (sentinels: readonly MonitoringSentinel[], flag: string): Monit
 export function failoverEvidence(snapshot: TopologySnapshot): EvidenceLine[] {
   return opinionsIn(snapshot)
     .slice(0, 3)
-    .flatMap(({ node, view }) => {
+    .flatMap((sentinel) => {
+      const { node } = sentinel;
       const abort = node.evidence?.log?.findLast(({ message }) =>
         /^-failover-abort|^\+switch-master/.test(message),
       );
       return [
-        evidenceLine(node, `${view.masterName} ${view.masterIp}:${view.masterPort} ${view.flags.join(',')}`),
+        viewLine(sentinel),
         ...(abort?.message.startsWith('-') ? [evidenceLine(node, abort.message)] : []),
         ...recordLines(node),
       ];
@@ -45,13 +45,12 @@ function stageOf(snapshot: TopologySnapshot, sentinels: readonly MonitoringSenti
       );
 }
 
-export function stalledFailover(snapshot: TopologySnapshot): Remedy {
+export function stalledFailover(snapshot: TopologySnapshot): Text {
   const sentinels = opinionsIn(snapshot);
   const [first] = sentinels;
   if (!first)
-    return nextStep(
-      [],
-      text('None of the sentinels that monitor the master could be queried. Start them if they are stopped.'),
+    return text(
+      'None of the sentinels that monitor the master could be queried. Start them if they are stopped.',
     );
   const { node, view } = first;
   // A sentinel that runs but has not answered may be the one in TILT mode, which also leaves its flags outdated.
@@ -73,7 +72,7 @@ export function stalledFailover(snapshot: TopologySnapshot): Remedy {
       sentinels.every(({ view }) => view.quorumVerdict.startsWith('OK')) && text('too few sentinels'),
       areAllAwake && text('TILT mode'),
       areAllAwake && reachReplicas && text('unreachable replicas'),
-    ].flatMap((one) => one || []),
+    ],
     text('{0} {1}', stageOf(snapshot, sentinels), tryCommand(next)),
   );
 }

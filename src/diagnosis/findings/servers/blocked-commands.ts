@@ -1,7 +1,7 @@
 import { someNames } from '../../../core/model/node-names';
 import { PEER_COMMANDS, REPLICA_COMMANDS, SENTINEL_COMMANDS } from '../../../core/model/observed/evidence';
-import { advise } from '../../../core/model/rules/remedy';
-import { idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
+import { adviseRestart } from '../../../core/model/rules/restart-advice';
+import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
 import { recentRefusals, refusalLine } from '../../../core/model/rules/server-records';
 import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -139,7 +139,7 @@ function needlesslyRenamed(snapshot: TopologySnapshot): Found | [] {
     evidence: quoteSome(wrong, ({ node, name }) =>
       observation(node, `has sentinel rename-command for ${name}`),
     ),
-    remedy: advise(text('Rename the same commands on all servers and sentinels, or on none.')),
+    remedy: text('Rename the same commands on all servers and sentinels, or on none.'),
   };
 }
 
@@ -156,6 +156,7 @@ function blockedMatch(
   const listed = (names: readonly string[]): string =>
     [...new Set(names)].join(', ').replaceAll('|', ' ').toUpperCase();
   const usesChannel = commands.includes('publish') || commands.includes('subscribe');
+  const hindersReplicas = REPLICA_COMMANDS.some((command) => commands.includes(command));
   const rules = [
     ...commands.map((command) => `+${command}`),
     ...(usesChannel ? ['&__sentinel__:hello'] : []),
@@ -188,7 +189,7 @@ function blockedMatch(
         ...(recorded ? [refusalLine(node, recorded)] : []),
       ];
     }),
-    remedy: advise(
+    remedy:
       about === 'renamed'
         ? text(
             'Remove the rename-command lines for these commands (REDIS_DISABLE_COMMANDS in Bitnami’s images), or tell the sentinels the new names.',
@@ -196,17 +197,38 @@ function blockedMatch(
         : nodes.every(({ intended }) => intended === 'sentinel')
           ? text('Give {0} these permissions on every sentinel: {1}', users, rules.join(' '))
           : text('Give {0} these permissions on every node: {1}', users, rules.join(' ')),
-    ),
     explains: [
-      ...(keepsMasterDown && commands.some((command) => isVote(command) || command === 'slaveof')
-        ? [{ rules: ['no-master'] as const }]
-        : []),
-      ...(usesChannel || commands.includes('ping') || commands.includes('info')
-        ? [SENTINELS_WITHOUT_MASTER]
-        : []),
-      ...(REPLICA_COMMANDS.some((command) => commands.includes(command))
-        ? [{ rules: ['link-unexplained', 'unreachable-replica', 'replica-behind'] as const }]
-        : []),
+      keepsMasterDown && commands.some((command) => isVote(command) || command === 'slaveof') && 'no-master',
+      (usesChannel || commands.includes('ping') || commands.includes('info')) && SENTINELS_WITHOUT_MASTER,
+      hindersReplicas && ['link-unexplained', 'unreachable-replica', 'replica-behind'],
     ],
   };
 }
+
+const refusalOf = ({ answer }: NodeSnapshot): string => ('cause' in answer && answer.cause?.trim()) || '';
+
+export const hasRenamedSentinel = (node: NodeSnapshot): boolean =>
+  /unknown command .?sentinel\b/i.test(refusalOf(node));
+
+export const renamedSentinel = defineRule({
+  id: 'renamed-sentinel',
+  summary: 'Sentinels do not know the command SENTINEL',
+  severities: ['error'],
+  find: ({ nodes }) => {
+    const renamed = nodes.filter(hasRenamedSentinel);
+    if (renamed.length === 0) return [];
+    return {
+      about: 'sentinels',
+      what: text('The command SENTINEL is renamed or disabled on {0}', someNames(renamed)),
+      why: text(
+        'Clients need this command to look up the master, and sentinels need it to ask each other for votes.',
+      ),
+      nodes: idsOf(renamed),
+      evidence: renamed.map((node) => evidenceLine(node, refusalOf(node))),
+      remedy: adviseRestart(
+        text('Remove “{0}” from the configuration of {1}.', 'rename-command SENTINEL', someNames(renamed)),
+        renamed,
+      ),
+    };
+  },
+});

@@ -2,15 +2,13 @@
 
 import type { PodFacts } from '../../../core/model/observed/pod-facts';
 import { shellLine, shellWord } from '../../../core/model/quoting';
-import { advise } from '../../../core/model/rules/remedy';
-import type { Match } from '../../../core/model/rules/rule';
 import { replicasOf } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { keysOf } from '../../../core/model/topology';
 import { execLine } from '../../kubernetes/kubectl-lines';
 import { commandsOf, send } from '../../repair/plans/by-hand';
-import { noRepair } from '../../repair/plans/repair-plan';
+import type { Cure } from '../define-rule';
 
 const rescueName = ({ name }: PodFacts): string => `${name.slice(0, 56)}-rescue`;
 
@@ -57,17 +55,14 @@ function fromReplica(
   snapshot: TopologySnapshot,
 ): string[] | undefined {
   const { dir, dbfilename } = replica.evidence?.settings ?? {};
-  const save = commandsOf(noRepair(text(''), undefined, [send(replica, 'SAVE')]), snapshot);
+  const save = commandsOf({ byHand: [send(replica, 'SAVE')] }, snapshot);
   if (!replica.pod || !dir || !dbfilename || save.length === 0) return undefined;
   const read = `${execLine(replica.pod)} ${shellLine('cat', `${dir}/${dbfilename}`)}`;
   return [...save, `${read} | ${withFile(pod, file, replaceScript(pod, file), '-i')}`];
 }
 
 /** How to mend the append-only file of a pod, beginning with a copy of it; undefined if no commands can be given. */
-export function mendInPod(
-  node: NodeSnapshot,
-  snapshot: TopologySnapshot,
-): Pick<Match, 'remedy' | 'commands'> | undefined {
+export function mendInPod(node: NodeSnapshot, snapshot: TopologySnapshot): Cure | undefined {
   const { pod, evidence } = node;
   if (!pod?.rescueSpec) return undefined;
   // Before Redis 7, the message names no file.
@@ -100,16 +95,14 @@ export function mendInPod(
     shellLine(...kubectl, 'delete', 'pod', rescue, name),
   ];
   return {
-    remedy: advise(
-      replica
-        ? text(
-            'Replace the file with the data of {0}, from a second pod on the same volume. These commands first copy the damaged file to the current folder.',
-            replica.name,
-          )
-        : text(
-            'Mend the file from a second pod on the same volume. These commands first copy it to the current folder, because the repair discards everything after the damage.',
-          ),
-    ),
+    remedy: replica
+      ? text(
+          'Replace the file with the data of {0}, from a second pod on the same volume. These commands first copy the damaged file to the current folder.',
+          replica.name,
+        )
+      : text(
+          'Mend the file from a second pod on the same volume. These commands first copy it to the current folder, because the repair discards everything after the damage.',
+        ),
     commands: [steps.join(' &&\n')],
   };
 }

@@ -1,12 +1,11 @@
 import { someNames } from '../../../core/model/node-names';
 import type { SettingName } from '../../../core/model/observed/evidence';
-import { advise } from '../../../core/model/rules/remedy';
-import { evidenceLine, idsOf, type Match, shardsIn } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, shardsIn } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
-import { defineRule, quoteSome } from '../define-rule';
+import { defineRule, type Found, quoteSome } from '../define-rule';
 import { monitoredIn } from '../sentinel/sentinel-views';
 
 /** A setting that should be the same on several nodes. */
@@ -84,13 +83,11 @@ export const settingsDiffer = defineRule({
   summary: 'Nodes differ in a setting that matters in a failover',
   severities: ['warning', 'info'],
   afterMs: 10_000,
-  find: (snapshot) => SHARED_SETTINGS.flatMap((setting) => difference(setting, snapshot) ?? []),
+  find: (snapshot) => SHARED_SETTINGS.flatMap((setting) => difference(setting, snapshot)),
 });
 
-function difference(
-  { name, read, among, isVital, why }: SharedSetting,
-  snapshot: TopologySnapshot,
-): Match | undefined {
+function difference(setting: SharedSetting, snapshot: TopologySnapshot): Found | [] {
+  const { name, read, among, isVital, why } = setting;
   const groups = among === 'all' ? [snapshot.nodes] : shardsIn(snapshot).map(({ nodes }) => nodes);
   const differing = groups
     .map((nodes) =>
@@ -101,7 +98,7 @@ function difference(
     )
     .filter((byValue) => byValue.length > 1);
   const outliers = differing.flatMap(([, ...rare]) => rare.flat());
-  if (outliers.length === 0) return undefined;
+  if (outliers.length === 0) return [];
   return {
     about: name.toLowerCase().replace(' ', '-'),
     // Nothing fails over by itself in plain replication, where replicas often have a purpose of their own.
@@ -112,6 +109,6 @@ function difference(
     evidence: quoteSome(differing.flat(), ([node]) =>
       evidenceLine(node, `${name} ${String(read(node)) || '""'}`),
     ),
-    remedy: advise(text('Use the same value on these nodes, and save it in their configuration.')),
+    remedy: text('Use the same value on these nodes, and save it in their configuration.'),
   };
 }

@@ -1,12 +1,11 @@
 import { isAddress } from '../../../core/model/addresses/addresses';
 import { clientRefusal } from '../../../core/model/answers/refusals';
 import { someNames } from '../../../core/model/node-names';
-import { advise } from '../../../core/model/rules/remedy';
 import {
   downOrMoved,
+  type EvidenceLine,
   evidenceLine,
   idsOf,
-  type Match,
   mastersIn,
   observation,
   type Rule,
@@ -16,14 +15,14 @@ import { sourceCan } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 import { howToSettle } from '../../repair/plans/fragment-guard';
+import { extentLine } from '../cluster/cluster-views';
 import { isRestarting } from '../containers/exits';
 import { defineRule, type Found } from '../define-rule';
 import { logCommand, tryCommand } from '../next-step';
-import { announcesMaster } from '../replication/announces-master';
 import { masterLacksPassword } from '../replication/masters';
-import { seenAtGateway } from '../replication/seen-at-gateway';
-import { hasRenamedSentinel } from '../sentinel/renamed-sentinel';
+import { announcesMaster, seenAtGateway } from '../replication/replica-announcements';
 import { masterLine } from '../sentinel/sentinel-views';
+import { hasRenamedSentinel } from './blocked-commands';
 
 const GROUNDS: Readonly<Record<Doubt['about'], Text>> = {
   cluster: text(
@@ -45,24 +44,18 @@ function questionOf({ containers }: Doubt, name: string): Text {
     : text('Is {0} part of a larger cluster?', name);
 }
 
-function stateLine(node: NodeSnapshot): Match['evidence'] {
+function stateLine(node: NodeSnapshot): EvidenceLine[] {
   const { answer } = node;
   if (answer.kind === 'sentinel') return answer.views.map((view) => masterLine({ node, view }));
   if (answer.kind !== 'data') return [];
   const { cluster, replication, server } = answer;
   return [
-    cluster
-      ? evidenceLine(
-          node,
-          `cluster_known_nodes:${cluster.peers.length}, cluster_slots_assigned:${cluster.slotsAssigned}`,
-        )
-      : observation(node, `${replication.role}, ${server.keys} keys`),
+    cluster ? extentLine(node, cluster) : observation(node, `${replication.role}, ${server.keys} keys`),
   ];
 }
 
 const possibleFragment = defineRule({
   id: 'possible-fragment',
-  needs: [],
   summary: 'Other, unconnected servers may belong to this topology',
   severities: ['warning', 'info'],
   // Servers that are started together find each other within seconds.
@@ -77,16 +70,14 @@ const possibleFragment = defineRule({
       why: GROUNDS[doubt.about],
       nodes: [],
       evidence: nodes.flatMap(stateLine).slice(0, 6),
-      remedy: advise(howToSettle(snapshot, doubt)),
-      explains:
-        doubt.about === 'cluster' ? [{ rules: ['unassigned-slots', 'refuses-all', 'bare-master'] }] : [],
+      remedy: howToSettle(snapshot, doubt),
+      explains: doubt.about === 'cluster' ? ['unassigned-slots', 'refuses-all', 'bare-master'] : [],
     };
   },
 });
 
 const sharedAddress = defineRule({
   id: 'shared-address',
-  needs: [],
   summary: 'An address is a load balancer or DNS name for several servers',
   severities: ['info'],
   find: ({ sharedAddresses = [], shape }) =>
@@ -103,13 +94,12 @@ const sharedAddress = defineRule({
             ),
       nodes: [],
       evidence: [{ node: address, words: '(servers with different run ids answer there)' }],
-      remedy: advise(
+      remedy:
         shape === 'cluster'
           ? text('Use this address only with a cluster client.')
           : text(
               'Send writes to an address that leads only to the master, or ask the sentinels for the master’s address.',
             ),
-      ),
     })),
 });
 
@@ -123,15 +113,15 @@ function bringBack(name: string, { shape }: TopologySnapshot): Text {
   return text('{0} {1}', downOrMoved(name), shape === 'replication' ? ifReplaced(name) : ifGone);
 }
 
-function describeSilence(node: NodeSnapshot, snapshot: TopologySnapshot): Pick<Match, 'what' | 'remedy'> {
+function describeSilence(node: NodeSnapshot, snapshot: TopologySnapshot): Pick<Found, 'what' | 'remedy'> {
   const { name, pod } = node;
   if (pod?.isTerminating)
     return {
       what: text('{0} is not responding, because its pod is being deleted', name),
-      remedy: advise(text('Check again when the pod has been replaced or is gone.')),
+      remedy: text('Check again when the pod has been replaced or is gone.'),
     };
-  const next = pod ? tryCommand(logCommand(node)) : bringBack(name, snapshot);
-  return { what: text('{0} is not responding', name), remedy: advise(next) };
+  const remedy = pod ? tryCommand(logCommand(node)) : bringBack(name, snapshot);
+  return { what: text('{0} is not responding', name), remedy };
 }
 
 /**
@@ -141,7 +131,7 @@ function describeSilence(node: NodeSnapshot, snapshot: TopologySnapshot): Pick<M
 function unmatchedMaster(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
-): Pick<Match, 'what' | 'why' | 'remedy' | 'nodes'> | undefined {
+): Pick<Found, 'what' | 'why' | 'remedy' | 'nodes'> | undefined {
   const { answer, name, host = '' } = node;
   const isOutOfReach = answer.kind === 'unreachable' && answer.reason === 'route';
   if (node.pod || snapshot.shape !== 'replication' || !isOutOfReach) return undefined;
@@ -166,7 +156,7 @@ function unmatchedMaster(
       '{0} cannot be reached from here, so it is unknown whether it is down, or is that server and turns its replicas away.',
       name,
     ),
-    remedy: advise(text('{0} {1}', findOut, ifReplaced(name))),
+    remedy: text('{0} {1}', findOut, ifReplaced(name)),
     nodes: idsOf([node, ...replicas]),
   };
 }
@@ -174,7 +164,6 @@ function unmatchedMaster(
 /** For a server in a container, the engine says more (exits.ts). */
 const serverDown = defineRule({
   id: 'server-down',
-  needs: [],
   summary: 'A server outside Docker is not responding',
   severities: ['warning'],
   afterMs: 1000,

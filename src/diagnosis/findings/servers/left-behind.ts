@@ -4,14 +4,13 @@ import { someNames } from '../../../core/model/node-names';
 import type { LeftContainer } from '../../../core/model/observed/evidence';
 import { HELD } from '../../../core/model/observed/hold';
 import { shellWord } from '../../../core/model/quoting';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { containerOf, masterOf } from '../../../core/model/topology';
 import { shardFor } from '../../../topologies/failover/plan-failover';
-import { isInEffect } from '../../../topologies/start-stop/succession';
-import { canPutBack } from '../../repair/plans/left-behind';
+import { canPutBack, heldNodes } from '../../repair/plans/left-behind';
 import { defineRule, type Found } from '../define-rule';
 
 export const setAside = defineRule({
@@ -40,9 +39,7 @@ function matchFor(node: NodeSnapshot, left: LeftContainer): Found {
       why: text(
         'The new container was never started, and may be empty. Do not start the new one, and do not remove the old one.',
       ),
-      explains: [
-        { rules: ['no-master', 'owner-away', 'upstream-away', 'exited', 'link-refused', 'held-back'] },
-      ],
+      explains: ['no-master', 'owner-away', 'upstream-away', 'exited', 'link-refused', 'held-back'],
     };
   if (!left.hasOwnData)
     return {
@@ -64,10 +61,8 @@ function matchFor(node: NodeSnapshot, left: LeftContainer): Found {
     severity: 'warning',
     what,
     why,
-    remedy: advise(
-      text(
-        'These commands save the snapshot of that container in the current folder, and remove the container. If keys are missing, import that file:',
-      ),
+    remedy: text(
+      'These commands save the snapshot of that container in the current folder, and remove the container. If keys are missing, import that file:',
     ),
     commands: [
       `${docker} cp ${shellWord(`${left.name}:${dir}/${dbfilename}`)} ${file} &&\n${docker} rm ${name}`,
@@ -84,10 +79,7 @@ export const heldBack = defineRule({
   // A restart holds them for as long as it takes.
   afterMs: 15_000,
   find: (snapshot) => {
-    const held = snapshot.nodes.flatMap((node) => {
-      const hold = node.evidence?.hold;
-      return hold && isInEffect(hold, node) ? [{ node, setting: hold.setting }] : [];
-    });
+    const held = heldNodes(snapshot);
     if (held.length === 0) return [];
     const nodes = held.map(({ node }) => node);
     const away = nodes.flatMap((node) => absentMasterOf(node, snapshot) ?? []);
@@ -104,12 +96,14 @@ export const heldBack = defineRule({
             'The operation that did so has not set this back, so a master that fails may not be replaced.',
           ),
       nodes: idsOf(nodes),
-      evidence: held.map(({ node, setting }) => evidenceLine(node, `${setting} ${HELD[setting]}`)),
+      evidence: held.map(({ node, hold }) => evidenceLine(node, `${hold.setting} ${HELD[hold.setting]}`)),
       remedy: wake ?? repairWith({ kind: 'releaseHolds', nodes: idsOf(nodes) }),
       explains: [
-        { rules: ['no-candidate', 'failover-disabled', 'sentinel-timeouts'] },
+        'no-candidate',
+        'failover-disabled',
+        'sentinel-timeouts',
         // Their repairs would promote the replica.
-        ...(wake ? [{ rules: ['no-master', 'owner-away'] as const }] : []),
+        wake && ['no-master', 'owner-away'],
       ],
     };
   },

@@ -2,22 +2,15 @@ import { isBoundLocally, isLoopback } from '../../../core/model/addresses/addres
 import { clientRefusal } from '../../../core/model/answers/refusals';
 import { someNames } from '../../../core/model/node-names';
 import { networksOf } from '../../../core/model/rules/networks';
-import { advise } from '../../../core/model/rules/remedy';
 import { adviseRestart } from '../../../core/model/rules/restart-advice';
-import {
-  type EvidenceLine,
-  evidenceLine,
-  idsOf,
-  observation,
-  saidOnce,
-} from '../../../core/model/rules/rule';
+import { type EvidenceLine, evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
 import { replicasOf, symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { isLocked } from '../../../core/model/topology';
 import { setting, settingLine } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
-import { defineRule, quoteSome } from '../define-rule';
+import { defineRule, foundOnce, quoteSome } from '../define-rule';
 
 // Why a server turns clients away, whatever their commands: acceptCommonHandler and clientAcceptHandler in
 // networking.c, and processCommand in server.c.
@@ -36,7 +29,6 @@ const seemsFull = (node: NodeSnapshot): boolean =>
 
 export const tooManyClients = defineRule({
   id: 'too-many-clients',
-  needs: [],
   uses: ['config', 'log'],
   summary: 'A server has reached maxclients, or is close to it',
   severities: ['error', 'warning'],
@@ -59,14 +51,12 @@ export const tooManyClients = defineRule({
         ),
         nodes: [node.id],
         evidence: isRefused ? replyOf(node) : [observation(node, `${used} connections, maxclients ${limit}`)],
-        remedy: advise(
-          text(
-            'Stop the program that leaves connections open, raise maxclients, or set “timeout” to close idle connections.',
-          ),
+        remedy: text(
+          'Stop the program that leaves connections open, raise maxclients, or set “timeout” to close idle connections.',
         ),
         explains: [
-          ...(isRefused ? symptomsOfAbsence([node], snapshot) : []),
-          ...(isFull ? symptomsOfRefusal([node], snapshot) : []),
+          isRefused && symptomsOfAbsence([node], snapshot),
+          isFull && symptomsOfRefusal([node], snapshot),
         ],
       };
     }),
@@ -74,7 +64,6 @@ export const tooManyClients = defineRule({
 
 export const busyScript = defineRule({
   id: 'busy-script',
-  needs: [],
   summary: 'A server rejects all commands while it runs a script',
   severities: ['error'],
   find: (snapshot) =>
@@ -85,10 +74,8 @@ export const busyScript = defineRule({
         why: text('Clients get BUSY errors until the script or command ends.'),
         nodes: [node.id],
         evidence: replyOf(node),
-        remedy: advise(
-          text(
-            'Wait, or send SCRIPT KILL or FUNCTION KILL. A script that has already written data can be stopped only with SHUTDOWN NOSAVE, which loses unsaved data.',
-          ),
+        remedy: text(
+          'Wait, or send SCRIPT KILL or FUNCTION KILL. A script that has already written data can be stopped only with SHUTDOWN NOSAVE, which loses unsaved data.',
         ),
         explains: symptomsOfAbsence([node], snapshot),
       })),
@@ -96,7 +83,6 @@ export const busyScript = defineRule({
 
 export const loading = defineRule({
   id: 'loading',
-  needs: [],
   summary: 'A server is still loading its data',
   severities: ['warning'],
   afterMs: 10_000,
@@ -109,9 +95,7 @@ export const loading = defineRule({
         why: text('Clients get LOADING errors until it is done.'),
         nodes: [node.id],
         evidence: replyOf(node),
-        remedy: advise(
-          text('Wait. If you restart the node, it has to load its data again from the beginning.'),
-        ),
+        remedy: text('Wait. If you restart the node, it has to load its data again from the beginning.'),
         explains: symptomsOfAbsence([node], snapshot),
       })),
 });
@@ -152,7 +136,9 @@ export const loopbackOnly = defineRule({
         ...symptomsOfRefusal(nodes, snapshot),
         { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], on: idsOf(nodes) },
         { rules: ['sync-fails'], on: idsOf(replicasOf(nodes, snapshot)) },
-        { rules: ['cut-peers', 'cluster-never-created', 'unreachable-redirection'] },
+        'cut-peers',
+        'cluster-never-created',
+        'unreachable-redirection',
       ],
     };
   },
@@ -176,7 +162,7 @@ export const protectedMode = defineRule({
         evidenceLine(node, 'protected-mode yes'),
         observation(node, 'requirepass is not set'),
       ]),
-      remedy: advise(text('Set a password on all nodes, or set “protected-mode no”.')),
+      remedy: text('Set a password on all nodes, or set “protected-mode no”.'),
       explains: symptomsOfRefusal(nodes, snapshot),
     };
   },
@@ -194,13 +180,12 @@ export const noUser = defineRule({
   summary: 'A server’s configuration lets nobody log in',
   severities: ['error'],
   find: (snapshot) =>
-    saidOnce(snapshot.nodes.filter(hasNoUser), (nodes) => ({
-      about: idsOf(nodes).join(' '),
+    foundOnce(snapshot.nodes.filter(hasNoUser), (nodes) => ({
       what: text('The configuration of {0} has “user default off” and no other user', someNames(nodes)),
       why: text('No client, replica or sentinel can log in.'),
       nodes: idsOf(nodes),
       evidence: nodes.slice(0, 3).flatMap((node) => [settingLine(node, 'user default'), ...replyOf(node)]),
-      remedy: advise(text('Add a user or remove that line, and restart the container.')),
+      remedy: text('Add a user or remove that line, and restart the container.'),
       explains: [...symptomsOfAbsence(nodes, snapshot), ...symptomsOfRefusal(nodes, snapshot)],
     })),
 });
@@ -226,8 +211,8 @@ export const noHostname = defineRule({
         evidenceLine(redirecting, 'cluster-preferred-endpoint-type hostname'),
         ...nameless.slice(0, 5).map((node) => evidenceLine(node, 'cluster-announce-hostname ""')),
       ],
-      remedy: advise(
-        text('Set cluster-announce-hostname on every node, or set “cluster-preferred-endpoint-type ip”.'),
+      remedy: text(
+        'Set cluster-announce-hostname on every node, or set “cluster-preferred-endpoint-type ip”.',
       ),
     };
   },

@@ -2,7 +2,6 @@ import { DISK_MESSAGES, meaningOf } from '../../../core/logs/known-messages';
 import { saveErrorLine } from '../../../core/logs/log-causes';
 import { memoryPressure } from '../../../core/model/answers/refusals';
 import { WRITE_COMMANDS } from '../../../core/model/observed/evidence';
-import { advise } from '../../../core/model/rules/remedy';
 import { evidenceLine, mastersIn, observation } from '../../../core/model/rules/rule';
 import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
@@ -13,7 +12,6 @@ import { defineRule, quoteSome } from '../define-rule';
 
 export const cannotSave = defineRule({
   id: 'cannot-save',
-  needs: [],
   uses: ['log'],
   summary: 'A server cannot write its snapshot or append-only file',
   severities: ['error', 'warning'],
@@ -41,15 +39,14 @@ export const cannotSave = defineRule({
           words === undefined ? [] : evidenceLine(node, words),
         ),
         // A server retries a failed write every second. Before Redis 8.12, a rewrite in that state duplicates commands.
-        remedy: advise(
+        remedy:
           failedSave === 'aof_last_write_status'
             ? text('{0} The server then writes what is missing by itself.', advice)
             : text('{0} Then send {1}.', advice, failedSave.startsWith('rdb') ? 'BGSAVE' : 'BGREWRITEAOF'),
-        ),
         // It also rejects PING, so replicas and sentinels consider it down.
         explains: [
           { rules: ['sync-loop'], on: [node.id] },
-          ...(diskError === undefined ? [] : symptomsOfRefusal([node], snapshot)),
+          diskError !== undefined && symptomsOfRefusal([node], snapshot),
         ],
       };
     }),
@@ -60,7 +57,6 @@ const NEARLY_FULL = 0.9;
 
 export const memoryFull = defineRule({
   id: 'memory-full',
-  needs: [],
   uses: ['config'],
   summary: 'A master has reached maxmemory, or is close to it, and has no keys to evict',
   severities: ['error', 'warning'],
@@ -81,11 +77,9 @@ export const memoryFull = defineRule({
         nodes: [node.id],
         evidence: [
           evidenceLine(node, `used_memory:${server.usedMemory}, maxmemory:${server.maxMemory}`),
-          ...(policy === undefined ? [] : [evidenceLine(node, `maxmemory-policy ${policy}`)]),
+          policy !== undefined && evidenceLine(node, `maxmemory-policy ${policy}`),
         ],
-        remedy: advise(
-          text('Raise maxmemory or delete keys. For a cache, set “maxmemory-policy allkeys-lru”.'),
-        ),
+        remedy: text('Raise maxmemory or delete keys. For a cache, set “maxmemory-policy allkeys-lru”.'),
       };
     }),
 });
@@ -108,7 +102,7 @@ export const writesPaused = defineRule({
         ),
         nodes: [node.id],
         evidence: [observation(node, 'replies to PING, but holds back PFCOUNT')],
-        remedy: advise(text('Unless an operation is in progress, send CLIENT UNPAUSE or FAILOVER ABORT.')),
+        remedy: text('Unless an operation is in progress, send CLIENT UNPAUSE or FAILOVER ABORT.'),
         // Sentinels publish their hello messages through the master, and PUBLISH is paused too.
         explains: symptomsOfRefusal([node], snapshot),
       })),
@@ -131,7 +125,7 @@ export const writesDenied = defineRule({
         why: text('Its ACL makes writes fail with NOPERM.'),
         nodes: [node.id],
         evidence: quoteSome(readers, ({ user }) => observation(node, `${user} may not run SET`)),
-        remedy: advise(text('Give your application’s user the ACL permission +@write.')),
+        remedy: text('Give your application’s user the ACL permission +@write.'),
       };
     }),
 });

@@ -1,6 +1,5 @@
 import { HOST_NAME } from '../../../core/model/addresses/addresses';
 import { someNames } from '../../../core/model/node-names';
-import { advise } from '../../../core/model/rules/remedy';
 import { idsOf, observation } from '../../../core/model/rules/rule';
 import { text } from '../../../core/model/text';
 import { selfPeer } from '../../../core/model/topology';
@@ -30,7 +29,7 @@ export const searchCutOff = defineRule({
         const missed = searchMisses.map((port) => `${HOST_NAME}:${port}`).join(', ');
         return observation(node, `module search ${searchVersion}; nothing listens at ${missed}`);
       }),
-      remedy: advise(SEARCH_ADVICE),
+      remedy: SEARCH_ADVICE,
     };
   },
 });

@@ -1,4 +1,3 @@
-import { advise } from '../../../core/model/rules/remedy';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
 import { observation } from '../../../core/model/rules/rule';
 import { exitsOf } from '../../../core/model/rules/symptoms';
@@ -34,14 +33,12 @@ export const unreadConfig = defineRule({
                 )
               : text('{0} has not read the configuration file that is mounted at {1}', node.name, path),
           why: text('A server reads a configuration file only if its command names it.'),
-          remedy: advise(
-            withRecreation(
-              text(
-                'If the file is meant for this server, make {0} the first argument of the server’s command.',
-                path,
-              ),
-              [node],
+          remedy: withRecreation(
+            text(
+              'If the file is meant for this server, make {0} the first argument of the server’s command.',
+              path,
             ),
+            [node],
           ),
         };
       return {
@@ -50,18 +47,16 @@ export const unreadConfig = defineRule({
         why: text(
           'Docker creates an empty folder if the file that it is to mount does not exist. None of the settings in your file apply, such as “replicaof” or a password.',
         ),
-        remedy: advise(
-          withRecreation(
-            text(
-              'Remove the folder {0}, correct the path of the mount or put the file there, and recreate the container.',
-              source,
-            ),
-            [node],
+        remedy: withRecreation(
+          text(
+            'Remove the folder {0}, correct the path of the mount or put the file there, and recreate the container.',
+            source,
           ),
+          [node],
         ),
         explains: [
-          ...(doubt?.about === 'replica' ? [{ rules: ['possible-fragment'] as const }] : []),
-          ...(fatalLine?.includes(path) || fatalLine?.includes('Is a directory') ? exitsOf([node]) : []),
+          doubt?.about === 'replica' && 'possible-fragment',
+          (fatalLine?.includes(path) || fatalLine?.includes('Is a directory')) && exitsOf([node]),
         ],
       };
     }),

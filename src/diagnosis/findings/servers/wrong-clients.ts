@@ -1,6 +1,5 @@
 import { someNames } from '../../../core/model/node-names';
 import type { WrongClients } from '../../../core/model/observed/evidence';
-import { advise } from '../../../core/model/rules/remedy';
 import { idsOf, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -55,7 +54,6 @@ const MISTAKES: readonly Mistake[] = [
 /** Healthy servers do not help a client of the wrong kind. Their counts may be old, so this raises no alarm. */
 export const wrongClients = defineRule({
   id: 'wrong-clients',
-  needs: [],
   summary: 'Clients were refused because they took a server for a cluster node, a master or a single server',
   severities: ['info'],
   // In our own topologies, the console and the exercises invite such mistakes.
@@ -73,7 +71,7 @@ export const wrongClients = defineRule({
           ),
           nodes: idsOf(refusing),
           evidence: quoteSome(refusing, (node) => observation(node, `${error}: ${countOn(node)} times`)),
-          remedy: advise(advice),
+          remedy: advice,
         };
       },
     ),

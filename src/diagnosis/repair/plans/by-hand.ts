@@ -1,13 +1,22 @@
 /** What the user can run in place of a repair that we refuse, and how that is written for a POSIX shell. */
 
+import type { NodeRef } from '../../../core/model/node-ref';
 import type { ClientEvidence } from '../../../core/model/observed/evidence';
 import { shellLine, shellWord } from '../../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { mastersOf, observedRole } from '../../../core/model/topology';
-import { REWRITE, type RedisCommand } from '../../../topologies/failover/failover-plan';
+import { REWRITE, type RedisCommand, replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { execLine, fetchPassword, podClientLine, scaleLine } from '../../kubernetes/kubectl-lines';
 import { type ManualStep, type NoRepair, noRepair, PASSWORD, type RepairStep } from './repair-plan';
+
+export type Advice = Pick<NoRepair, 'next' | 'byHand'>;
+
+/** Makes a node master, and the others its replicas. */
+export const promotionSteps = (heir: NodeRef, others: readonly NodeSnapshot[]): ManualStep[] => [
+  send(heir, 'REPLICAOF', 'NO', 'ONE'),
+  ...others.map((node) => send(node, ...replicaOfCommand(heir))),
+];
 
 /** Starts or unpauses those of the nodes that need it. Not with `docker start`, which would let an empty master wipe its replicas. */
 export function wakeSteps(nodes: readonly NodeSnapshot[]): ManualStep[] {
@@ -70,7 +79,7 @@ const LINK_PASSWORD = 'LINK_PASSWORD';
  * The steps of a refusal as one shell command, which stops at the first error: data is never replaced after its copy
  * has failed. Empty if there are none, or if one cannot be written, because half of a repair can do harm.
  */
-export function commandsOf({ byHand = [] }: NoRepair, topology: TopologySnapshot): string[] {
+export function commandsOf({ byHand = [] }: Advice, topology: TopologySnapshot): string[] {
   // CONFIG REWRITE would make every temporary setting of the user's permanent.
   const steps = byHand.filter(
     (step) => topology.origin === 'created' || step.kind !== 'send' || step.command !== REWRITE,
@@ -92,7 +101,7 @@ export function commandsOf({ byHand = [] }: NoRepair, topology: TopologySnapshot
 }
 
 /** What to do about a refusal, leading up to its commands if it has any. */
-export function adviceOf({ next, byHand = [] }: NoRepair, commands: readonly string[]): Text | undefined {
+export function adviceOf({ next, byHand = [] }: Advice, commands: readonly string[]): Text | undefined {
   if (commands.length === 0) return next;
   if (!next) return text('Run this first:');
   const leadIn = byHand.some(({ kind }) => kind === 'saveCopy')

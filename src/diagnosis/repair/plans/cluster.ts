@@ -1,6 +1,7 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
 import { turnsUsAway } from '../../../core/model/answers/refusals';
 import { hasAllKeysOf } from '../../../core/model/copies/compare-replies';
+import { namesOf } from '../../../core/model/node-names';
 import type { NodeRef } from '../../../core/model/node-ref';
 import { isBelow, type MisannouncedEvidence } from '../../../core/model/observed/evidence';
 import { placeOf } from '../../../core/model/rules/address-place';
@@ -52,6 +53,12 @@ export function clusteredIn(snapshot: TopologySnapshot): Clustered[] {
 export const clusterMasters = (snapshot: TopologySnapshot): Clustered[] =>
   clusteredIn(snapshot).filter(({ node }) => observedRole(node) === 'master');
 
+/** The `lacks` of a condition that every responding cluster node has to meet. */
+export const onEveryNode =
+  (lacksOn: (one: Clustered) => string | undefined): Condition['lacks'] =>
+  (now) =>
+    clusteredIn(now).values().map(lacksOn).find(Boolean);
+
 /** Prefers the container's address and falls back to the one the node announces. */
 function clusterPlace(node: NodeSnapshot, self: ClusterPeer): NodeRef {
   const ref = nodeRef(node);
@@ -99,10 +106,9 @@ export function planForgetNodes(repair: RepairOf<'forgetNodes'>, snapshot: Topol
   const forgotten: Condition = {
     what: text('No node lists the missing nodes any longer'),
     withinMs: GONE_MS,
-    lacks: (now) => {
-      const still = clusteredIn(now).find((n) => n.view.peers.some((p) => gone.has(p.id)));
-      return still && `${still.node.name} still lists one`;
-    },
+    lacks: onEveryNode(({ node, view }) =>
+      view.peers.some((p) => gone.has(p.id)) ? `${node.name} still lists one` : undefined,
+    ),
   };
   // Slots that only the missing nodes owned are unserved afterwards, as they were before.
   const slots = knowing.map(({ known }) => known.flatMap((p) => p.slots)).find((s) => s.length > 0);
@@ -152,17 +158,12 @@ export function planSeparateTwins(repair: RepairOf<'separateTwins'>, snapshot: T
   const overwrites = copies
     .filter(({ node }) => !hasAllKeysOf(master, node))
     .map(({ node }) => ({ node: node.id, by: master.id, needsConsent: false }));
-  const planned = plan(
-    repair,
-    copies.flatMap((copy) => rejoining(copy, keeper, id)),
-    [
-      text(
-        'All data of {0} is replaced by that of its new master',
-        copies.map((c) => c.node.name).join(', '),
-      ),
-    ],
+  const loss = text(
+    'All data of {0} is replaced by that of its new master',
+    namesOf(copies.map((c) => c.node)),
   );
-  return { ...planned, overwrites };
+  const steps = copies.flatMap((copy) => rejoining(copy, keeper, id));
+  return { ...plan(repair, steps, [loss]), overwrites };
 }
 
 /** Where a node's data is stored outside its container; undefined if it is not. */

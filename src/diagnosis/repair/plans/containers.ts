@@ -5,6 +5,7 @@ import { withRecreation } from '../../../core/model/rules/restart-advice';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import {
+  clusterOf,
   containerOf,
   isPaused,
   nodeAt,
@@ -19,9 +20,10 @@ import { nodeRef, pauseCommands, type RedisCommand } from '../../../topologies/f
 import { failingOver } from '../../../topologies/failover/plan-failover';
 import { pauseForStop, STOPPED_MS } from '../../../topologies/start-stop/master-data';
 import { unlessAllRespond, wakeSteps } from './by-hand';
-import { type Clustered, clusteredIn } from './cluster';
+import { type Clustered, clusteredIn, onEveryNode } from './cluster';
 import { planMeetAgain } from './meet';
 import {
+  type Condition,
   type ContainerChange,
   configStep,
   type NoRepair,
@@ -133,7 +135,7 @@ export function planJoinNetwork(repair: RepairOf<'joinNetwork'>, snapshot: Topol
 
 /** The address at which the other nodes look for a node, unless another node or the engine's host has it. */
 function listedAddress(node: NodeSnapshot, snapshot: TopologySnapshot): string | undefined {
-  const myId = node.answer.kind === 'data' ? node.answer.cluster?.myId : undefined;
+  const myId = clusterOf(node)?.myId;
   const listed =
     node.container?.cutOffFrom === undefined
       ? clusteredIn(snapshot)
@@ -200,18 +202,13 @@ export function planPublishPort(repair: RepairOf<'publishPort'>, snapshot: Topol
     ...hidden.map((n) => recreation(n, { kind: 'publish' })),
     ...waitAtEnd(members.map(announcing), allAnnounce),
   ];
-  return steps.length === 0
-    ? noRepair(text('Their ports are already published.'))
-    : plan(repair, steps, [
-        ...(hidden.length > 0 ? recreationCosts(hidden) : []),
-        ...(members.length > 0
-          ? [
-              text(
-                'Clients in containers will also be redirected to 127.0.0.1, where they cannot reach the nodes.',
-              ),
-            ]
-          : []),
-      ]);
+  if (steps.length === 0) return noRepair(text('Their ports are already published.'));
+  const costs = hidden.length > 0 ? recreationCosts(hidden) : [];
+  if (members.length > 0)
+    costs.push(
+      text('Clients in containers will also be redirected to 127.0.0.1, where they cannot reach the nodes.'),
+    );
+  return plan(repair, steps, costs);
 }
 
 /** Only clients use the host name. The nodes themselves keep using addresses. */
@@ -221,19 +218,16 @@ const announcing = ({ place }: Clustered): RepairStep =>
     'cluster-preferred-endpoint-type': 'hostname',
   });
 
-const allAnnounce = {
+const allAnnounce: Condition = {
   what: text('Every node announces the others correctly'),
   withinMs: SPREAD_MS,
-  lacks: (now: TopologySnapshot) => {
-    for (const { node, view } of clusteredIn(now)) {
-      const peer = view.peers.find((p) => p.hostname !== HOST_NAME);
-      if (peer) return `${node.name}: ${peer.ip}:${peer.port} is ${peer.hostname ?? '-'}`;
-    }
-    return undefined;
-  },
+  lacks: onEveryNode(({ node, view }) => {
+    const peer = view.peers.find((p) => p.hostname !== HOST_NAME);
+    return peer && `${node.name}: ${peer.ip}:${peer.port} is ${peer.hostname ?? '-'}`;
+  }),
 };
 
-type Recreation = RepairOf<'moveSentinelFile' | 'recreateWithVolume'>;
+type Recreation = RepairOf<'moveSentinelFile' | 'recreateWithVolume' | 'loadModulesOnce'>;
 
 /** Time to load the data and find the peers. ms */
 const BACK_MS = 60_000;
@@ -244,19 +238,26 @@ const BACK_MS = 60_000;
  */
 export function planRecreate(repair: Recreation, snapshot: TopologySnapshot): Planned {
   const ids = repair.kind === 'moveSentinelFile' ? repair.sentinels : repair.nodes;
-  const nodes = snapshot.nodes.filter((n) => ids.includes(n.id));
-  const obstacle = recreationObstacle(nodes, snapshot) ?? lossByRecreation(nodes, snapshot);
+  const named = snapshot.nodes.filter((n) => ids.includes(n.id));
+  const changes = named.flatMap((node) => {
+    const change = changeFor(repair, node);
+    return change ? { node, change } : [];
+  });
+  const nodes = changes.map(({ node }) => node);
+  const obstacle = recreationObstacle(named, snapshot) ?? lossByRecreation(nodes, snapshot);
   if (obstacle) return obstacle;
-  return plan(
-    repair,
-    nodes.map((n) => recreation(n, changeFor(repair, n))),
-    recreationCosts(nodes),
-  );
+  if (nodes.length === 0)
+    return noRepair(text('There is nothing to repair: these nodes do not load any module twice.'));
+  const steps = changes.map(({ node, change }) => recreation(node, change));
+  return plan(repair, steps, recreationCosts(nodes));
 }
 
-function changeFor(repair: Recreation, n: NodeSnapshot): ContainerChange {
+/** Undefined if a node needs no change, because it loads no module twice. */
+function changeFor(repair: Recreation, { evidence }: NodeSnapshot): ContainerChange | undefined {
   if (repair.kind === 'recreateWithVolume') return { kind: 'volume' };
-  return { kind: 'sentinelFile', path: n.evidence?.file?.path ?? repair.path };
+  if (repair.kind === 'moveSentinelFile')
+    return { kind: 'sentinelFile', path: evidence?.file?.path ?? repair.path };
+  return evidence?.modules && { kind: 'modules', modules: evidence.modules };
 }
 
 /** Why these nodes' containers cannot be re-created now; undefined if they can. */
@@ -388,40 +389,16 @@ function costsOf(nodes: readonly NodeSnapshot[]): Text[] {
       ? evidence.certificate.authorityUntil
       : [],
   );
-  return [
-    text('Existing connections stay open; new ones use the new certificates.'),
-    ...(restarted.length > 0
-      ? [text('These are restarted, one after another: {0}', namesOf(restarted))]
-      : []),
-    ...(ends.length > 0
-      ? [
-          text(
-            'The certificate authority (CA) is renewed too. Starting on {0}, clients that trust the old CA certificate need the new one. To get it, use {1}.',
-            new Date(Math.min(...ends)).toISOString().slice(0, 10),
-            userAction('getCaCertificate'),
-          ),
-        ]
-      : []),
-  ];
-}
-
-/** Gives containers an entry point that keeps bundled modules out of their configuration files. */
-export function planLoadModulesOnce(
-  repair: RepairOf<'loadModulesOnce'>,
-  snapshot: TopologySnapshot,
-): Planned {
-  const named = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const affected = named.filter((n) => n.evidence?.modules);
-  const obstacle = recreationObstacle(named, snapshot) ?? lossByRecreation(affected, snapshot);
-  if (obstacle) return obstacle;
-  if (affected.length === 0)
-    return noRepair(text('There is nothing to repair: these nodes do not load any module twice.'));
-  return plan(
-    repair,
-    affected.flatMap((n) => {
-      const { modules } = n.evidence ?? {};
-      return modules ? [recreation(n, { kind: 'modules', modules })] : [];
-    }),
-    recreationCosts(affected),
-  );
+  const costs = [text('Existing connections stay open; new ones use the new certificates.')];
+  if (restarted.length > 0)
+    costs.push(text('These are restarted, one after another: {0}', namesOf(restarted)));
+  if (ends.length > 0)
+    costs.push(
+      text(
+        'The certificate authority (CA) is renewed too. Starting on {0}, clients that trust the old CA certificate need the new one. To get it, use {1}.',
+        new Date(Math.min(...ends)).toISOString().slice(0, 10),
+        userAction('getCaCertificate'),
+      ),
+    );
+  return costs;
 }

@@ -16,7 +16,7 @@ import { allotSlots } from '../../../topologies/create/cluster-config';
 import { nodeByRef } from '../../../topologies/failover/failover-plan';
 import { CONNECT_NETWORKS } from '../../links/route';
 import { unlessAllRespond } from './by-hand';
-import { type Clustered, clusteredIn } from './cluster';
+import { type Clustered, clusteredIn, onEveryNode } from './cluster';
 import { claimSameSlot, meetSteps } from './meet';
 import {
   type Condition,
@@ -219,11 +219,9 @@ function creationSteps(
 const CLUSTER_IS_UP: Condition = {
   what: text('All nodes report that the cluster is up'),
   withinMs: 30_000,
-  lacks: (now) => {
-    const down = clusteredIn(now).find(({ view }) => view.state !== 'ok' || view.slotsAssigned < SLOT_COUNT);
-    return (
-      down &&
-      `${down.node.name}: cluster_state:${down.view.state}, cluster_slots_assigned:${down.view.slotsAssigned}`
-    );
-  },
+  lacks: onEveryNode(({ node, view }) =>
+    view.state !== 'ok' || view.slotsAssigned < SLOT_COUNT
+      ? `${node.name}: cluster_state:${view.state}, cluster_slots_assigned:${view.slotsAssigned}`
+      : undefined,
+  ),
 };

@@ -12,8 +12,7 @@ import { isReadOnly } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { dataNodes, keysOf, observedRole, rootMaster, sentinelsMaster } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
-import { manualSteps, send, wakeSteps } from './by-hand';
+import { type Advice, manualSteps, promotionSteps, wakeSteps } from './by-hand';
 import {
   type ManualStep,
   masterPlace,
@@ -99,10 +98,7 @@ const isDeposedMaster = ({ node, master }: Link, snapshot: TopologySnapshot): bo
  * Advice is pasted, so it must not be the way that discards the last copy. A master that has come back empty follows
  * the replica with the most data instead.
  */
-function keepData(
-  links: readonly Link[],
-  snapshot: TopologySnapshot,
-): Pick<NoRepair, 'next' | 'byHand'> | undefined {
+function keepData(links: readonly Link[], snapshot: TopologySnapshot): Advice | undefined {
   const empty = links.find(
     ({ node, master }) =>
       observedRole(node) === 'replica' && master.answer.kind === 'data' && keysOf(master) === 0,
@@ -119,13 +115,7 @@ function keepData(
   // Sentinels would undo a change of roles that goes behind their backs.
   if (snapshot.shape !== 'replication' || snapshot.maybeSentinels || at.ip === '') return { next };
   const others = data.filter((node) => node !== heir);
-  return {
-    next,
-    byHand: [
-      send(heir, 'REPLICAOF', 'NO', 'ONE'),
-      ...others.map((node) => send(node, ...replicaOfCommand(at))),
-    ],
-  };
+  return { next, byHand: promotionSteps(at, others) };
 }
 
 /** The plan's own commands, after a copy of all that they discard. */

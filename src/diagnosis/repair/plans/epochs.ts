@@ -51,7 +51,8 @@ export function epochSteps(snapshot: TopologySnapshot): RepairStep[] | undefined
 }
 
 /** Masters whose epoch is also that of a master earlier in the list. */
-const sharing = (masters: readonly Clustered[]) => masters.filter((m) => earlier(m, masters) !== undefined);
+const sharing = (masters: readonly Clustered[]) =>
+  masters.filter((m, i) => masters.slice(0, i).some((o) => o.self.configEpoch === m.self.configEpoch));
 
 /** The names of two masters that claim the same slot. */
 function rivals(masters: readonly Clustered[]): [string, string] | undefined {
@@ -59,9 +60,6 @@ function rivals(masters: readonly Clustered[]): [string, string] | undefined {
     for (const b of masters.slice(i + 1)) if (claimSameSlot(a, b)) return [a.node.name, b.node.name];
   return undefined;
 }
-
-const earlier = (m: Clustered, masters: readonly Clustered[]) =>
-  masters.slice(0, masters.indexOf(m)).find((o) => o.self.configEpoch === m.self.configEpoch);
 
 function bump(m: Clustered): RepairStep {
   return {

@@ -52,12 +52,16 @@ export function planSettleContainers(
   return steps.length > 0 ? plan(repair, steps) : noRepair(text('This problem no longer exists.'));
 }
 
-/** Sets back what was changed to hold off a failover. */
-export function planReleaseHolds(repair: RepairOf<'releaseHolds'>, snapshot: TopologySnapshot): Planned {
-  const held = snapshot.nodes.flatMap((node) => {
+/** The nodes on which we hold off a failover. */
+export const heldNodes = ({ nodes }: TopologySnapshot) =>
+  nodes.flatMap((node) => {
     const hold = node.evidence?.hold;
     return hold && isInEffect(hold, node) ? [{ node, hold }] : [];
   });
+
+/** Sets back what was changed to hold off a failover. */
+export function planReleaseHolds(repair: RepairOf<'releaseHolds'>, snapshot: TopologySnapshot): Planned {
+  const held = heldNodes(snapshot);
   const [first] = held;
   if (!first) return noRepair(text('This problem no longer exists.'));
   const shown = held.map(({ node, hold }) => `${node.name}: ${shownCommand(setCommand(hold, hold.value))}`);
@@ -82,13 +86,11 @@ export function planFinishChange(
   if (!first || isBeingChanged || !deepEqual(unfinishedChange?.request, repair.request))
     return noRepair(text('This problem no longer exists.'));
   const shown = [`apply ${JSON.stringify(repair.request.fields)}`];
-  const step = {
-    kind: 'finishChange',
-    what: text('Changing {0}', name),
-    node: nodeRef(first),
-    shown,
-  } as const;
-  return plan(repair, [step], [text('Nodes may be restarted, added or removed, as the change requires.')]);
+  return plan(
+    repair,
+    [{ kind: 'finishChange', what: text('Changing {0}', name), node: nodeRef(first), shown }],
+    [text('Nodes may be restarted, added or removed, as the change requires.')],
+  );
 }
 
 /** By default, an interrupted addition is undone, like one that fails, unless a new node may have the only copy of some data. */
@@ -99,21 +101,12 @@ export function planSettleAddition(repair: RepairOf<'settleAddition'>, snapshot:
   if (!first) return noRepair(text('This problem no longer exists.'));
   const names = namesOf(nodes);
   const containers = nodes.map(({ container }) => container.name).join(' ');
-  const step = {
-    kind: 'endAddition',
-    addition,
-    node: nodeRef({ ...first, answer: { kind: 'pending' } }),
-  } as const;
+  const node = nodeRef({ ...first, answer: { kind: 'pending' } });
+  const step = { kind: 'endAddition', addition, node } as const;
+  const shown = [`docker rm -f ${containers}`, 'docker volume rm …'];
   const undo = plan(
     repair,
-    [
-      {
-        ...step,
-        how: 'undo',
-        what: text('Removing {0}', names),
-        shown: [`docker rm -f ${containers}`, 'docker volume rm …'],
-      },
-    ],
+    [{ ...step, how: 'undo', what: text('Removing {0}', names), shown }],
     [text('The containers and volumes of {0} are removed.', names)],
   );
   if (nodes.length < first.planned) return undo;

@@ -5,7 +5,6 @@ import { planForgetNodes, planSeparateTwins, planTakeOver } from './cluster';
 import {
   planFixAddress,
   planJoinNetwork,
-  planLoadModulesOnce,
   planPublishPort,
   planRecreate,
   planRenewCertificates,
@@ -116,7 +115,7 @@ const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
   unpauseNodes: (repair, snapshot, { outdated }) => planWake(repair, snapshot, outdated),
   moveSentinelFile: planRecreate,
   recreateWithVolume: planRecreate,
-  loadModulesOnce: planLoadModulesOnce,
+  loadModulesOnce: planRecreate,
   fixAddress: (repair, snapshot, { unfixable }) => planFixAddress(repair, snapshot, unfixable),
   publishPort: planPublishPort,
   joinNetwork: planJoinNetwork,

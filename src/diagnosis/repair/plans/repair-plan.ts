@@ -139,6 +139,12 @@ export const plan = (
   givesUp,
 });
 
+export const withRemarks = (plan: RepairPlan, remarks: readonly Text[]): RepairPlan => ({
+  ...plan,
+  givesUp: [...plan.givesUp, ...remarks],
+  remarks: [...(plan.remarks ?? []), ...remarks],
+});
+
 /** One sentence of each kind, where several steps give up the same. */
 export const onceEach = (sentences: readonly Text[]): Text[] =>
   distinctBy(sentences, (sentence) => sentence.key);

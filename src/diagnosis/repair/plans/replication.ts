@@ -8,7 +8,7 @@ import { countSlots } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
-import { keysOf, masterOf, observedRole, votingMasters } from '../../../core/model/topology';
+import { keysOf, masterOf, observedRole, replicationOf, votingMasters } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { vitalMachines } from '../../../topologies/create/placement';
 import {
@@ -52,23 +52,20 @@ export function planAttachReplica(repair: RepairOf<'attachReplica'>, snapshot: T
     );
   if (!master) return notResponding(text('The master is not responding.'), [repair.master], snapshot);
   const spare = idle(snapshot, master) ?? surplus(snapshot);
-  if (!spare && isReadOnly(snapshot))
+  if (spare) return plan(repair, [replicate(spare, master)]);
+  const { id, name, pod } = master.node;
+  const why = text('No spare node is available, and no master has two replicas');
+  if (isReadOnly(snapshot))
     return noRepair(
-      text('No spare node is available, and no master has two replicas'),
+      why,
       text('Start another server, and check again: the findings then say how to make it a replica.'),
-      master.node.pod?.isStateful && !master.node.pod.operator
-        ? [{ kind: 'addPod', node: master.node.id }]
-        : [],
+      pod?.isStateful && !pod.operator ? [{ kind: 'addPod', node: id }] : [],
     );
-  if (!spare)
-    return noRepair(
-      text('No spare node is available, and no master has two replicas'),
-      text('Use {0} to create a new node.', userAction('addReplica')),
-      snapshot.origin === 'created'
-        ? [{ kind: 'lab', command: 'add', args: ['replica', '--of', master.node.name] }]
-        : [],
-    );
-  return plan(repair, [replicate(spare, master)]);
+  return noRepair(
+    why,
+    text('Use {0} to create a new node.', userAction('addReplica')),
+    snapshot.origin === 'created' ? [{ kind: 'lab', command: 'add', args: ['replica', '--of', name] }] : [],
+  );
 }
 
 /** Moves replicas from the masters with the most to those with the fewest until no master has two more than another. */
@@ -196,10 +193,8 @@ export function replicate(replica: Clustered, master: Clustered): RepairStep {
       withinMs: SYNCED_MS,
       lacks: (now) => {
         const n = clusteredIn(now).find((c) => c.self.id === replica.self.id);
-        const link =
-          n?.node.answer.kind === 'data' && n.node.answer.replication.role === 'replica'
-            ? n.node.answer.replication.link
-            : 'not a replica';
+        const facts = n && replicationOf(n.node);
+        const link = facts?.role === 'replica' ? facts.link : 'not a replica';
         const follows = n?.self.masterId === master.self.id;
         if (!follows || link !== 'up') return `${replica.node.name}: link ${link}`;
         const unaware = clusteredIn(now).find(
@@ -243,7 +238,7 @@ export function planRepoint(repair: RepairOf<'repoint'>, snapshot: TopologySnaps
       const { until, ...follow } = followStep(n, target);
       // Waiting for the link would be in vain if it needs another repair, which the next round makes.
       const isBlocked =
-        obstacle?.remedy.kind === 'action' && !(obstacle.aspect === 'noPassword' && login.length > 0);
+        obstacle && 'repair' in obstacle.remedy && !(obstacle.aspect === 'noPassword' && login.length > 0);
       return [
         ...(obstacle?.aspect === 'network' ? joinSteps(n, master, target.ip, snapshot) : []),
         ...login,
@@ -264,11 +259,9 @@ function joinSteps(
   snapshot: TopologySnapshot,
 ): RepairStep[] {
   const network = master.evidence?.container?.networks.find(({ address }) => address === ip)?.name;
-  const planned =
-    network === undefined
-      ? undefined
-      : planJoinNetwork({ kind: 'joinNetwork', nodes: [replica.id], network }, snapshot);
-  return planned?.kind === 'repair' ? planned.steps.map(({ until, ...step }) => step) : [];
+  if (network === undefined) return [];
+  const planned = planJoinNetwork({ kind: 'joinNetwork', nodes: [replica.id], network }, snapshot);
+  return planned.kind === 'repair' ? planned.steps.map(({ until, ...step }) => step) : [];
 }
 
 /** Whether a replica has just failed to resolve this name, with or without the usual domain. */
@@ -311,7 +304,7 @@ export const followStep = (node: NodeSnapshot, master: NodeRef): CommandStep => 
     withinMs: SYNCED_MS,
     lacks: (now) => {
       const there = now.nodes.find(({ id }) => id === node.id);
-      const facts = there?.answer.kind === 'data' ? there.answer.replication : undefined;
+      const facts = there && replicationOf(there);
       const right = there && masterOf(there, now)?.id === master.id;
       if (facts?.role === 'replica' && right && facts.link === 'up') return undefined;
       return `${node.name}: ${facts?.role === 'replica' ? `link ${facts.link}` : 'not a replica'}`;
@@ -354,7 +347,7 @@ export function planServerSettings(repair: Setting, snapshot: TopologySnapshot):
         : text('The configuration of {0} is changed', n.name);
     return configStep(nodeRef(n), what, settingOf(repair, n));
   });
-  return plan(repair, steps, costOf(repair));
+  return plan(repair, steps, COSTS[repair.kind]);
 }
 
 function settingOf(repair: Setting, node: NodeSnapshot): Settings {
@@ -379,13 +372,7 @@ function settingOf(repair: Setting, node: NodeSnapshot): Settings {
   }
 }
 
-function costOf(repair: Setting): Text[] {
-  switch (repair.kind) {
-    case 'allowPartialCoverage':
-      return [text('Commands for unassigned slots still fail; the others work.')];
-    case 'makeReadOnly':
-      return [text('Data written directly to the replica stays until its next full synchronization.')];
-    default:
-      return [];
-  }
-}
+const COSTS: Partial<Record<Setting['kind'], readonly Text[]>> = {
+  allowPartialCoverage: [text('Commands for unassigned slots still fail; the others work.')],
+  makeReadOnly: [text('Data written directly to the replica stays until its next full synchronization.')],
+};

@@ -33,6 +33,7 @@ import {
   type Settings,
   unknownAddress,
   waitAtEnd,
+  withRemarks,
 } from './repair-plan';
 
 /**
@@ -56,16 +57,23 @@ export function planMonitorAnew(repair: RepairOf<'monitorMaster'>, snapshot: Top
   );
   // Sentinels discover each other only once they monitor the same master, so wait after the last one, not after each.
   const waits = sentinels.map((s) => knowsAll(s, masterName, at, snapshot));
+  const allKnow: Condition = {
+    what: text('All sentinels know the master, all replicas and each other'),
+    withinMs: KNOWS_MS,
+    lacks: (now) => waits.map(({ lacks }) => lacks(now)).find(Boolean),
+  };
   const resets = forget.length > 0 && snapshot.origin === 'discovered';
   const planned = plan(
     repair,
-    [...forget, ...waitAtEnd(learn, all(waits))],
+    [...forget, ...waitAtEnd(learn, allKnow)],
     resets ? [settingsAreReset(masterName)] : [],
   );
   // Sentinels demote a master that returns only if they remember it.
   const remarks = snapshot.nodes
     .filter((node) => node.container?.state === 'exited')
-    .filter((node) => sentinelNodes(snapshot).every((s) => isMonitoring(s, masterName, node, snapshot)))
+    .filter((node) =>
+      sentinelNodes(snapshot).every((s) => namedMaster(snapshot, sentinelViewOf(s, masterName)) === node),
+    )
     .map(({ name }) => text('{0} may come back as a second master. If it does, make it a replica', name));
   const { masterIp = '', masterPort } =
     sentinels.map((s) => sentinelViewOf(s, masterName)).find(Boolean) ?? {};
@@ -76,7 +84,7 @@ export function planMonitorAnew(repair: RepairOf<'monitorMaster'>, snapshot: Top
         at.ip,
       ),
     );
-  return remarks.length > 0 ? { ...planned, givesUp: [...planned.givesUp, ...remarks], remarks } : planned;
+  return remarks.length > 0 ? withRemarks(planned, remarks) : planned;
 }
 
 export const settingsAreReset = (masterName: string): Text =>
@@ -84,16 +92,6 @@ export const settingsAreReset = (masterName: string): Text =>
     'Settings for {0} that are not shown here, such as parallel-syncs and scripts, are reset.',
     masterName,
   );
-
-function isMonitoring(
-  sentinel: NodeSnapshot,
-  masterName: string,
-  node: NodeSnapshot,
-  snapshot: TopologySnapshot,
-): boolean {
-  const view = sentinelViewOf(sentinel, masterName);
-  return view !== undefined && namedMaster(snapshot, view) === node;
-}
 
 /** Sentinels that announce names go on doing so. The others may not resolve names, even if the replicas use one. */
 function placeToMonitor(snapshot: TopologySnapshot, master: NodeSnapshot): NodeRef {
@@ -113,14 +111,6 @@ const USE_HOSTNAMES: readonly RedisCommand[] = [
   ['SENTINEL', 'CONFIG', 'SET', 'resolve-hostnames', 'yes'],
   ['SENTINEL', 'CONFIG', 'SET', 'announce-hostnames', 'yes'],
 ];
-
-function all(conditions: readonly Condition[]): Condition {
-  return {
-    what: text('All sentinels know the master, all replicas and each other'),
-    withinMs: Math.max(...conditions.map((c) => c.withinMs)),
-    lacks: (now) => conditions.map((c) => c.lacks(now)).find((l) => l !== undefined),
-  };
-}
 
 /** The settings for sentinels that have none: those of a sentinel outside the repair, if there is one. */
 function settingsOf(
@@ -331,7 +321,8 @@ function viewIn(now: TopologySnapshot, { id }: NodeSnapshot, masterName: string)
 }
 
 /** The node that a sentinel considers master, by run id, or by address if it has no run id yet. */
-function namedMaster(snapshot: TopologySnapshot, view: SentinelView): NodeSnapshot | undefined {
+function namedMaster(snapshot: TopologySnapshot, view: SentinelView | undefined): NodeSnapshot | undefined {
+  if (!view) return undefined;
   const byRunId = view.masterRunId
     ? snapshot.nodes.find((n) => n.answer.kind === 'data' && n.answer.server.runId === view.masterRunId)
     : undefined;

@@ -8,24 +8,14 @@ import {
 } from '../../../core/model/slot-ranges';
 import { openSlots, slotOwners } from '../../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
-import { type Text, text } from '../../../core/model/text';
+import { text } from '../../../core/model/text';
 import type { RedisCommand } from '../../../topologies/failover/failover-plan';
-import { type Clustered, clusteredIn, clusterMasters } from './cluster';
+import { type Clustered, clusteredIn, clusterMasters, onEveryNode } from './cluster';
 import { epochSteps } from './epochs';
 import type { Condition, RepairStep } from './repair-plan';
 
 /** Gossip spreads a new owner within a second or two, longer on a busy machine. ms */
 const AGREE_MS = 30_000;
-
-/** What returning keys to their owner costs. */
-export const returnKeysSteps = (steps: readonly RepairStep[]): Text[] =>
-  steps.some((s) => s.kind === 'returnKeys')
-    ? [
-        text(
-          'Until a key has been moved back to the master that owns its slot, clients see the key as missing.',
-        ),
-      ]
-    : [];
 
 /**
  * Makes one node the owner of each slot on all nodes, with all the slot's keys. Other claimants give the slot up, the
@@ -40,11 +30,9 @@ export function settleSlots(
   keys: KeyCounts,
 ): RepairStep[] {
   const masters = clusterMasters(snapshot);
-  const byOwner = new Map<string, Set<number>>();
-  for (const [slot, owner] of owners) byOwner.set(owner, (byOwner.get(owner) ?? new Set()).add(slot));
-  const claims = [...byOwner].flatMap(([id, slots]) => {
+  const claims = [...Map.groupBy(owners.keys(), (slot) => owners.get(slot))].flatMap(([id, slots]) => {
     const owner = masters.find((m) => m.self.id === id);
-    return owner ? [{ owner, slots }] : [];
+    return owner ? [{ owner, slots: new Set(slots) }] : [];
   });
   const claimed = claims.flatMap(({ owner, slots }) => claim(snapshot, owner, slots));
   const givesUp = (id: string, slot: number) =>
@@ -117,21 +105,19 @@ function allNodesSee(owner: Clustered, slots: ReadonlySet<number>): Condition {
   return {
     what: text('All nodes know that slots {0} belong to {1}', formatSlots(rangesOf(slots)), owner.node.name),
     withinMs: AGREE_MS,
-    lacks: (now) => {
-      for (const n of clusteredIn(now)) {
-        const lacking = lacksOwner(n, owner.self.id, slots);
-        if (lacking !== undefined) return `${n.node.name}: slot ${lacking} is not ${owner.node.name}'s`;
-      }
-      return undefined;
-    },
+    lacks: onEveryNode((n) => {
+      const lacking = lacksOwner(n, owner.self.id, slots);
+      return lacking === undefined
+        ? undefined
+        : `${n.node.name}: slot ${lacking} is not ${owner.node.name}'s`;
+    }),
   };
 }
 
 /** The first slot for which a node lists a different owner; undefined if there is none. */
 function lacksOwner({ view }: Clustered, ownerId: string, slots: ReadonlySet<number>): number | undefined {
   const ranges = view.peers.find((p) => p.id === ownerId)?.slots ?? [];
-  for (const s of slots) if (!includesSlot(ranges, s)) return s;
-  return undefined;
+  return slots.values().find((slot) => !includesSlot(ranges, slot));
 }
 
 function bringHome(

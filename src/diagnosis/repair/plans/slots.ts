@@ -23,7 +23,7 @@ import {
   type RepairOf,
   type RepairStep,
 } from './repair-plan';
-import { type KeyCounts, returnKeysSteps, settleSlots, slotsToCount } from './settle-slots';
+import { type KeyCounts, settleSlots, slotsToCount } from './settle-slots';
 
 type SlotRepair = RepairOf<'coverSlots' | 'closeSlots' | 'agreeOnSlots'>;
 
@@ -34,13 +34,10 @@ export function slotsRefusal(repair: SlotRepair, snapshot: TopologySnapshot): No
     return noRepair(repair.kind === 'coverSlots' ? text('All slots are served.') : text('No slot is open.'));
   const obstacle = ownershipObstacle(snapshot, slots);
   if (!obstacle) return undefined;
-  return repair.kind === 'coverSlots'
-    ? noRepair(
-        obstacle,
-        text('First start that node, fail over to its replica, or make the other nodes forget that node.'),
-        wakeSteps(snapshot.nodes),
-      )
-    : noRepair(obstacle, undefined, wakeSteps(snapshot.nodes));
+  const next = text(
+    'First start that node, fail over to its replica, or make the other nodes forget that node.',
+  );
+  return noRepair(obstacle, repair.kind === 'coverSlots' ? next : undefined, wakeSteps(snapshot.nodes));
 }
 
 /**
@@ -53,9 +50,11 @@ export function planSlotOwners(repair: SlotRepair, snapshot: TopologySnapshot, k
   if (refused) return refused;
   const owners = ownersFor(slotsToCount(repair, snapshot), clusterMasters(snapshot), keys);
   const steps = settleSlots(snapshot, owners, keys);
-  return steps.length === 0
-    ? noRepair(text('The nodes already agree who owns these slots.'))
-    : plan(repair, steps, returnKeysSteps(steps));
+  if (steps.length === 0) return noRepair(text('The nodes already agree who owns these slots.'));
+  const cost = text(
+    'Until a key has been moved back to the master that owns its slot, clients see the key as missing.',
+  );
+  return plan(repair, steps, steps.some(({ kind }) => kind === 'returnKeys') ? [cost] : []);
 }
 
 /**
@@ -74,30 +73,21 @@ export function planCloseSlots(
   const sources = slots.map((slot) => plainSource(slot, masters, keys));
   const [source] = sources;
   if (source && sources.every((s) => s !== undefined)) {
-    const ending = (how: EndMovesStep['how']) => plan(repair, [endMoves(source, slots, how)]);
+    const shown = formatSlots(rangesOf(slots));
+    const ending = (how: EndMovesStep['how'], what: Text) =>
+      plan(repair, [{ kind: 'endMoves', what, node: source.place, how }]);
+    const finish = ending('finish', text('Slots {0} finish migrating to their target nodes', shown));
+    const undo = ending('undo', text('Slots {0} return to their owners', shown));
     return {
       kind: 'choose',
       question: text('These slots are partly migrated. Finish or undo the migration?'),
       ways: [
-        { name: 'finish', label: text('Finish: complete the migration'), plan: ending('finish') },
-        { name: 'undo', label: text('Undo: return the slots to their owners'), plan: ending('undo') },
+        { name: 'finish', label: text('Finish: complete the migration'), plan: finish },
+        { name: 'undo', label: text('Undo: return the slots to their owners'), plan: undo },
       ],
     };
   }
   return planSlotOwners(repair, snapshot, keys);
-}
-
-function endMoves(source: Clustered, slots: readonly number[], how: EndMovesStep['how']): EndMovesStep {
-  const shown = formatSlots(rangesOf(slots));
-  return {
-    kind: 'endMoves',
-    what:
-      how === 'finish'
-        ? text('Slots {0} finish migrating to their target nodes', shown)
-        : text('Slots {0} return to their owners', shown),
-    node: source.place,
-    how,
-  };
 }
 
 /**

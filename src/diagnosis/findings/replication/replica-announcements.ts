@@ -2,9 +2,8 @@ import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { someNames } from '../../../core/model/node-names';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { networksOf } from '../../../core/model/rules/networks';
-import { advise, repairWith } from '../../../core/model/rules/remedy';
+import { repairWith } from '../../../core/model/rules/remedy';
 import { adviseRestart, withRecreation } from '../../../core/model/rules/restart-advice';
-import type { Match } from '../../../core/model/rules/rule';
 import {
   evidenceLine,
   idsOf,
@@ -16,9 +15,9 @@ import {
 } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { masterOf } from '../../../core/model/topology';
-import { isOwnHost, setting, settingLine } from '../../links/ends';
-import { defineRule } from '../define-rule';
+import { isAt, masterOf, observedRole } from '../../../core/model/topology';
+import { announcementOf, isOwnHost, setting, settingLine } from '../../links/ends';
+import { defineRule, type Found } from '../define-rule';
 
 /**
  * A connection through a published port seems to come from the network's gateway. There, the port that a replica tells its
@@ -46,7 +45,7 @@ function isSeenAtGateway({ node, facts }: ReplicaNode, snapshot: TopologySnapsho
 }
 
 /** Another machine sees the address of this one, which is right. Only the port is wrong. */
-function seenFromAfar(node: NodeSnapshot): Pick<Match, 'what' | 'why' | 'remedy'> {
+function seenFromAfar(node: NodeSnapshot): Pick<Found, 'what' | 'why' | 'remedy'> {
   const published = node.container?.publishedPort;
   return {
     what: text(
@@ -59,11 +58,9 @@ function seenFromAfar(node: NodeSnapshot): Pick<Match, 'what' | 'why' | 'remedy'
     ),
     remedy:
       published === undefined
-        ? advise(
-            withRecreation(
-              text('Publish the port of {0} with “{1}”.', node.name, `-p ${node.port}:${node.port}`),
-              [node],
-            ),
+        ? withRecreation(
+            text('Publish the port of {0} with “{1}”.', node.name, `-p ${node.port}:${node.port}`),
+            [node],
           )
         : adviseRestart(
             text(
@@ -111,39 +108,89 @@ export const seenAtGateway = defineRule({
       remedy:
         hidden.length === 0
           ? repairWith({ kind: 'announcePublishedPorts', replicas: idsOf(nodes), master: master.id, host })
-          : advise(
-              text(
-                '{0} has no published port. Give the replicas and the sentinels the address of {1} in a network that they share, instead of {2}.',
-                someNames(hidden),
-                master.name,
-                host,
-              ),
+          : text(
+              '{0} has no published port. Give the replicas and the sentinels the address of {1} in a network that they share, instead of {2}.',
+              someNames(hidden),
+              master.name,
+              host,
             ),
       ...(!master.container && seenFromAfar(first.node)),
       isLasting: true,
       explains: [
-        {
-          rules: [
-            'chained-replica',
-            'demoted-master',
-            'ghost-failover',
-            'link-refused',
-            'link-ring',
-            'link-to-itself',
-            'link-unexplained',
-            'masters-differ',
-            'monitors-replica',
-            'no-candidate',
-            'no-master',
-            'sentinel-cannot-reach',
-            'sentinel-wrong-address',
-            'stale-replicas',
-            'sync-fails',
-            'two-addresses',
-            'unreachable-replica',
-          ],
-        },
+        'chained-replica',
+        'demoted-master',
+        'ghost-failover',
+        'link-refused',
+        'link-ring',
+        'link-to-itself',
+        'link-unexplained',
+        'masters-differ',
+        'monitors-replica',
+        'no-candidate',
+        'no-master',
+        'sentinel-cannot-reach',
+        'sentinel-wrong-address',
+        'stale-replicas',
+        'sync-fails',
+        'two-addresses',
+        'unreachable-replica',
       ],
     };
   },
+});
+
+export const announcesMaster = defineRule({
+  id: 'announces-master',
+  needs: ['config'],
+  summary: 'A replica announces its master’s address, so the sentinels make the master its own replica',
+  severities: ['error'],
+  repairs: ['stopAnnouncingMaster'],
+  find: (snapshot) =>
+    replicasIn(snapshot).flatMap(({ node }): Found | [] => {
+      const master = masterOf(node, snapshot);
+      if (snapshot.shape !== 'sentinel' || !master || master === node) return [];
+      const { host, port } = announcementOf({ kind: 'monitoring', from: master, to: node });
+      const wrong = [host, port].flatMap((one) => one ?? []);
+      const isItsHost = !host || isAt(master, host.value, master.port);
+      if (wrong.length === 0 || !isItsHost || Number(port?.value ?? node.port) !== master.port) return [];
+      const listed = sentinelsIn(snapshot).flatMap(({ node: by, view }) =>
+        (view?.replicas ?? [])
+          .filter(
+            (one) =>
+              one.ip === view?.masterIp && one.port === view.masterPort && isAt(master, one.ip, one.port),
+          )
+          .map((one) => evidenceLine(by, `${one.ip}:${one.port} ${one.flags.join(',')}`)),
+      );
+      if (listed.length === 0) return [];
+      const directives = wrong.map(({ directive }) => directive);
+      const isOwnReplica = observedRole(master) === 'replica';
+      return {
+        about: node.id,
+        what: text(
+          '{0} announces the address of its master {1} ({2})',
+          node.name,
+          master.name,
+          directives.join(', '),
+        ),
+        why: text(
+          'The sentinels mistake the master for a replica, and make it replicate itself. Writes then fail.',
+        ),
+        nodes: [node.id, ...(isOwnReplica ? [master.id] : [])],
+        evidence: [...directives.map((directive) => settingLine(node, directive)), ...listed],
+        remedy: repairWith({
+          kind: 'stopAnnouncingMaster',
+          replica: node.id,
+          master: master.id,
+          directives,
+        }),
+        explains: [
+          'link-to-itself',
+          'chained-replica',
+          'unreachable-replica',
+          'no-candidate',
+          'stale-replicas',
+          'no-master',
+        ],
+      };
+    }),
 });

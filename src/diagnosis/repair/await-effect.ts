@@ -1,19 +1,17 @@
 import { exitReport } from '../../core/docker/containers/logs';
 import { existing, Failure, throwIfCancelled } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { OperationContext } from '../../core/model/operation-context';
 import { repairText } from '../../core/model/rules/repair-text';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { Text } from '../../core/model/text';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { containerOf, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { rest } from '../../core/wait';
 import { evaluateNow } from '../findings/evaluate-rules';
 import { problemsIn } from '../findings/repairs/remaining';
 import type { Condition } from './plans/repair-plan';
-import type { RepairContext } from './repair-context';
+import type { RepairContext, StepContext } from './repair-context';
 
 /** The topology as its nodes report it now. @throws Failure */
 export async function seen(
@@ -31,14 +29,14 @@ const EXPLAIN_MS = 10_000;
 
 /** @throws Failure with what was last missing and why, or as soon as the step's node has exited; Cancelled */
 export async function waitForCondition(
-  context: RepairContext,
-  topologyId: string,
+  context: StepContext,
   { id, name }: NodeRef,
   { what, lacks, withinMs, repeatsBecause }: Condition,
-  { signal, step }: OperationContext,
-  repeat?: () => Promise<void>,
+  repeat: () => Promise<void>,
 ): Promise<void> {
   const { monitor, diagnostics } = context;
+  const { signal, step } = context.operation;
+  const topologyId = context.topology.id;
   const explain = async (): Promise<Obstacle> => {
     await diagnostics.examine(topologyId);
     const topology = existing(diagnostics.examined(topologyId));
@@ -63,7 +61,7 @@ export async function waitForCondition(
     }
     if (performance.now() >= explainAt) {
       step(text('Still waiting: {0}', repeatsBecause ?? (await explain()).what ?? lacking));
-      if (repeatsBecause) await repeat?.();
+      if (repeatsBecause) await repeat();
       explainAt = performance.now() + EXPLAIN_MS;
     }
   }

@@ -1,7 +1,7 @@
 import { saveObstacle, type Unsaved, unsavedPassword, unsavedRemarks } from '../../core/model/config/saving';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
-import { masterOf, onlyMaster } from '../../core/model/topology';
+import { text } from '../../core/model/text';
+import { masterOf, onlyMaster, replicationOf } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { nodeByRef, REWRITE, type RedisCommand } from '../../topologies/failover/failover-plan';
 import { type NodeStart, readStartConfigs } from '../../topologies/nodes/start-config';
@@ -19,6 +19,7 @@ import {
   plansIn,
   type RepairPlan,
   type RepairStep,
+  withRemarks,
 } from './plans/repair-plan';
 
 const commandsOf = (step: RepairStep): RedisCommand[] =>
@@ -85,7 +86,7 @@ function loginTarget(node: NodeSnapshot, { repair }: RepairPlan, topology: Topol
   const wanted =
     repair.kind === 'repoint' ? repair.master : (masterOf(node, topology) ?? onlyMaster(topology))?.id;
   const master = data.find((other) => other.id === wanted && other !== node);
-  const link = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const link = replicationOf(node);
   if (master && (!isOpen(master) || (link?.role === 'replica' && link.link === 'down'))) return master;
   return data.find((other) => other !== node && !isOpen(other)) ?? master ?? node;
 }
@@ -180,9 +181,3 @@ function withSaving(plan: RepairPlan, starts: ReadonlyMap<string, NodeStart>): R
   const routine = [...(plan.routine ?? []), notice, ...remarks];
   return withRemarks({ ...plan, steps, givesUp, routine }, remarks);
 }
-
-const withRemarks = (plan: RepairPlan, remarks: readonly Text[]): RepairPlan => ({
-  ...plan,
-  givesUp: [...plan.givesUp, ...remarks],
-  remarks: [...(plan.remarks ?? []), ...remarks],
-});

@@ -1,5 +1,6 @@
 // Servers write to the files that are mounted from the user's machine: sentinels after every change, data nodes when a
 // sentinel or a repair tells them to. Which files that was is found by comparing them.
+
 import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
@@ -11,13 +12,14 @@ import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot'
 import { type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/group-by';
+import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { settleAll } from '../../topologies/nodes/wait';
 import { mountsOf } from '../evidence/mount-evidence';
 import { passwordsIn } from './link-logins';
 
 /** A file that a server may write to, and that is mounted from the engine's host. Contains secrets. */
-export interface MountedFile {
+interface MountedFile {
   /** On the engine's host. */
   readonly source: string;
   /** By its container's name, which a recreated one keeps. */
@@ -27,21 +29,26 @@ export interface MountedFile {
   readonly content: string | undefined;
 }
 
-export interface ChangedFiles {
+interface ChangedFiles {
   /** On the engine's host. */
   readonly paths: readonly string[];
   readonly remarks: readonly Text[];
 }
 
-/** The configuration and cluster files of servers that were created elsewhere, as they are now. @throws Failure */
-export async function readMountedFiles(
-  engine: Engine,
-  { origin, nodes }: TopologySnapshot,
-): Promise<MountedFile[]> {
-  if (origin !== 'discovered') return [];
+export const noChanges = async (): Promise<ChangedFiles> => ({ paths: [], remarks: [] });
+
+/**
+ * Reads the configuration and cluster files of servers that were created elsewhere.
+ * @returns what finds those that have changed since this call
+ * @throws Failure
+ */
+export async function watchFiles(monitor: NodeControl, { origin, nodes }: TopologySnapshot) {
+  if (origin !== 'discovered') return noChanges;
+  const engine = await monitor.connect();
   const there = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
   const files = await settleAll(there.map((node) => filesOf(engine, node)));
-  return groupBy(files.flat(), ({ source }) => source).map(([first]) => first);
+  const distinct = groupBy(files.flat(), ({ source }) => source).map(([first]) => first);
+  return () => changedSince(engine, distinct);
 }
 
 async function filesOf(engine: Engine, { container, evidence }: ContainerNode): Promise<MountedFile[]> {
@@ -64,7 +71,7 @@ const contentOf = async (engine: Engine, container: string, path: string): Promi
   (await readPlainFile(engine, container, path))?.content.toString('utf8');
 
 /** Which of these files have changed since they were read. One that cannot be read again is named as unchecked. */
-export async function changedSince(engine: Engine, files: readonly MountedFile[]): Promise<ChangedFiles> {
+async function changedSince(engine: Engine, files: readonly MountedFile[]): Promise<ChangedFiles> {
   const paths: string[] = [];
   const remarks: Text[] = [];
   for (const { source, container, path, content } of files) {

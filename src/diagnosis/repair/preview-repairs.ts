@@ -177,13 +177,8 @@ export async function tryPlan(
   const planned = await prepareRepair(app, examined.id, finding.remedy.repair);
   const plan = chooseStrategy(planned, strategy);
   if (plan instanceof Failure) return plan;
-  return {
-    examined,
-    finding,
-    plan,
-    strategies: strategiesOf(planned),
-    edits: await editsFor(app, examined, plan),
-  };
+  const edits = await editsFor(app, examined, plan);
+  return { examined, finding, plan, strategies: strategiesOf(planned), edits };
 }
 
 /** Must be called before the repair, which may rewrite the files. */

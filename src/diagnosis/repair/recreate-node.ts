@@ -15,9 +15,9 @@ import { type Changes, replaceNode } from '../../topologies/apply/rolling-restar
 import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
 import { SERVER_GID, SERVER_UID } from '../../topologies/servers/inspect-image';
 import { waitUntilLoaded } from '../../topologies/servers/wait-until-loaded';
-import type { RecreateStep } from './plans/repair-plan';
-import { volumeNameFor } from './plans/repair-plan';
+import { type RecreateStep, volumeNameFor } from './plans/repair-plan';
 import { moveSentinelFile } from './plans/sentinels';
+import { nodeOfStep } from './repair-context';
 
 /** The folder that official images assign to the server's user. */
 const OWN_FOLDER = '/data';
@@ -39,8 +39,7 @@ export async function recreateNode(
   remarks: Text[],
 ): Promise<void> {
   const engine = await monitor.connect();
-  const node = topology.nodes.find((n) => n.id === step.node.id);
-  if (!node) throw new Failure(text('Node {0} no longer exists.', step.node.name));
+  const node = nodeOfStep(topology, step);
   const changes = await changesFor(engine, node, step);
   const settings =
     node.answer.kind === 'data' ? await readSettings(await monitor.connectionTo(node.id)) : undefined;

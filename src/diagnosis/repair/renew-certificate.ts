@@ -1,10 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
-import { errorMessage, Failure } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { errorMessage } from '../../core/model/failure';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
 import { openClient } from '../../core/redis/open-client';
 import { READ_CERTIFICATES } from '../../topologies/create/tls';
 import { targetOf } from '../../topologies/nodes/node-handle';
@@ -12,6 +10,7 @@ import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { restartNodes } from '../../topologies/start-stop/lifecycle';
 import { issueCertificate } from '../../topologies/tls/topology-certificates';
 import type { RenewCertificatesStep } from './plans/repair-plan';
+import { nodeOfStep, type StepContext } from './repair-context';
 import { sendCommands } from './send-commands';
 
 /**
@@ -19,19 +18,14 @@ import { sendCommands } from './send-commands';
  * Data nodes reload it on CONFIG SET; sentinels have no CONFIG command and are restarted.
  * @throws Failure, Cancelled
  */
-export async function renewCertificate(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
-  step: RenewCertificatesStep,
-  operation: OperationContext,
-): Promise<void> {
-  const node = topology.nodes.find((n) => n.id === step.node.id);
-  if (!node) throw new Failure(text('Node {0} no longer exists.', step.node.name));
+export async function renewCertificate(context: StepContext, step: RenewCertificatesStep): Promise<void> {
+  const { monitor, topology, operation } = context;
+  const node = nodeOfStep(topology, step);
   const issued = await issueCertificate(monitor, topology, node, operation);
   if (step.how === 'restart') await restartNodes(monitor, [node.id], operation);
   if (step.how === 'reload')
     await sendCommands(monitor, topology, { ...step, kind: 'command', commands: [READ_CERTIFICATES] });
-  if (issued && step.how !== 'atNextStart') await waitUntilServed(monitor, node, issued, operation);
+  if (issued && step.how !== 'atNextStart') await waitUntilServed(context, node, issued);
 }
 
 /** How long a restarted sentinel may take to accept connections, ms. */
@@ -39,10 +33,9 @@ const SERVED_MS = 15_000;
 
 /** Findings judge the file, but clients get what the server has loaded. @throws Failure, Cancelled */
 async function waitUntilServed(
-  monitor: ServerAccess,
+  { monitor, operation: { signal } }: StepContext,
   { id, name }: NodeSnapshot,
   certificate: string,
-  { signal }: OperationContext,
 ): Promise<void> {
   const wanted = new X509Certificate(certificate).fingerprint256;
   const look = async (): Promise<true | NotYet> => {

@@ -1,7 +1,12 @@
 import type { Migrations } from '../../core/activity/running-migrations';
+import { Failure } from '../../core/model/failure';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
 import type { Diagnoser } from '../../core/monitor/diagnoser';
 import type { Provisioner } from '../../core/monitor/roles';
-import type { ResolveConflict } from './plans/repair-plan';
+import { nodeByRef } from '../../topologies/failover/failover-plan';
+import type { RepairStep, ResolveConflict } from './plans/repair-plan';
 
 export interface RepairContext {
   readonly monitor: Provisioner;
@@ -9,4 +14,25 @@ export interface RepairContext {
   readonly diagnostics: Pick<Diagnoser, 'diagnose' | 'examine' | 'examined'>;
   /** Asks the user to resolve conflicts that only the user can decide. */
   readonly decide: ResolveConflict;
+}
+
+/** A repair whose steps are being carried out. */
+export interface RunningRepair extends RepairContext {
+  readonly operation: OperationContext;
+  /** What the result has to mention, also after a failure. Steps add to it. */
+  readonly remarks: Text[];
+  /** About the keys whose two values both stay. They fail the repair at its end. */
+  readonly conflicts: Failure[];
+}
+
+export interface StepContext extends RunningRepair {
+  /** As the nodes reported it right before the step. */
+  readonly topology: TopologySnapshot;
+}
+
+/** @throws Failure */
+export function nodeOfStep(topology: TopologySnapshot, { node }: RepairStep): NodeSnapshot {
+  const found = nodeByRef(topology, node);
+  if (!found) throw new Failure(text('Node {0} no longer exists.', node.name));
+  return found;
 }

@@ -1,7 +1,7 @@
+import type { Application } from '../../core/application';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { putFiles, readPlainFile } from '../../core/docker/files/files';
-import type { Log } from '../../core/model/log';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer, runIdOf } from '../../core/model/topology';
 import { orLogged } from '../../core/model/util/or-logged';
@@ -25,12 +25,13 @@ export async function recordedLines(engine: Engine, containerId: string): Promis
  * @param reason `advice` if nothing was wrong, and the user has not asked for this repair by name
  */
 export async function recordRepair(
-  engine: Engine,
-  { nodes }: TopologySnapshot,
+  { monitor, log }: Application,
+  { origin, nodes }: TopologySnapshot,
   plan: RepairPlan,
   reason: 'repair' | 'advice',
-  log: Log,
 ): Promise<void> {
+  if (origin !== 'discovered') return;
+  const engine = await monitor.connect();
   const settings = plannedSettings(plan);
   for (const node of nodes.filter(hasContainer)) {
     const runId = runIdOf(node);

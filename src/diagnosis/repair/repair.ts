@@ -1,5 +1,5 @@
 import type { Application } from '../../core/application';
-import { existing, Failure, withCause } from '../../core/model/failure';
+import { existing, Failure, onFailure, withCause } from '../../core/model/failure';
 import { LossRefused } from '../../core/model/loss';
 import type { NextStart } from '../../core/model/observed/next-start';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
@@ -14,7 +14,7 @@ import { proposeApply } from '../../topologies/apply/apply';
 import { runOperation } from '../../topologies/run-operation';
 import { problemsIn, type Recheck, recheck } from '../findings/repairs/remaining';
 import { checkRepair, type Sequel } from './check-repair';
-import { type ChangedFiles, changedSince, readMountedFiles } from './mounted-files';
+import { noChanges, watchFiles } from './mounted-files';
 import { findingName } from './plans/finding-name';
 import type { RepairOf, RepairPlan, ResolveConflict } from './plans/repair-plan';
 import { findingsToRepair, isCoveredBy, joinKey, joinRepairs, newRisk, stateOf } from './plans/rounds';
@@ -95,22 +95,22 @@ export async function runRepairs(
     hasFilesToFix: patchesFiles === true && Boolean(planned?.problems.length),
     applied: [],
     remarks: [],
-    check: recheck(before, before, [...held.map(({ finding }) => finding), ...remaining], []),
+    check: recheck(before, before, [...findingsOf(held), ...remaining], []),
   };
-  const findChanges = agreed.length > 0 ? await watchFiles(app, before) : undefined;
+  const findChanges = agreed.length > 0 ? await watchFiles(app.monitor, before) : noChanges;
   try {
     const stop = await tryRound(run, agreed, 1);
-    const found = [...plans.map(({ finding }) => finding), ...remaining];
+    const found = [...findingsOf(plans), ...remaining];
     if (stop) run.remarks.push(stop);
     else if (run.goesOn && plans.length > 0) run.remarks.push(...(await runLaterRounds(run, found)));
   } catch (error) {
     // There is no result, but the user still needs the names of backups and changed files, and the edits to make.
-    const { remarks = [] } = (await findChanges?.()) ?? {};
+    const { remarks } = await findChanges();
     for (const said of distinct([...run.remarks, ...guessedEdits(run.applied, undefined), ...remarks]))
       operation.step(said);
     throw withRemarks(error, remarks);
   }
-  const changed = (await findChanges?.()) ?? { paths: [], remarks: [] };
+  const changed = await findChanges();
   // A choice may have shown only now, such as that of a replica which was stopped.
   const left = named === undefined ? choiceRemarks(run.check.advice) : [];
   const result = resultOf(run.applied, run.check, [...run.remarks, ...changed.remarks, ...skipped, ...left]);
@@ -122,32 +122,18 @@ export async function runRepairs(
       : await app.features.nextStartOf(
           app,
           { topology, findings: [...problems, ...advice] },
-          plans.map(({ finding }) => finding).filter(isToLast),
+          findingsOf(plans).filter(isToLast),
           ignore,
         );
+  const lasting = run.applied.filter(({ finding }) => isToLast(finding));
   return {
     ...result,
     nextStart,
     isPatchRevised: planned?.patch !== undefined && planned.patch.diff !== nextStart?.patch?.diff,
     changedFiles: changed.paths,
     edits: guessedEdits(run.applied, nextStart),
-    needsEdits:
-      guessedEdits(
-        run.applied.filter(({ finding }) => isToLast(finding)),
-        nextStart,
-      ).length > 0,
+    needsEdits: guessedEdits(lasting, nextStart).length > 0,
   };
-}
-
-/** @returns what finds the user's files that have changed since this call. @throws Failure */
-async function watchFiles(
-  { monitor }: Application,
-  topology: TopologySnapshot,
-): Promise<(() => Promise<ChangedFiles>) | undefined> {
-  if (topology.origin !== 'discovered') return undefined;
-  const engine = await monitor.connect();
-  const files = await readMountedFiles(engine, topology);
-  return () => changedSince(engine, files);
 }
 
 /** Steps are not shown everywhere. Callers tell the kinds of Failure apart, so only a plain one is replaced. */
@@ -226,12 +212,7 @@ async function tryRound(
     const isAll = round === 1 && run.applied.length === 0 && !run.hasFilesToFix;
     if (!(error instanceof Failure) || error instanceof LockLost || isAll) throw error;
     const { topology, findings } = await examine(run.app, run.before.id);
-    run.check = recheck(
-      run.before,
-      topology,
-      findings,
-      plans.map(({ finding }) => finding),
-    );
+    run.check = recheck(run.before, topology, findings, findingsOf(plans));
     return text('The repair stopped in round {0}: {1}', round, explanationOf(error, '\n'));
   }
 }
@@ -252,7 +233,8 @@ async function planUnseen(
   const plans: FindingPlan[] = [];
   const obstacles: Text[] = [];
   for (const finding of findingsToRepair(findings)) {
-    const planned = await tryPlan(run.app, examined, finding, laterStrategy(run)).catch(asFailure);
+    const planning = tryPlan(run.app, examined, finding, laterStrategy(run));
+    const planned = await planning.catch(onFailure((failure) => failure));
     const obstacle = planned instanceof Failure ? refusalRemark(planned, finding) : riskRemark(planned, run);
     if (obstacle) obstacles.push(text('{0}. {1}', finding.what, obstacle));
     else if (!(planned instanceof Failure)) plans.push(planned);
@@ -272,11 +254,6 @@ const refusalRemark = (refusal: Failure, finding: Finding): Text =>
         text('This needs your decision: choose Repair… on this finding in the dashboard.'),
       )
     : explanationOf(refusal);
-
-function asFailure(error: unknown): Failure {
-  if (error instanceof Failure) return error;
-  throw error;
-}
 
 /** A position referred to the strategies that the user saw. */
 const laterStrategy = ({ strategy }: RepairRun): StrategyChoice =>
@@ -338,8 +315,7 @@ async function runRound(run: RepairRun, plans: readonly FindingPlan[], isUnseen 
     } else if (current.length > 1) {
       groups.unshift(...current.map((one) => [one]));
     } else if (groups.length === 0) {
-      const findings = group.map(({ finding }) => finding);
-      run.check = await checkRepair(app, before, findings, sequel, operation);
+      run.check = await checkRepair(app, before, findingsOf(group), sequel, operation);
     }
   }
 }
@@ -417,7 +393,7 @@ async function carryOut(
   operation: OperationContext,
 ): Promise<RepairResult> {
   const { app, before, decide } = run;
-  const findings = applied.map(({ finding }) => finding);
+  const findings = findingsOf(applied);
   const ended = ({ resolved, summary }: RepairResult) => ({
     severity: resolved ? ('good' as const) : ('warning' as const),
     what: summary,
@@ -430,15 +406,8 @@ async function carryOut(
   const changed = plan.repair.kind === 'finishChange' && (await finishChange(run, plan.repair, operation));
   return runOperation(app, before, shown, operation, async (own) => {
     const examined = applied[0]?.examined ?? before;
-    const isAdvice = run.goesOn && findings.every(({ severity }) => severity === 'info');
-    if (examined.origin === 'discovered')
-      await recordRepair(
-        await app.monitor.connect(),
-        examined,
-        plan,
-        isAdvice ? 'advice' : 'repair',
-        app.log,
-      );
+    const reason = run.goesOn && findings.every(({ severity }) => severity === 'info') ? 'advice' : 'repair';
+    await recordRepair(app, examined, plan, reason);
     const remarks = changed || (await runRepair({ ...app, decide }, before.id, plan, own));
     run.remarks.push(...remarks);
     run.applied.push(...applied);
@@ -463,6 +432,8 @@ function resultOf(applied: readonly FindingPlan[], check: Recheck, remarks: read
       : text('Nothing can be repaired automatically');
   return { ...result, summary };
 }
+
+const findingsOf = (plans: readonly FindingPlan[]): Finding[] => plans.map(({ finding }) => finding);
 
 const distinct = (texts: readonly Text[]): Text[] => distinctBy(texts, (one) => JSON.stringify(one));
 

@@ -28,7 +28,7 @@ import { AVOID_RULE_LOSS, lostRulesOfSlot } from '../../topologies/slots/time-se
 import { seen } from './await-effect';
 import { type Clustered, clusterMasters } from './plans/cluster';
 import type { ConflictChoice, ReturnKeysStep } from './plans/repair-plan';
-import type { RepairContext } from './repair-context';
+import type { RepairContext, StepContext } from './repair-context';
 
 const AT_ONCE = 100;
 
@@ -61,15 +61,11 @@ interface KeyReturn {
  * state in which it lets go of keys it does not own; once it is empty, the slot is closed. A key that also exists on
  * the owner is only deleted here if the values are equal. Otherwise the user decides which one to keep; without a
  * decision, both stay and the slot stays open, but all other keys are moved.
- * @returns the conflict that is left, and remarks if keys have lost compaction rules or their protection from eviction
+ * Notes the conflict that is left, and whether keys have lost compaction rules or their protection from eviction.
  * @throws LossRefused, which leaves that slot open; Failure; Cancelled between slots. Keys moved so far stay moved, and none is lost
  */
-export async function returnKeys(
-  context: RepairContext,
-  topology: TopologySnapshot,
-  step: ReturnKeysStep,
-  operation: OperationContext,
-): Promise<{ readonly remarks: readonly Text[]; readonly conflict: Failure | undefined }> {
+export async function returnKeys(context: StepContext, step: ReturnKeysStep): Promise<void> {
+  const { topology, operation } = context;
   const nodes = new MigrationNodes(context.monitor, topology);
   try {
     const login = await context.monitor.credentials.loginOf(topology.id, 'admin');
@@ -94,10 +90,8 @@ export async function returnKeys(
       await returnSlot({ from, owner, slot, login, context, operation, unprotected, undecided, lostRules });
     }
     assertNotReplaced(step, await seen(context, topology.id));
-    return {
-      remarks: [...carried, ...remarks, ...lostRules],
-      conflict: undecided[0] && differs({ source: owner, target: from }, undecided[0]),
-    };
+    context.remarks.push(...carried, ...remarks, ...lostRules);
+    if (undecided[0]) context.conflicts.push(differs({ source: owner, target: from }, undecided[0]));
   } finally {
     nodes.close();
   }
@@ -136,7 +130,7 @@ async function slotsWithKeys(
     throwIfCancelled(operation.signal);
     await operation.proveLock?.();
     const some = slots.slice(i, i + SEARCHED_AT_ONCE);
-    const replies = await from.control.batch(
+    const replies = await from.control.runAll(
       some.map(String).flatMap((slot) => [
         ['CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.clusterId],
         ['CLUSTER', 'COUNTKEYSINSLOT', slot],
@@ -144,7 +138,6 @@ async function slotsWithKeys(
       ]),
       RETURN_MS,
     );
-    for (const reply of replies) if (reply instanceof ServerError) throw reply;
     found.push(...some.filter((_, n) => replies[3 * n + 1] !== 0));
   }
   return found;
@@ -240,12 +233,16 @@ async function ask(returning: KeyReturn, key: Buffer): Promise<ConflictChoice> {
 
 /** @returns the node's error, if any */
 function migrate(
-  returning: KeyReturn,
+  { from, owner, database, login, unprotected }: KeyReturn,
   keys: readonly Buffer[],
   replace: boolean,
 ): Promise<ServerError | undefined> {
-  const { from, owner, unprotected } = returning;
-  const copy = () => sendMigrate(returning, keys, replace);
+  const target = [owner.address, String(owner.port), '', String(database), String(SILENCE_MS)];
+  const options = [...(replace ? ['REPLACE'] : []), ...migrateAuth(login)];
+  const copy = async (): Promise<ServerError | undefined> => {
+    const reply = await runIn(from, database, ['MIGRATE', ...target, ...options, 'KEYS', ...keys]);
+    return reply instanceof ServerError ? reply : undefined;
+  };
   if (!unprotected) return copy();
   return copyWithProtection(keys, { source: askingOf(from), target: sendTo(owner) }, copy, unprotected);
 }
@@ -257,26 +254,6 @@ async function keysOfSlot(returning: KeyReturn, most: number): Promise<readonly 
   const keys = await runIn(from, database, ['CLUSTER', 'GETKEYSINSLOT', String(slot), String(most)]);
   if (keys instanceof ServerError) throw refused(returning, keys);
   return Array.isArray(keys) ? keys.filter(Buffer.isBuffer) : [];
-}
-
-async function sendMigrate(
-  { from, owner, database, login }: KeyReturn,
-  keys: readonly Buffer[],
-  replace: boolean,
-): Promise<ServerError | undefined> {
-  const reply = await runIn(from, database, [
-    'MIGRATE',
-    owner.address,
-    String(owner.port),
-    '',
-    String(database),
-    String(SILENCE_MS),
-    ...(replace ? ['REPLACE'] : []),
-    ...migrateAuth(login),
-    'KEYS',
-    ...keys,
-  ]);
-  return reply instanceof ServerError ? reply : undefined;
 }
 
 const refused = ({ from, owner, slot }: KeyReturn, error: ServerError) =>

@@ -7,13 +7,13 @@ import { Cancelled, existing, Failure, throwIfCancelled } from '../../core/model
 import { refuseLoss } from '../../core/model/loss';
 import type { OperationContext } from '../../core/model/operation-context';
 import { afterChanges, nothingChanged } from '../../core/model/partly-done';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, findNodeByName, isAbsent } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { NodeControl, Provisioner } from '../../core/monitor/roles';
 import { rest } from '../../core/wait';
+import { nodeByRef } from '../../topologies/failover/failover-plan';
 import { keepOverwritten } from '../../topologies/failover/keep-overwritten';
 import { promotions, shardFor } from '../../topologies/failover/plan-failover';
 import { promote } from '../../topologies/failover/promote';
@@ -40,7 +40,7 @@ import {
 import { prepareRepair } from './prepare-repair';
 import { recreateNode } from './recreate-node';
 import { renewCertificate } from './renew-certificate';
-import type { RepairContext } from './repair-context';
+import { nodeOfStep, type RepairContext, type RunningRepair, type StepContext } from './repair-context';
 import { returnKeys } from './return-keys';
 import { sendCommands } from './send-commands';
 import { settleNode } from './settle-node';
@@ -72,18 +72,15 @@ export async function runRepair(
     );
     const remarks = await keepOverwritten(context.monitor, topology, plan.overwrites ?? [], operation);
     const conflicts: Failure[] = [];
+    const repair = { ...context, operation, remarks, conflicts };
     for (const [i, step] of plan.steps.entries()) {
       throwIfCancelled(operation.signal);
       // Keys that belong to other masters still return, but a slot with two values of a key has to stay open.
       if (conflicts[0] && step.kind !== 'returnKeys') break;
       operation.step(text('{0} of {1}: {2}', i + 1, plan.steps.length, step.what));
-      await one(context, topologyId, step, operation, { remarks, conflicts }).catch((error: unknown) => {
-        throw midway(
-          explained(text('The repair failed on {0}', step.node.name), error),
-          i,
-          plan.steps.length,
-          remarks,
-        );
+      await runStep(repair, topologyId, step).catch((error: unknown) => {
+        const failure = explained(text('The repair failed on {0}', step.node.name), error);
+        throw midway(failure, i, plan.steps.length, remarks);
       });
     }
     if (conflicts[0]) throw conflicts[0];
@@ -103,28 +100,17 @@ export async function runRepair(
   }
 }
 
-/** What the steps leave for the end of the repair. */
-interface Outcome {
-  readonly remarks: Text[];
-  readonly conflicts: Failure[];
-}
-
-async function one(
-  context: RepairContext,
-  topologyId: string,
-  step: RepairStep,
-  operation: OperationContext,
-  outcome: Outcome,
-): Promise<void> {
-  const topology = await seen(context, topologyId);
-  const hindrance = step.unless?.(topology);
+async function runStep(repair: RunningRepair, topologyId: string, step: RepairStep): Promise<void> {
+  const { operation } = repair;
+  const context = { ...repair, topology: await seen(repair, topologyId) };
+  const hindrance = step.unless?.(context.topology);
   if (hindrance) throw new Failure(hindrance);
   const act = async (): Promise<void> => {
     await operation.proveLock?.();
-    await doStep(context, topology, step, operation, outcome);
+    await doStep(context, step);
   };
   await act();
-  if (step.until) await waitForCondition(context, topologyId, step.node, step.until, operation, act);
+  if (step.until) await waitForCondition(context, step.node, step.until, act);
   if (step.restMs) await rest(step.restMs, operation.signal);
 }
 
@@ -146,14 +132,8 @@ function midway(error: unknown, done: number, of: number, remarks: readonly Text
 const RELEASED_MS = 20_000;
 
 /** Executes one step of a repair, and adds to the remarks. @throws Failure, Cancelled */
-async function doStep(
-  context: RepairContext,
-  topology: TopologySnapshot,
-  step: RepairStep,
-  operation: OperationContext,
-  { remarks, conflicts }: Outcome,
-): Promise<void> {
-  const { monitor, migrations } = context;
+async function doStep(context: StepContext, step: RepairStep): Promise<void> {
+  const { monitor, migrations, topology, operation, remarks } = context;
   switch (step.kind) {
     case 'command': {
       const obstacle = await sendCommands(monitor, topology, step);
@@ -163,15 +143,10 @@ async function doStep(
         remarks.push(text('Saved in the configuration file of {0}.', step.node.name));
       return;
     }
-    case 'returnKeys': {
-      const returned = await returnKeys(context, topology, step, operation);
-      remarks.push(...returned.remarks);
-      if (returned.conflict) conflicts.push(returned.conflict);
-      return;
-    }
+    case 'returnKeys':
+      return returnKeys(context, step);
     case 'takeOver':
-      remarks.push(...(await takeOver(monitor, topology, step, operation)));
-      return;
+      return takeOver(context, step);
     case 'failOver':
       await runFailover(monitor, topology.id, step.node.id, operation);
       return;
@@ -186,15 +161,13 @@ async function doStep(
     case 'recreate':
       return recreateNode(monitor, topology, step, operation, remarks);
     case 'join':
-      remarks.push(...(await joinNetwork(monitor, topology, step, operation)));
-      return;
+      return joinNetwork(context, step);
     case 'renewCertificates':
-      return renewCertificate(monitor, topology, step, operation);
+      return renewCertificate(context, step);
     case 'renewSentinelId':
-      return renewSentinelId(monitor, findNodeByName(topology, step.node.id), step.path, operation);
+      return renewSentinelId(context, findNodeByName(topology, step.node.id), step.path);
     case 'settle':
-      remarks.push(...(await settleNode(monitor, topology, step, operation)));
-      return;
+      return settleNode(context, step);
     case 'release': {
       const [held] = await releaseHolds(monitor, topology.id, operation, { waitMs: RELEASED_MS });
       if (held) throw new Failure(held.what);
@@ -215,11 +188,8 @@ async function doStep(
     case 'start': {
       const resumed =
         step.how === 'start' ? [] : await resumeSentinels(monitor, topology.id, operation, [step.node.id]);
-      const said = await (step.how === 'start' ? startNodes : unpauseNodes)(
-        monitor,
-        [step.node.id],
-        operation,
-      );
+      const wake = step.how === 'start' ? startNodes : unpauseNodes;
+      const said = await wake(monitor, [step.node.id], operation);
       // Later steps change the roles that other remarks are about.
       remarks.push(...[...resumed, ...said].filter(({ isAboutData }) => isAboutData).map(({ what }) => what));
     }
@@ -247,47 +217,36 @@ const wording = ({ steps }: RepairPlan): string =>
  * first may restore the majority that can elect the next one.
  * @throws Failure, Cancelled
  */
-async function takeOver(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  { node: to, kills, isForStart }: PromoteStep,
-  operation: OperationContext,
-): Promise<readonly Text[]> {
+async function takeOver(context: StepContext, { node: to, kills, isForStart }: PromoteStep): Promise<void> {
+  const { monitor, topology, operation, remarks } = context;
   const shard = shardFor(topology, to.id);
-  const node = topology.nodes.find((n) => n.id === to.id);
+  const node = nodeByRef(topology, to);
   const [way] = shard && node ? promotions(topology, shard, node) : [];
   if (!way) throw new Failure(text('{0} cannot be promoted: it is not responding as a replica', to.name));
   if (way.fenced && way.fenced.id !== kills)
     throw new Failure(
       text('{0} is still running and may be serving clients, so it is not replaced', way.fenced.name),
     );
-  return (await promote(monitor, topology.id, to.id, way.method, operation, { isForStart })).remarks ?? [];
+  const promoted = await promote(monitor, topology.id, to.id, way.method, operation, { isForStart });
+  remarks.push(...(promoted.remarks ?? []));
 }
 
 /** Connects a node's running container to a network. @throws LossRefused, Failure, Cancelled */
-async function joinNetwork(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  { node: { id, name }, network, address }: JoinStep,
-  operation: OperationContext,
-): Promise<Text[]> {
-  const node = topology.nodes.find((n) => n.id === id);
-  if (!node) throw new Failure(text('Node {0} no longer exists.', name));
+async function joinNetwork(context: StepContext, step: JoinStep): Promise<void> {
+  const { monitor, topology, operation, remarks } = context;
+  const { network, address } = step;
+  const node = nodeOfStep(topology, step);
   const engine = await monitor.connect();
   const connect = () => connectNetwork(engine, containerOf(node).id, network, { address }, operation.signal);
   // The plan has protected the data of a node that could be asked.
-  const remarks = isAbsent(node) ? await reconnectNode(monitor, node, operation, connect) : await connect();
+  const said = isAbsent(node) ? await reconnectNode(monitor, node, operation, connect) : await connect();
   await monitor.relist();
-  return (remarks ?? []).map(({ what }) => what);
+  remarks.push(...(said ?? []).map(({ what }) => what));
 }
 
 /** Restarts a sentinel without the id in its file, so that it picks a new one. @throws Failure, Cancelled */
-async function renewSentinelId(
-  monitor: Provisioner,
-  node: NodeSnapshot,
-  path: string,
-  operation: OperationContext,
-): Promise<void> {
+async function renewSentinelId(context: StepContext, node: NodeSnapshot, path: string): Promise<void> {
+  const { monitor, operation } = context;
   const engine = await monitor.connect();
   const containerId = containerOf(node).id;
   const file = await readPlainFile(engine, containerId, path, operation.signal);

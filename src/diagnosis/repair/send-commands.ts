@@ -13,8 +13,7 @@ import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import type { RedisCommand } from '../../topologies/failover/failover-plan';
-import { FOLLOW_NOBODY, PROMOTE } from '../../topologies/failover/failover-plan';
+import { FOLLOW_NOBODY, PROMOTE, type RedisCommand } from '../../topologies/failover/failover-plan';
 import { retryable } from '../../topologies/nodes/node-handle';
 import { readStartConfigs, saveSettings } from '../../topologies/nodes/start-config';
 import { type CommandStep, changesOf, PASSWORD, shownCommand } from './plans/repair-plan';
@@ -38,7 +37,7 @@ export async function sendCommands(
   });
   const start = step.savesTo && (await readStartConfigs(monitor, topology)).get(step.node.id);
   const connection = await monitor.connectionTo(step.node.id);
-  await stepDown(connection, step, topology, timeLimits.batchReply);
+  await stepDown(connection, step, topology);
   const replies = await connection.batch(commands, timeLimits.batchReply).catch(async (error: unknown) => {
     if (await areInEffect(connection, commands)) return [];
     const what =
@@ -145,12 +144,11 @@ async function stepDown(
   connection: NodeConnection,
   step: CommandStep,
   checked: TopologySnapshot,
-  timeoutMs: number,
 ): Promise<void> {
   const [node, master] = [step.node.id, step.follows].map((id) => checked.nodes.find((n) => n.id === id));
   if (!master || node?.answer.kind !== 'data' || observedRole(node) !== 'master') return;
   if (!hasAllKeysOf(master, node)) return;
-  const [refusal, reply] = await connection.batch([FOLLOW_NOBODY, ['INFO']], timeoutMs);
+  const [refusal, reply] = await connection.batch([FOLLOW_NOBODY, ['INFO']], timeLimits.batchReply);
   if (refusal instanceof ServerError)
     throw new Failure(text('{0} rejects {1}', node.name, 'REPLICAOF'), {
       why: refusal.message,
@@ -165,7 +163,7 @@ async function stepDown(
     replication: { ...replication, readOnly: true },
   };
   if (answer && hasAllKeysOf(master, { ...node, answer })) return;
-  await connection.run(PROMOTE, timeoutMs);
+  await connection.run(PROMOTE, timeLimits.batchReply);
   throw new Failure(
     text('{0} is itself a master and has keys that {1} may not have', node.name, master.name),
     {

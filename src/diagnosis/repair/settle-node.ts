@@ -4,9 +4,9 @@ import { removeSetAside } from '../../core/docker/containers/replace-container';
 import { stopServer } from '../../core/docker/containers/stop-server';
 import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
+import { NEVER } from '../../core/model/operation-context';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
 import { containerOf, findNodeByName } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
 import { putBack } from '../../topologies/apply/rolling-restart/put-back';
@@ -18,24 +18,20 @@ import { startNodes } from '../../topologies/start-stop/lifecycle';
 import { keysIn } from '../../topologies/start-stop/master-data';
 import { takeDown } from '../../topologies/start-stop/take-down';
 import type { SettleStep } from './plans/repair-plan';
+import type { StepContext } from './repair-context';
 
 /**
  * Leaves a node whose recreation was interrupted with one container.
- * @returns what the result has to mention
  * @throws Failure, Cancelled, and connection errors
  */
-export async function settleNode(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
-  step: SettleStep,
-  operation: OperationContext,
-): Promise<Text[]> {
+export async function settleNode(context: StepContext, step: SettleStep): Promise<void> {
+  const { monitor, topology, operation } = context;
   const engine = await monitor.connect();
   const node = findNodeByName(topology, step.node.id);
   const { id, name } = containerOf(node);
   if (step.keep === 'new') {
     await removeSetAside(engine, name);
-    return [];
+    return;
   }
   const remarks: Remark[] = [];
   const rows = await listAllContainers(engine);
@@ -62,9 +58,11 @@ export async function settleNode(
     await takeDown(monitor, [{ node, topology }], { comesBack: true }, operation, { stop, start }, remarks);
   else await start();
   const said = remarks.map(({ what }) => what);
-  if (node.intended === 'sentinel') return said;
-  const keys = formatCount(keysIn(await readInfo(monitor, node, 'keyspace')));
-  return [...said, text('{0} runs in its previous container again (keys: {1}).', node.name, keys)];
+  if (node.intended !== 'sentinel') {
+    const keys = formatCount(keysIn(await readInfo(monitor, node, 'keyspace')));
+    said.push(text('{0} runs in its previous container again (keys: {1}).', node.name, keys));
+  }
+  context.remarks.push(...said);
 }
 
 /** A discovered container has to be discovered again. ms */

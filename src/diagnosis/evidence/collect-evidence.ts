@@ -1,4 +1,3 @@
-import type { ContainerRow } from '../../core/docker/containers/container-row';
 import { cpuUsage, inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { readFile } from '../../core/docker/files/files';
@@ -6,8 +5,12 @@ import { maskedEntries } from '../../core/known-passwords';
 import { directivesIn } from '../../core/model/config/directives';
 import { holdsIn } from '../../core/model/copies/take-down-record';
 import { errorMessage } from '../../core/model/failure';
-import type { NodeEvidence, StrandedKeys } from '../../core/model/observed/evidence';
-import { settingsIn } from '../../core/model/observed/evidence';
+import {
+  type NodeEvidence,
+  type Settings,
+  type StrandedKeys,
+  settingsIn,
+} from '../../core/model/observed/evidence';
 import { readSentinelFile } from '../../core/model/parse/sentinel';
 import { startsWithIn } from '../../core/model/rules/owners-choice';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -17,6 +20,7 @@ import {
   masterOf,
   observedRole,
   ownSlots,
+  replicationOf,
   selfPeer,
   serversBeside,
 } from '../../core/model/topology';
@@ -36,8 +40,7 @@ import {
 import type { EvidenceRound } from './evidence-round';
 import { hasNoLink, logEvidence, needsLog, readLogFile, readOutput } from './log-evidence';
 import { lookupEvidence } from './lookup-evidence';
-import type { Inspected } from './mount-evidence';
-import { otherServer, serversNear, unreadConfig } from './mount-evidence';
+import { type Inspected, otherServer, serversNear, unreadConfig } from './mount-evidence';
 import { probeWrites, risenErrors, serverEvidence, strandedKeysOf } from './server-evidence';
 
 /** Makes a failed question leave out its own piece of evidence, and no other. */
@@ -62,9 +65,9 @@ export async function gatherEvidence(
   round: EvidenceRound,
 ): Promise<NodeEvidence> {
   const trying = tryingFor(node, round);
-  const { engine } = round;
+  const { engine, topology } = round;
   const isMaster = observedRole(node) === 'master';
-  const mayProbe = sourceCan(round.topology, 'probe');
+  const mayProbe = sourceCan(topology, 'probe');
   const askStartup = (from: Engine) => trying('startup', () => readStartup(from, containerOf(node).id));
   // Reading a container's files is the slowest part, so it begins at once if it is certain to be needed.
   const startupOfMaster = engine && isMaster ? askStartup(engine) : undefined;
@@ -95,8 +98,8 @@ export async function gatherEvidence(
     hasNoLink(node) ||
     !hasSettings ||
     !isFirstProcess ||
-    sharesSentinelId(node, round.topology) ||
-    mayBeByChoice(node, server?.evidence, round.topology)
+    sharesSentinelId(node, topology) ||
+    mayBeByChoice(node, server?.evidence.settings, topology)
       ? await (startupOfMaster ?? askStartup(engine))
       : undefined;
   const path = server?.configFile || startup?.configFile || pathInCommand(inspected?.Args);
@@ -114,7 +117,7 @@ export async function gatherEvidence(
     getsIdAtStart: startup?.getsIdAtStart,
     followsAtStart: isMaster ? startup?.follows : undefined,
     persistenceAtStart: isMaster ? startup?.persistence : undefined,
-    container: inspected && containerEvidence(inspected, round.holders, node.port),
+    container: inspected && containerEvidence(inspected, round, node.port),
     sharesContainerWith: serversBeside(node, round.allNodes).map(({ name }) => name),
     ...(node.intended === 'sentinel' &&
       path !== undefined &&
@@ -140,7 +143,7 @@ export async function gatherEvidence(
     otherServers: (await Promise.all(near)).flatMap((other) => other ?? []),
     unreadConfig:
       inspected && (await trying('mounts', () => unreadConfig(engine, inspected, path, startup, basics))),
-    isMeantAsMaster: isMeantAsMaster(node, round.topology, round.rows),
+    isMeantAsMaster: isMeantAsMaster(node, round),
     left: leftContainerOf(node, basics, round.rows),
     hold: holdsIn(round.records).find((hold) => hold.node === node.id),
     isPausedByUs: round.pauses.some(({ sentinels }) => sentinels.includes(node.container?.id ?? '')),
@@ -148,7 +151,7 @@ export async function gatherEvidence(
     lookup:
       inspected &&
       (await trying('lookup', () =>
-        lookupEvidence(engine, { ...node, evidence: basics }, inspected, round.topology, before?.lookup),
+        lookupEvidence({ engine, node: { ...node, evidence: basics }, inspected, topology }, before?.lookup),
       )),
   };
   return { ...evidence, ...(await containerLogEvidence(engine, { ...node, evidence }, inspected, round)) };
@@ -227,25 +230,21 @@ const pathInCommand = (args: readonly string[] | undefined): string | undefined 
 /** Whether a replica has a setting about which a finding asks who made it. Reading that for every replica would be slow. */
 function mayBeByChoice(
   node: NodeSnapshot,
-  evidence: Partial<NodeEvidence> | undefined,
+  settings: Settings | undefined,
   topology: TopologySnapshot,
 ): boolean {
-  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const facts = replicationOf(node);
   if (topology.origin !== 'discovered' || facts?.role !== 'replica') return false;
   const above = masterOf(node, topology);
   return (
     !facts.readOnly ||
-    evidence?.settings?.['cluster-replica-no-failover'] === 'yes' ||
+    settings?.['cluster-replica-no-failover'] === 'yes' ||
     (above !== undefined && observedRole(above) === 'replica')
   );
 }
 
 /** Whether a container beside a cluster node without slots creates the cluster without replicas. */
-function isMeantAsMaster(
-  node: NodeSnapshot,
-  topology: TopologySnapshot,
-  rows: readonly ContainerRow[],
-): boolean | undefined {
+function isMeantAsMaster(node: NodeSnapshot, { topology, rows }: EvidenceRound): boolean | undefined {
   if (topology.origin !== 'discovered' || !selfPeer(node) || ownSlots(node).length > 0) return undefined;
   const own = rows.find(({ facts }) => facts.id === node.container?.id);
   return rows.some(

@@ -17,17 +17,16 @@ import type {
 } from '../../core/model/observed/evidence';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { NODE_CERTIFICATE } from '../../topologies/create/tls';
-import type { PortHolder } from './evidence-round';
-import type { Inspected } from './mount-evidence';
-import { mountsOf } from './mount-evidence';
+import type { EvidenceRound } from './evidence-round';
+import { type Inspected, mountsOf } from './mount-evidence';
 
-export const LOG_LINES = 60;
+const LOG_LINES = 60;
 
 /** @param port that of its server */
 export function containerEvidence(
   inspected: Inspected,
-  holders: readonly PortHolder[],
-  port?: number,
+  round: EvidenceRound,
+  port: number,
 ): ContainerEvidence {
   const { HostConfig, State, NetworkSettings } = inspected;
   const askedFor = (HostConfig.PortBindings ?? {}) as Record<string, { HostPort?: string }[] | null>;
@@ -62,22 +61,25 @@ export function containerEvidence(
         ...(!askedFor[inside]?.some((asked) => asked.HostPort === HostPort) && { isRandom: true as const }),
       })),
     ),
-    portTaken: takenPort(inspected, holders, port),
+    portTaken: takenPort(inspected, round, port),
   };
 }
 
 /** A port that this container needs but another one has published. A running container has all of its ports. */
-function takenPort(
-  { Id, State, HostConfig }: Inspected,
-  holders: readonly PortHolder[],
-  port: number | undefined,
-) {
+function takenPort({ Id, State, HostConfig }: Inspected, { rows, allNodes }: EvidenceRound, port: number) {
   if (State.Running) return undefined;
   const bindings = Object.values((HostConfig.PortBindings ?? {}) as Record<string, { HostPort?: string }[]>);
   const wanted =
     HostConfig.NetworkMode === 'host' ? [port] : bindings.flat().map((b) => Number(b?.HostPort ?? 0));
-  const holder = holders.find((h) => h.id !== Id && h.port !== undefined && wanted.includes(h.port));
-  return holder?.port === undefined ? undefined : { port: holder.port, by: holder.name };
+  // The engine lists no ports for servers on the host's network.
+  const holders = [
+    ...rows.map(({ facts }) => facts),
+    ...allNodes.flatMap(({ container, answer }) => ('server' in answer && container) || []),
+  ];
+  const holder = holders.find(
+    ({ id, publishedPort }) => id !== Id && wanted.some((one) => one === publishedPort),
+  );
+  return holder?.publishedPort === undefined ? undefined : { port: holder.publishedPort, by: holder.name };
 }
 
 /**

@@ -392,17 +392,9 @@ export class Diagnostics implements Diagnoser {
       connectionTo: (id: string) => this.#source.connectionTo(id),
       targetTo: (id: string) => this.#source.targetTo(id),
       outputOf: this.#source.outputOf?.bind(this.#source),
-      running: topology.nodes.flatMap(({ container }) =>
-        container?.state === 'running' ? [container?.id] : [],
-      ),
       rows,
       records,
       pauses: engine && isAnyPaused ? await readSentinelPauses(engine, topology) : [],
-      // The engine lists no ports for servers on the host's network.
-      holders: [
-        ...rows.map(({ facts }) => facts),
-        ...allNodes.flatMap(({ container, answer }) => ('server' in answer && container) || []),
-      ].map(({ id, name, publishedPort }) => ({ id, name, port: publishedPort })),
       allNodes,
       doubtfulSlots: doubtfulSlots(topology),
       certified: topology.origin === 'created' && topology.spec?.tls === true,

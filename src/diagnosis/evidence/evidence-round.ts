@@ -18,13 +18,10 @@ export interface EvidenceRound {
   readonly targetTo: (nodeId: string) => Target | undefined;
   /** Reads the end of a node's output, if the source has logs but no engine. */
   readonly outputOf?: ((nodeId: string) => Promise<string>) | undefined;
-  /** The ids of the topology's running containers. */
-  readonly running: readonly string[];
   /** All containers on the engine. */
   readonly rows: readonly ContainerRow[];
   readonly records: readonly TakeDownRecord[];
   readonly pauses: readonly SentinelPause[];
-  readonly holders: readonly PortHolder[];
   /** The nodes of all topologies on the engine. */
   readonly allNodes: readonly NodeSnapshot[];
   /** Slots whose keys are counted on every cluster node. */
@@ -33,11 +30,4 @@ export interface EvidenceRound {
   readonly certified: boolean;
   /** Whether nobody has asked for this round. */
   readonly isRoutine: boolean;
-}
-
-/** A container, and the port it publishes on the engine's host. */
-export interface PortHolder {
-  readonly id: string;
-  readonly name: string;
-  readonly port: number | undefined;
 }

@@ -5,9 +5,17 @@ import { wouldLookupBlock } from '../../core/docker/networks/name-lookups';
 import { isAddress } from '../../core/model/addresses/addresses';
 import type { LookupEvidence } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
-import { nodeAt } from '../../core/model/topology';
+import { nodeAt, replicationOf, viewsOf } from '../../core/model/topology';
 import { hasName, setting } from '../links/ends';
 import type { Inspected } from './mount-evidence';
+
+interface Examined {
+  readonly engine: Engine;
+  /** With its other evidence. */
+  readonly node: NodeSnapshot;
+  readonly inspected: Inspected;
+  readonly topology: TopologySnapshot;
+}
 
 type MasterHost = Pick<LookupEvidence, 'name' | 'isGuess'>;
 
@@ -28,19 +36,15 @@ const MAX_FILES = 4;
  * The hosts that a sentinel was started with, from its command and from the files that this names. The sentinel has
  * rewritten its own file, and one that has changed since it started says nothing about it.
  */
-async function givenHosts(
-  engine: Engine,
-  { evidence }: NodeSnapshot,
-  { Id, Path, Args, Config, State }: Inspected,
-  view: SentinelView,
-): Promise<string[]> {
+async function givenHosts({ engine, node, inspected }: Examined, view: SentinelView): Promise<string[]> {
+  const { Id, Path, Args, Config, State } = inspected;
   const command = [Path, ...Args].join('\n');
   const hosts = hostsIn([command, ...(Config.Env ?? [])].join('\n'), view);
   const named = command
     .split(/[\s;&|<>"']+/)
     .filter((word) => /\.(conf|sh)\b/.test(word))
     .map((word) => posix.resolve(Config.WorkingDir || '/', word));
-  const paths = [...new Set(named)].filter((path) => path !== evidence?.file?.path);
+  const paths = [...new Set(named)].filter((path) => path !== node.evidence?.file?.path);
   for (const path of paths.slice(0, MAX_FILES)) {
     const changedAt = await modifiedAt(engine, Id, path);
     if (changedAt === undefined || changedAt > Date.parse(State.StartedAt)) continue;
@@ -50,14 +54,8 @@ async function givenHosts(
 }
 
 /** For a sentinel that shows an address, but may have a host name. */
-async function hiddenHost(
-  engine: Engine,
-  node: NodeSnapshot,
-  container: Inspected,
-  view: SentinelView,
-  topology: TopologySnapshot,
-): Promise<MasterHost> {
-  const master = nodeAt(topology, view.masterIp, view.masterPort);
+async function hiddenHost(examined: Examined, view: SentinelView): Promise<MasterHost> {
+  const master = nodeAt(examined.topology, view.masterIp, view.masterPort);
   const guess = { name: master?.container?.name ?? view.masterName, isGuess: true };
   if (view.configEpoch > 0) {
     // After a failover, the sentinel that led it knows the new master by its `replica-announce-ip`, the others by its IP.
@@ -65,43 +63,35 @@ async function hiddenHost(
     const announced = master && setting(master, 'replica-announce-ip');
     return master?.evidence?.config && (!announced || isAddress(announced)) ? { name: view.masterIp } : guess;
   }
-  const [given, another] = await givenHosts(engine, node, container, view);
+  const [given, another] = await givenHosts(examined, view);
   if (given === undefined || another !== undefined) return guess;
   return isAddress(given) && given !== view.masterIp ? guess : { name: given };
 }
 
 /** What a sentinel, or a replica that the sentinels are to promote, calls its master. */
-async function masterHostOf(
-  engine: Engine,
-  node: NodeSnapshot,
-  container: Inspected,
-  topology: TopologySnapshot,
-): Promise<MasterHost | undefined> {
-  const { answer, evidence } = node;
-  const view = answer.kind === 'sentinel' ? answer.views[0] : undefined;
+async function masterHostOf(examined: Examined): Promise<MasterHost | undefined> {
+  const { node, topology } = examined;
+  const [view] = viewsOf(node);
   if (view)
-    return evidence?.mayHideHostnames && isAddress(view.masterIp)
-      ? hiddenHost(engine, node, container, view, topology)
+    return node.evidence?.mayHideHostnames && isAddress(view.masterIp)
+      ? hiddenHost(examined, view)
       : { name: view.masterIp };
-  const facts = topology.shape === 'sentinel' && answer.kind === 'data' ? answer.replication : undefined;
+  const facts = topology.shape === 'sentinel' ? replicationOf(node) : undefined;
   return facts?.role === 'replica' ? { name: facts.masterHost } : undefined;
 }
 
 /**
  * What would happen to a sentinel or a replica if its master's name went away. Undefined if it shows an address, and can
  * have nothing else.
- * @param node with its other evidence
  * @param before what was found earlier, which is not tried again for a while
  * @throws Failure
  */
 export async function lookupEvidence(
-  engine: Engine,
-  node: NodeSnapshot,
-  container: Inspected,
-  topology: TopologySnapshot,
+  examined: Examined,
   before: LookupEvidence | undefined,
 ): Promise<LookupEvidence | undefined> {
-  const host = await masterHostOf(engine, node, container, topology);
+  const { engine, node, inspected, topology } = examined;
+  const host = await masterHostOf(examined);
   if (host === undefined || host.name === '') return undefined;
   const at = 'at' in node.answer ? node.answer.at : 0;
   if (isAddress(host.name))
@@ -111,7 +101,7 @@ export async function lookupEvidence(
     return undefined;
   // The machine may have gone offline or online since.
   if (before?.name === host.name && at - before.at < REPEAT_MS) return { ...before, isGuess: host.isGuess };
-  return { ...host, at, blocks: await wouldLookupBlock(engine, container.Id, host.name) };
+  return { ...host, at, blocks: await wouldLookupBlock(engine, inspected.Id, host.name) };
 }
 
 const REPEAT_MS = 50_000;

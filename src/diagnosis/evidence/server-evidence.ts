@@ -139,20 +139,23 @@ async function isReachable(node: NodeSnapshot, engine: Engine): Promise<boolean 
  */
 async function misannounced(
   node: NodeSnapshot,
-  { engine, targetTo, running }: EvidenceRound,
+  { engine, targetTo, topology }: EvidenceRound,
 ): Promise<MisannouncedEvidence | undefined> {
   const { id, ip = '', port = 0 } = selfPeer(node) ?? {};
   const target = targetTo(node.id);
   if (!engine || !target || isIP(ip) === 0) return undefined;
   const { key, name, tls } = target;
-  const neighbour = running.find((container) => container !== containerOf(node).id) ?? containerOf(node).id;
-  const tunnel = () => openTunnel(engine, neighbour, port, ip);
+  const own = containerOf(node);
+  const neighbour = topology.nodes.find(
+    ({ container }) => container?.state === 'running' && container.id !== own.id,
+  );
+  const tunnel = () => openTunnel(engine, containerOf(neighbour ?? node).id, port, ip);
   const met: string[] = [];
   for (const way of [
     { published: { host: ip, port }, tunnel: undefined },
     { published: undefined, tunnel },
   ]) {
-    const connection = new NodeConnection({ key, name, ...(tls && { tls }), ...way });
+    using connection = new NodeConnection({ key, name, ...(tls && { tls }), ...way });
     try {
       const found = await connection.run(['CLUSTER', 'MYID'], timeLimits.reply);
       if (found === id) return undefined;
@@ -160,8 +163,6 @@ async function misannounced(
     } catch (error) {
       if (error instanceof ServerError) return undefined;
       met.push(errorMessage(error));
-    } finally {
-      connection.close();
     }
   }
   return { ip, port, met: [...new Set(met)].join('; ') };

@@ -10,7 +10,7 @@ import type { Finding, FindingSeverity } from '../../core/model/rules/rule';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { sourceCan } from '../../core/model/sources';
 import { render, type Text, type Translate, text } from '../../core/model/text';
-import { hostOf } from '../../core/model/topology';
+import { hostOf, viewsOf } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/group-by';
 import { accessStatement, CURE_FOR, cureParts, failingPlace, SHUT_OUT } from '../client-access/client-access';
 import type { Diagnosis } from '../findings/diagnose';
@@ -134,15 +134,13 @@ function server({ answer }: NodeSnapshot): string {
 
 function sentinelSections({ nodes }: TopologySnapshot): Section[] {
   const lines = nodes.flatMap((node) =>
-    node.answer.kind === 'sentinel'
-      ? node.answer.views.map((v) =>
-          [
-            `${node.name}: ${v.masterName} ${v.masterIp}:${v.masterPort} ${v.flags.join(',')}`,
-            `quorum ${v.quorum}, epoch ${v.configEpoch}, replicas ${v.replicas.length}`,
-            `sentinels ${v.otherSentinels.length + 1}; ${v.quorumVerdict}`,
-          ].join('; '),
-        )
-      : [],
+    viewsOf(node).map((v) =>
+      [
+        `${node.name}: ${v.masterName} ${v.masterIp}:${v.masterPort} ${v.flags.join(',')}`,
+        `quorum ${v.quorum}, epoch ${v.configEpoch}, replicas ${v.replicas.length}`,
+        `sentinels ${v.otherSentinels.length + 1}; ${v.quorumVerdict}`,
+      ].join('; '),
+    ),
   );
   return lines.length === 0 ? [] : [replySection('SENTINEL MASTER', lines)];
 }

@@ -27,6 +27,7 @@ import {
   persistenceSection,
   replicationSection,
   rowSection,
+  type SentinelFound,
   sentinelSections,
   serverSection,
 } from './server-sections';
@@ -69,10 +70,7 @@ function tlsLead(node: NodeSnapshot, { spec }: TopologySnapshot): Text[] {
 
 function serverSections(server: ServerFound, nameOf: NameOf): Section[] {
   const { info } = server;
-  if (server.kind === 'sentinel') {
-    const tilt = info.get('sentinel_tilt') === '1';
-    return [...sentinelSections(server.myId, tilt, server.views, nameOf), serverSection(info)];
-  }
+  if (server.kind === 'sentinel') return [...sentinelSections(server, nameOf), serverSection(info)];
   return [
     replicationSection(info, nameOf),
     ...(server.cluster ? [clusterSection(server.cluster, nameOf)] : []),
@@ -87,20 +85,15 @@ function serverSections(server: ServerFound, nameOf: NameOf): Section[] {
 type ReadResult<T> =
   { readonly kind: 'known'; readonly value: T } | { readonly kind: 'unknown'; readonly why: Text };
 
-export type ServerFound =
-  | {
-      readonly kind: 'data';
-      readonly info: ReadonlyMap<string, string>;
-      /** Result of CONFIG GET; undefined if the server refuses the command. */
-      readonly config: ReadonlyMap<string, string> | undefined;
-      readonly cluster: ClusterView | undefined;
-    }
-  | {
-      readonly kind: 'sentinel';
-      readonly info: ReadonlyMap<string, string>;
-      readonly myId: string;
-      readonly views: readonly SentinelView[];
-    };
+interface DataNodeFound {
+  readonly kind: 'data';
+  readonly info: ReadonlyMap<string, string>;
+  /** Result of CONFIG GET; undefined if the server refuses the command. */
+  readonly config: ReadonlyMap<string, string> | undefined;
+  readonly cluster: ClusterView | undefined;
+}
+
+export type ServerFound = DataNodeFound | SentinelFound;
 
 /** Everything that was read about a node at one time. */
 export interface NodeFindings {
@@ -122,10 +115,8 @@ export async function readNode(
 ): Promise<NodeFindings> {
   const engine = await monitor.connect?.();
   if (!engine) {
-    const container = {
-      kind: 'unknown',
-      why: text('{0} has no container on this engine', node.name),
-    } as const;
+    const why = text('{0} has no container on this engine', node.name);
+    const container = { kind: 'unknown', why } as const;
     return { at: monitor.now(), container, server: await askNode(monitor, node), file: undefined };
   }
   const [container, server] = await Promise.all([
@@ -135,15 +126,11 @@ export async function readNode(
   return { at: monitor.now(), container, server, file: await configFile(monitor, engine, node, server) };
 }
 
-function askNode(monitor: TopologySource, node: NodeSnapshot): Promise<ReadResult<ServerFound>> {
+async function askNode(monitor: TopologySource, node: NodeSnapshot): Promise<ReadResult<ServerFound>> {
   const { state = 'running', status = '' } = node.container ?? {};
   // A paused server would not answer before the timeout, and a stopped one has no address.
-  if (state !== 'running') {
-    return Promise.resolve({
-      kind: 'unknown',
-      why: text('Not queried: the container is {0} ({1}).', state, status),
-    });
-  }
+  if (state !== 'running')
+    return { kind: 'unknown', why: text('Not queried: the container is {0} ({1}).', state, status) };
   const asking = monitor
     .connectionTo(node.id)
     .then((connection) => (node.intended === 'sentinel' ? askSentinel(connection) : askDataNode(connection)));

@@ -125,13 +125,8 @@ async function readEvents(
 ): Promise<SentinelLog> {
   try {
     const log = await readLogTail(await monitor.connect(), containerOf(node).id, LOG_LINES, signal);
-    return {
-      node: node.name,
-      events: log
-        .split(/\r?\n/)
-        .filter((line) => EVENT.test(line))
-        .slice(-MAX_EVENTS),
-    };
+    const events = log.split(/\r?\n/).filter((line) => EVENT.test(line));
+    return { node: node.name, events: events.slice(-MAX_EVENTS) };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     return { node: node.name, unread: withCause(error) };

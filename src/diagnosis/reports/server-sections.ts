@@ -76,19 +76,10 @@ export function keyspaceSection(info: Info): Section {
     const ttl = Number(part('avg_ttl'));
     return [[field, part('keys'), part('expires'), ttl > 0 ? formatDuration(ttl) : '-']];
   });
-  return {
-    title: text('Keyspace'),
-    parts:
-      databases.length === 0
-        ? [note(text('No keys.'))]
-        : [
-            {
-              kind: 'table',
-              head: [text('Database'), text('Keys'), text('With expiry'), text('Average TTL')],
-              rows: databases,
-            },
-          ],
-  };
+  const title = text('Keyspace');
+  if (databases.length === 0) return { title, parts: [note(text('No keys.'))] };
+  const head = [text('Database'), text('Keys'), text('With expiry'), text('Average TTL')];
+  return { title, parts: [{ kind: 'table', head, rows: databases }] };
 }
 
 /** The name of the node with this address; undefined if no node of the topology has it. */
@@ -207,13 +198,16 @@ function known(id: string, view: ClusterView, nameOf: NameOf): string {
   return (peer && nameOf(peer.ip, peer.port)) ?? id.slice(0, 8);
 }
 
+export interface SentinelFound {
+  readonly kind: 'sentinel';
+  readonly info: Info;
+  readonly myId: string;
+  readonly views: readonly SentinelView[];
+}
+
 /** One section per master that the sentinel monitors, with what the sentinel knows about it. */
-export function sentinelSections(
-  myId: string,
-  tilt: boolean,
-  views: readonly SentinelView[],
-  nameOf: NameOf,
-): Section[] {
+export function sentinelSections({ info, myId, views }: SentinelFound, nameOf: NameOf): Section[] {
+  const tilt = info.get('sentinel_tilt') === '1';
   const own: Section = {
     title: text('Sentinel'),
     parts: [

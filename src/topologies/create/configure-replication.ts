@@ -83,10 +83,10 @@ const TOO_MANY_SYNCS = 4;
 /** @returns a check that looks at the master once a second, and throws Failure if it keeps starting full synchronizations */
 function syncLoopCheck(replica: NodeHandle, master: NodeHandle): () => Promise<void> {
   let first: number | undefined;
-  let nextAt = Date.now() + 1000;
+  let nextAt = performance.now() + 1000;
   return async () => {
-    if (Date.now() < nextAt) return;
-    nextAt = Date.now() + 1000;
+    if (performance.now() < nextAt) return;
+    nextAt = performance.now() + 1000;
     const info = parseInfo(String(await master.connection.run(['INFO'], LINK_MS)));
     first ??= Number(info.get('sync_full'));
     const again = Number(info.get('sync_full')) - first;

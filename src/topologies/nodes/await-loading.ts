@@ -56,7 +56,7 @@ export async function awaitLoading(
   if (loading.length === 0) return topology;
   const what = text('Waiting for {0} to finish loading', namesOf(loading));
   step(what);
-  let busyAt = Date.now();
+  let busyAt = performance.now();
   const look = async (): Promise<TopologySnapshot | NotYet> => {
     const now = await awaitSlowNodes(monitor, topology.id, signal);
     const nodes = now.nodes.filter(({ id }) => loading.some((one) => one.id === id));
@@ -64,9 +64,9 @@ export async function awaitLoading(
       answer.kind === 'data' && answer.replication.role === 'replica' ? [answer.replication] : [],
     );
     const answer = nodes.find(isLoadingData)?.answer;
-    if (answer || links.some(({ syncInProgress }) => syncInProgress)) busyAt = Date.now();
+    if (answer || links.some(({ syncInProgress }) => syncInProgress)) busyAt = performance.now();
     if (answer?.kind === 'unreachable') return new NotYet(answer.cause);
-    const isLinking = links.some(({ link }) => link === 'down') && Date.now() - busyAt < LINKED_MS;
+    const isLinking = links.some(({ link }) => link === 'down') && performance.now() - busyAt < LINKED_MS;
     return isLinking ? new NotYet('master_link_status:down') : now;
   };
   return waitUntil(what, look, { signal, step, timeoutMs: LOADED_MS, everyMs: 200 });

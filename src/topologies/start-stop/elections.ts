@@ -64,8 +64,8 @@ export function afterFailover(
     const now = await monitor.query(topologyId);
     const master = sentinelsMaster(now);
     if (master && chosenAt === undefined) await onChosen?.();
-    chosenAt = master && (chosenAt ?? Date.now());
-    const isRecent = chosenAt !== undefined && Date.now() - chosenAt < CONNECTED_MS;
+    chosenAt = master && (chosenAt ?? performance.now());
+    const isRecent = chosenAt !== undefined && performance.now() - chosenAt < CONNECTED_MS;
     const busy = master ? (isRecent ? doubtingSentinel(now, master) : undefined) : activeFailover(now);
     return busy === undefined ? now : new NotYet(`${busy} is failing over`);
   };

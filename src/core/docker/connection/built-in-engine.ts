@@ -56,7 +56,8 @@ export async function startBuiltInEngine(command: readonly string[], folder: str
     if (code !== ANOTHER) ended ??= `exit status ${code ?? signal}`;
   });
   engine.unref();
-  for (const end = Date.now() + READY_MS; ended === undefined && Date.now() < end; await sleep(50))
+  const end = performance.now() + READY_MS;
+  for (; ended === undefined && performance.now() < end; await sleep(50))
     if ((await ask(folder, 'GET', '/_ping')) === 200) return true;
   const why = readFileSync(logFile, 'utf8').trim();
   throw new BuiltInNotStarted(why || (ended ?? `no reply within ${READY_MS / 1000} s`));

@@ -27,7 +27,7 @@ interface Replacing {
 }
 
 /**
- * {@link recreateNode} with any changes. The old container is only removed once the data was found in the new one.
+ * Gives a node a new container. The old container is only removed once the data was found in the new one.
  * @returns the id of the new container
  * @throws DataNotLoaded, Failure, Cancelled
  */

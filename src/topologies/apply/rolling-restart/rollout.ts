@@ -43,13 +43,13 @@ export function settledTopology(
 ): Promise<TopologySnapshot> {
   const what = text('{0} is not healthy enough for a rolling restart', name);
   const next = text('Use {0}, then apply the change again.', userAction('repair'));
-  let busyAt = Date.now();
+  let busyAt = performance.now();
   const look = async (): Promise<TopologySnapshot | NotYet> => {
     const topology = await monitor.query(id, { relist: true });
     const why = unsettled(topology, pending);
     if (why === undefined) return topology;
-    if (topology.nodes.some(isBusy)) busyAt = Date.now();
-    if (topology.nodes.some(staysAway) || Date.now() - busyAt > SETTLED_MS)
+    if (topology.nodes.some(isBusy)) busyAt = performance.now();
+    if (topology.nodes.some(staysAway) || performance.now() - busyAt > SETTLED_MS)
       throw new Failure(what, { why, next, remedies: ['openDashboard'] });
     return new NotYet(why);
   };

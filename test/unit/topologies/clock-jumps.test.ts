@@ -1,0 +1,34 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { existing } from '../../../src/core/model/failure';
+import { NEVER } from '../../../src/core/model/operation-context';
+import type { TopologySnapshot } from '../../../src/core/model/snapshot';
+import { settledTopology } from '../../../src/topologies/apply/rolling-restart/rollout';
+import { awaitLoading } from '../../../src/topologies/nodes/await-loading';
+import { answering, changed, replication } from '../../fixtures/offline/broken';
+import { replica } from '../../fixtures/offline/observed';
+import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }));
+afterEach(() => void vi.useRealTimers());
+
+const linked = replication();
+const linking = changed(linked, { [existing(linked.nodes[1]).name]: answering(replica(1, 'down')) });
+
+/** The replica connects at the second look. The time of day jumps by an hour before each. */
+function monitorWithJumps() {
+  const states = [linking];
+  const query = async (): Promise<TopologySnapshot> => {
+    vi.setSystemTime(Date.now() + 3_600_000);
+    return states.shift() ?? linked;
+  };
+  return offlineMonitor({ query });
+}
+
+test('a rolling restart goes on waiting for a replica when the time of day jumps', async () => {
+  expect(await settledTopology(monitorWithJumps(), linking, new Set(), NEVER)).toBe(linked);
+});
+
+test('a replica that has loaded its data gets its time to connect when the time of day jumps', async () => {
+  const operation = { signal: NEVER, step() {} };
+  expect(await awaitLoading(monitorWithJumps(), linking, linking.nodes, operation)).toBe(linked);
+});

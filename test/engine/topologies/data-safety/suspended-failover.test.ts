@@ -1,8 +1,10 @@
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
+import { existing } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { unpauseNodes } from '../../../../src/topologies/start-stop/lifecycle';
+import { cancelSuspendedFailovers } from '../../../../src/topologies/start-stop/suspended-failover';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { SERVER, UserProject } from '../../../fixtures/user-project';
@@ -139,20 +141,34 @@ test('status names the command that cancels a suspended failover', { tags: ['rel
   await expectNoFailover(project);
 });
 
-test.each([
-  ['are replacing', false],
-  ['have replaced', true],
-])(
-  'unpausing a master that the sentinels %s warns of lost writes',
-  { tags: ['release'] },
-  async (_, isOver) => {
-    const project = await inElection();
-    if (isOver) {
-      await project.docker('unpause', project.name('t'));
-      await project.says('t', 'INFO sentinel', new RegExp(`address=${await project.ip('b')}:`));
-    }
-    const { code, stdout, stderr } = await cli('unpause', project.name('a'));
-    expect(code).toBe(0);
-    expect((stdout + stderr).replace(/\s+/g, ' ')).toMatch(/-a is back as a master.*are lost/);
-  },
-);
+test('a master stays paused while the sentinels are replacing it', { tags: ['release'] }, async () => {
+  const project = await inElection();
+  const { code, stderr } = await cli('unpause', project.name('a'));
+  expect(code).toBe(1);
+  expect(stderr.replace(/\s+/g, ' ')).toMatch(/Timed out.*-s is failing over/);
+  expect(await project.docker('inspect', '-f', '{{.State.Status}}', project.name('a'))).toBe('paused');
+});
+
+test('a master that the sentinels have replaced is unpaused as a replica', {
+  tags: ['release'],
+}, async () => {
+  const project = await inElection();
+  await project.docker('unpause', project.name('t'));
+  await project.says('t', 'INFO sentinel', new RegExp(`address=${await project.ip('b')}:`));
+  await succeed('unpause', project.name('a'));
+  expect(await project.cli('a', 'ROLE')).toMatch(/^slave/);
+  await project.says('b', 'APPEND k !', /5/);
+  await project.says('a', 'GET k', /kept!/);
+});
+
+test('a failover that begins just as its master comes back is warned of', { tags: ['release'] }, async () => {
+  const project = await inElection();
+  await project.docker('unpause', project.name('a'));
+  await project.look('a');
+  const { id } = project.node('a');
+  const { topology } = existing(project.monitor.store.findNode(id));
+  const remarks = await cancelSuspendedFailovers(project.monitor, topology, [id], work());
+  expect(remarks.map(({ what }) => render(what))).toEqual([
+    expect.stringMatching(/-a is back as a master.*are lost/),
+  ]);
+});

@@ -97,9 +97,9 @@ async function kill({ id }: NodeSnapshot): Promise<void> {
     .toBe('exited');
 }
 
-/** As `up NAME` does, which knows nothing but the name. */
+/** As `up NAME` does, which knows nothing but the name. Its shape and image are not those of the topology. */
 const up = ({ name }: TopologySnapshot) =>
-  bringUp(fixture.app, defaultSpec('replication', name, 'redis:8'), work());
+  bringUp(fixture.app, defaultSpec('replication', name, 'redis:7.0'), work());
 
 /** How a process that has never seen the topology lists it. */
 async function seenAfresh(id: string): Promise<TopologySnapshot | undefined> {

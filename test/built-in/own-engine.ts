@@ -8,7 +8,7 @@ import {
   startBuiltInEngine,
 } from '../../src/core/docker/connection/built-in-engine';
 import { isBuiltIn, useBuiltInEngine } from '../lab/built-in-engine';
-import { ensureImages, ensureNotRedis, imagesOfRun } from '../lab/images';
+import { ensureImages, ensureNotRedis, imagesOfRun, RARE_IMAGES } from '../lab/images';
 import { withAnyLock } from '../lab/lock';
 import { cacheDir, projectDir } from '../lab/paths';
 import { run } from '../lab/run';
@@ -19,9 +19,6 @@ import { copyBuiltImages } from './copy-images';
  * also listen on 127.0.0.1, so their ports differ anyway, and `nextPorts` counts for the whole machine.
  */
 const FOLDERS = ['built-in-engine', 'built-in-engine-2'];
-
-/** Images that only a few long tests use. They are copied if Docker has them; otherwise those tests build them. */
-const RARE_IMAGES = ['redis:6.2', 'redis:8.8', 'redis:8.12'];
 
 /** Vitest exits at once on Ctrl-C, so the servers of an interrupted run are still running, and would slow this one down. */
 async function removeRemains(folder: string): Promise<void> {

@@ -17,6 +17,9 @@ export const LAB_IMAGES = [
   'valkey/valkey:9.1',
 ] as const;
 
+/** Images that only a few long tests use, and that are provided on first use. */
+export const RARE_IMAGES: readonly string[] = ['redis:6.2', 'redis:8.12'];
+
 /** The moving tags of the newest versions. */
 export const MOVING_IMAGES = [...new Set(releases.flatMap(({ movingTag }) => movingTag ?? []))];
 

@@ -3,6 +3,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { cli } from '../../../fixtures/command-line';
+import { ensureImages } from '../../../lab/images';
 
 const IMAGE = 'redis:8.0';
 
@@ -102,6 +103,7 @@ test('a sentinel of Redis 6.2 logs in once a repair has given it the password', 
   timeout: 90_000,
 }, async () => {
   const { hand, says } = byHand();
+  await ensureImages(['redis:6.2'], () => {});
   await hand.run('main', 'redis:6.2', 'redis-server', '--requirepass', 'sesame42');
   const file = `sentinel monitor m ${await hand.ip('main')} 6379 1\\nsentinel down-after-milliseconds m 1000\\n`;
   await hand.run(

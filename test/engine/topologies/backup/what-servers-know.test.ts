@@ -3,7 +3,6 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
 import { Fixture, node, work } from '../../../fixtures/fixture';
-import { ensureImages } from '../../../lab/images';
 
 const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
@@ -21,7 +20,6 @@ test('Redis 6.2, which does not know PEXPIRETIME, has its data after a restore',
   tags: ['release'],
   timeout: 120_000,
 }, async () => {
-  await ensureImages(['redis:6.2'], () => {});
   const t = await fixture.create(await fixture.spec('replication', 'redis:6.2'));
   const master = headOf(t);
   for (let i = 0; i < 20; i++) await fixture.run(master, 'SET', `k:${i}`, 'v');

@@ -22,7 +22,6 @@ import { underWrite } from '../../../bench/failover/under-write';
 import { Watch } from '../../../fixtures/findings-watch';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { describeRows, forRelease, onEveryServer } from '../../../fixtures/variants';
-import { ensureImages } from '../../../lab/images';
 
 const run = promisify(execFile);
 const fixture = new Fixture();
@@ -77,7 +76,6 @@ const lastReplica = (id: string) => {
 test('cluster: writers do not wait for the 10 s for which Redis 6.2 would pause them', {
   tags: ['docker', 'release'],
 }, async () => {
-  await ensureImages(['redis:6.2'], () => {});
   const t = await fixture.create(await fixture.spec('cluster', 'redis:6.2'));
   const seen = await underWrite(fixture.monitor, t.id, 500, () =>
     runFailover(fixture.monitor, t.id, lastReplica(t.id).id, work()),

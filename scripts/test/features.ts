@@ -68,7 +68,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
     'topologies/slots/ topologies/data-safety/move-slots topologies/data-safety/late-gossip topologies/data-safety/standing-still',
     'reshard unfinished interrupted-move',
   ],
-  ['partition', 'topologies/partition/ cli/states/partitioned'],
+  ['partition|network-faults', 'topologies/partition/ cli/states/partitioned'],
   ['programs|forwarder|monitor-parser', 'drills/programs/', 'endpoint'],
   ['pull-image|registry-prefix', 'topologies/create/registry-prefix topologies/create/bad-days', 'mirror'],
   ['rebuild', 'topologies/rebuild/ cli/states/'],

@@ -113,6 +113,16 @@ export async function leaveOldMaster(
   const master = rootMaster(node, now);
   if (!source || !master || source === master || !hasBeenMaster(await examine(monitor, now, source))) return;
   operation.step(text('{0} follows {1}', node.name, master.name));
+  await repoint(monitor, now, node, master);
+}
+
+/** Tells a running node which master to replicate. @throws Failure */
+export async function repoint(
+  monitor: NodeControl,
+  now: TopologySnapshot,
+  node: NodeSnapshot,
+  master: NodeSnapshot,
+): Promise<void> {
   try {
     await lendLogin(monitor, master, node);
     const connection = await monitor.connectionTo(node.id);

@@ -40,6 +40,11 @@ export class SentinelGuard {
     );
   }
 
+  /** Those of these nodes that are data nodes, and come back beside live sentinels. */
+  startingAmong(nodeIds: readonly string[]): NodeSnapshot[] {
+    return this.#starting.filter(({ id }) => nodeIds.includes(id));
+  }
+
   /** The starting node that the sentinels still take for their master, if a running node could replace it. @throws Failure */
   async awaited(): Promise<NodeSnapshot | undefined> {
     if (this.#starting.length === 0 || !dataNodes(this.topology).some(isPresent)) return undefined;
@@ -78,7 +83,7 @@ export class SentinelGuard {
    */
   async afterStart(nodeIds: readonly string[]): Promise<void> {
     const { monitor } = this;
-    if (dataNodes(this.topology).length < 2 || !this.#starting.some(({ id }) => nodeIds.includes(id))) return;
+    if (dataNodes(this.topology).length < 2 || this.startingAmong(nodeIds).length === 0) return;
     const now = await monitor.query(this.topology.id);
     const master = this.#namedIn(now);
     if (!master || !nodeIds.includes(master.id) || (await monitor.postMortem(master)) !== undefined) return;

@@ -3,7 +3,7 @@ import { refuseLoss } from '../../core/model/loss';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes, isAbsent, isPaused, isPresent, isUp } from '../../core/model/topology';
+import { dataNodes, isAbsent, isPaused, isPresent, isUp, sentinelsMaster } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { NoRoute } from '../../core/redis/dial';
@@ -15,7 +15,7 @@ import type { Remark } from '../nodes/remark';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { ClientGate } from './client-gate';
 import { afterClusterElection, replicasOfAbsent } from './elections';
-import { type AfterStart, follow, leaveOldMaster } from './follow-master';
+import { type AfterStart, follow, leaveOldMaster, repoint } from './follow-master';
 import { holdAtStart, holdReplica, NOTICED_MS, postponeFailover } from './holds';
 import { informSentinels, withoutMisledSentinels } from './misled-sentinels';
 import { type Step, stepsOf } from './newest-copy/decision';
@@ -25,6 +25,7 @@ import { backUpDoubtful, backUpStrandedKeys } from './newest-copy/safeguards';
 import { releaseHolds } from './release-holds';
 import { handBack, takeOver } from './roles-at-start';
 import { SentinelGuard } from './sentinel-guard';
+import { cancelStalledPromotions } from './stalled-promotion';
 import { cancelSuspendedFailovers } from './suspended-failover';
 import { endReplacedMaster, replacedWhilePaused } from './unrecorded-pause';
 
@@ -252,6 +253,7 @@ export class Return {
 
   /** Runs right before some of the nodes are started, unpaused or reconnected. @throws Failure, Cancelled */
   async beforeStart(nodeIds: readonly string[]): Promise<void> {
+    await this.#cancelPromotions(this.#guard.startingAmong(nodeIds));
     for (const { reader } of this.#plans)
       for (const node of reader.shard.nodes.filter(({ id }) => nodeIds.includes(id))) {
         const startsAsMaster = !isUp(node) && reader.member(node.id).follows === undefined;
@@ -260,6 +262,21 @@ export class Return {
         // Its role is set while only we can reach it.
         else if (this.#isCutOff(node)) await this.#greet(node);
       }
+  }
+
+  async #cancelPromotions(returning: readonly NodeSnapshot[]): Promise<void> {
+    const { monitor, operation } = this;
+    const [first] = returning;
+    if (!first) return;
+    const now = await monitor.query(this.topology.id);
+    const master = sentinelsMaster(now);
+    if (!master) return;
+    const remarks = await cancelStalledPromotions(monitor, now, first, operation);
+    if (remarks.length === 0) return;
+    for (const what of remarks) this.#remarks.push({ node: master.id, what, isAboutData: true });
+    // The order to become master may be waiting in the socket of a paused node, and the sentinel has forgotten that node.
+    for (const node of dataNodes(now).filter((one) => isPaused(one) && this.nodeIds.includes(one.id)))
+      this.#whenStarted(node.id, () => repoint(monitor, now, node, master));
   }
 
   #isCutOff(node: NodeSnapshot): boolean {

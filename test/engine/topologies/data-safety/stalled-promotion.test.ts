@@ -1,0 +1,85 @@
+// @module-tag docker
+import { expect, test } from 'vitest';
+import { render } from '../../../../src/core/model/text';
+import { startNodes } from '../../../../src/topologies/start-stop/lifecycle';
+import { cli } from '../../../fixtures/command-line';
+import { work } from '../../../fixtures/fixture';
+import { SERVER, UserProject } from '../../../fixtures/user-project';
+
+/** The master `a` is stopped. The sentinel `s` has chosen the replica `b`, which is stopped or paused, and waits for it. */
+async function withChosenReplica(how: 'stop' | 'pause'): Promise<UserProject> {
+  const project = await UserProject.create();
+  const a = await project.fixedAddress();
+  const serve = (name: string, host: string, script: string) =>
+    project.run(name, '--net', project.name('net'), '--ip', host, 'redis:8.0', 'sh', '-c', script);
+  await serve('a', a, `exec ${SERVER} --appendonly yes`);
+  await serve('b', `${a}1`, `exec ${SERVER} --appendonly yes --replicaof ${a} 6379`);
+  await project.says('a', 'SET k kept', /OK/);
+  await project.says('b', 'GET k', /kept/);
+  await serve(
+    's',
+    `${a}2`,
+    `echo 'sentinel monitor m ${a} 6379 1' >s.conf; exec redis-sentinel s.conf --port 6379`,
+  );
+  await project.says('s', 'SENTINEL REPLICAS m', /flags\nslave\n.*master-link-status\nok/s);
+  await project.look('s');
+  // A sentinel takes a replica for fit for five of these periods after its last reply.
+  await project.says('s', 'SENTINEL DEBUG ping-period 20000', /OK/);
+  await project.docker('stop', project.name('a'));
+  await project.docker(how, project.name('b'));
+  // It accepts a stopped replica while its attempt to connect is pending.
+  await project.says('s', 'SENTINEL FAILOVER m', /OK/);
+  await project.says('s', 'SENTINEL MASTER m', /wait_promotion/);
+  await project.says('s', 'SENTINEL DEBUG ping-period 1000', /OK/);
+  await project.look('s');
+  return project;
+}
+
+const start = (project: UserProject, ...names: string[]) =>
+  startNodes(
+    project.monitor,
+    names.map((name) => project.node(name).id),
+    work(),
+  );
+
+async function expectFormerRoles(project: UserProject): Promise<void> {
+  expect(await project.cli('s', 'SENTINEL', 'MASTER', 'm')).not.toContain('failover-state');
+  await project.says('a', 'APPEND k !', /5/);
+  await project.says('b', 'GET k', /kept!/);
+  await project.says(
+    's',
+    'INFO sentinel',
+    new RegExp(`status=ok,address=${await project.ip('a')}:6379,slaves=1`),
+  );
+}
+
+test('a replica that was chosen while it was stopped is not promoted when it starts beside its master', async () => {
+  const project = await withChosenReplica('stop');
+  const remarks = await start(project, 'a', 'b');
+  await expectFormerRoles(project);
+  expect(remarks.map(({ what }) => render(what)).join()).toMatch(/-s was about to promote.*SENTINEL RESET/);
+});
+
+test('a replica that was chosen while it was paused follows its master again', {
+  tags: ['release'],
+}, async () => {
+  const project = await withChosenReplica('pause');
+  await start(project, 'a');
+  expect(await cli('unpause', project.name('b'))).toMatchObject({ code: 0 });
+  await expectFormerRoles(project);
+});
+
+test('it stays down if that failover cannot be canceled', { tags: ['release'] }, async () => {
+  const project = await withChosenReplica('stop');
+  await project.says('s', 'ACL SETUSER default -sentinel|reset', /OK/);
+  await expect(start(project, 'a', 'b')).rejects.toThrow(
+    /-b was not started, because .*-s would promote.*NOPERM/,
+  );
+  expect(await project.docker('inspect', '-f', '{{.State.Status}}', project.name('b'))).toBe('exited');
+});
+
+test('it is promoted if it starts without its master', { tags: ['release'] }, async () => {
+  const project = await withChosenReplica('pause');
+  expect(await cli('unpause', project.name('b'))).toMatchObject({ code: 0 });
+  await project.says('s', 'INFO sentinel', new RegExp(`address=${await project.ip('b')}:`));
+});

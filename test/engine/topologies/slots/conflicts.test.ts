@@ -46,7 +46,7 @@ onEveryServer('redis:7.0', (image) => {
     expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
     expect(await fixture.run(from, 'GET', key)).toBe('right');
     // From Redis 8.4 on a server deletes what it holds of slots that are not its own.
-    const left = image === 'redis:8.6' ? 0 : 1;
+    const left = /^redis:8\.[4-9]/.test(image) ? 0 : 1;
     expect(await fixture.run(to, 'CLUSTER', 'COUNTKEYSINSLOT', String(contested))).toBe(left);
 
     // The same value: nothing to choose, so it moves.

@@ -151,7 +151,10 @@ function onSwarm(...args: string[]) {
 }
 
 async function succeeds(...args: string[]): Promise<void> {
-  expect(await onSwarm(...args)).toMatchObject({ code: 0, stderr: '' });
+  const { code, stderr } = await onSwarm(...args);
+  // A command that takes 15 seconds says what it is doing, which is no warning.
+  const warnings = stderr.replace(/^… Still working after .*\n/gm, '');
+  expect({ code, warnings }).toEqual({ code: 0, warnings: '' });
 }
 
 test('the command line creates a topology on all machines, and its exported script runs on one', async () => {

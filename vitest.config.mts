@@ -7,7 +7,7 @@ const together = { isolate: false };
 
 /** The limits only guard against hanging. */
 const onServers = (...setupFiles: string[]): TestUserConfig => ({
-  setupFiles: ['test/lab/log-each-file.ts', ...setupFiles],
+  setupFiles: ['test/lab/log-each-file.ts', 'test/lab/forget-passwords.ts', ...setupFiles],
   testTimeout: 180_000,
   hookTimeout: 180_000,
   // Vitest's own second is less than one request to a busy engine may take.

@@ -24,6 +24,13 @@ export function rememberPasswords(found: readonly (string | undefined)[], names:
   if (passwords.size + ordinaryWords.size > before) mask = undefined;
 }
 
+/** For tests, whose files share a process. */
+export function forgetPasswords(): void {
+  passwords.clear();
+  ordinaryWords.clear();
+  mask = undefined;
+}
+
 export function maskKnownPasswords(text: string): string {
   mask ??= valueMask(
     [...passwords].filter((one) => !SERVER_WORDS.test(one) && !isOrdinaryWord(one, ordinaryWords)),

@@ -70,6 +70,22 @@ export async function follow(
   return [[node.id, demote]];
 }
 
+/** For a replica that is paused, and may obey an outdated order to become master when it wakes up. */
+export function followIfPromoted(
+  monitor: NodeControl,
+  follower: Follower,
+  master: NodeSnapshot,
+  operation: OperationContext,
+): AfterStart {
+  const { node } = follower;
+  const demote = async (): Promise<Text | undefined> => {
+    if ((await readInfo(monitor, node, 'replication')).get('role') !== 'master') return undefined;
+    const [act] = await follow(monitor, follower, master, operation);
+    return act?.[1]();
+  };
+  return [node.id, demote];
+}
+
 /** A pause of writes could expire during the backup, so the node is a replica of nobody meanwhile. */
 async function keepData(
   monitor: NodeControl,
@@ -113,16 +129,6 @@ export async function leaveOldMaster(
   const master = rootMaster(node, now);
   if (!source || !master || source === master || !hasBeenMaster(await examine(monitor, now, source))) return;
   operation.step(text('{0} follows {1}', node.name, master.name));
-  await repoint(monitor, now, node, master);
-}
-
-/** Tells a running node which master to replicate. @throws Failure */
-export async function repoint(
-  monitor: NodeControl,
-  now: TopologySnapshot,
-  node: NodeSnapshot,
-  master: NodeSnapshot,
-): Promise<void> {
   try {
     await lendLogin(monitor, master, node);
     const connection = await monitor.connectionTo(node.id);

@@ -24,6 +24,8 @@ export class SentinelGuard {
   /** Ids of the replicas that it has held back, because the sentinels could not be told to wait. */
   heldReplicas: readonly string[] = [];
   hasHolds = false;
+  /** Whether any node comes back beside live sentinels, or is one that wakes up. */
+  readonly isWatched: boolean;
   /** The data nodes that come back beside live sentinels. */
   readonly #starting: readonly NodeSnapshot[];
 
@@ -34,9 +36,10 @@ export class SentinelGuard {
     nodeIds: readonly string[],
     private readonly operation: OperationContext,
   ) {
-    const isWatched = topology.nodes.some((node) => node.intended === 'sentinel' && isUp(node));
+    this.isWatched =
+      nodeIds.length > 0 && topology.nodes.some((node) => node.intended === 'sentinel' && isUp(node));
     this.#starting = dataNodes(topology).filter(
-      (node) => isWatched && nodeIds.includes(node.id) && !isPresent(node),
+      (node) => this.isWatched && nodeIds.includes(node.id) && !isPresent(node),
     );
   }
 

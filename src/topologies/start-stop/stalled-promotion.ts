@@ -4,13 +4,16 @@
  * master has and the replica lacks is then lost.
  */
 
-import type { OperationContext } from '../../core/model/operation-context';
+import { errorMessage } from '../../core/model/failure';
+import { sentinelViews } from '../../core/model/health/node-health';
+import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
-import { dataNodes, isPresent, nodeAt, viewsOf } from '../../core/model/topology';
+import { text } from '../../core/model/text';
+import { dataNodes, isAt, isPresent, nodeAt, sentinelsMaster, viewsOf } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
-import { failWith } from '../nodes/node-handle';
+import { explained, isForeseen } from '../nodes/node-handle';
+import type { Remark } from '../nodes/remark';
 
 /** Whether a sentinel is in a failover that can go on only when a node comes back. */
 function isStalled({ failoverState, replicas }: SentinelView, now: TopologySnapshot): boolean {
@@ -23,36 +26,57 @@ function isStalled({ failoverState, replicas }: SentinelView, now: TopologySnaps
 }
 
 /**
- * Cancels such failovers before a data node comes back.
- * @param now in which the sentinels' master is running
+ * Cancels such failovers if the sentinels' master is running.
+ * @param returning a data node that is about to come back, and must not while such a failover goes on
  * @returns a remark for each
- * @throws Failure if one cannot be canceled
+ * @throws Failure
  */
 export async function cancelStalledPromotions(
   monitor: NodeControl,
   now: TopologySnapshot,
-  returning: NodeSnapshot,
   operation: OperationContext,
-): Promise<Text[]> {
-  const remarks: Text[] = [];
+  returning?: NodeSnapshot,
+): Promise<Remark[]> {
+  const master = sentinelsMaster(now);
+  const remarks: Remark[] = [];
   for (const sentinel of now.nodes) {
     const [view] = viewsOf(sentinel);
-    if (!view || !isStalled(view, now)) continue;
+    if (!master || !view || !isStalled(view, now)) continue;
+    const { name } = sentinel;
     const cancel = async ({ proveLock }: OperationContext): Promise<unknown> => {
       await proveLock?.();
       return (await monitor.connectionTo(sentinel.id)).run(resetCommand(view.masterName));
     };
-    const refused = text(
-      '{0} was not started, because {1} would promote a replica although the master is back',
-      returning.name,
-      sentinel.name,
-    );
-    await (operation.withLock?.(cancel) ?? cancel(operation)).catch(failWith(refused));
-    const what = text(
+    let what = text(
       '{0} was about to promote a replica that was down, which loses writes now that the master is back. That failover was canceled with SENTINEL RESET.',
-      sentinel.name,
+      name,
     );
-    remarks.push(what);
+    try {
+      await (operation.withLock?.(cancel) ?? cancel(operation));
+    } catch (error) {
+      if (error instanceof LockLost || !isForeseen(error)) throw error;
+      if (returning) {
+        const refused = text(
+          '{0} was not started, because {1} would promote a replica although the master is back',
+          returning.name,
+          name,
+        );
+        throw explained(refused, error);
+      }
+      what = text(
+        '{0} will promote a replica that is down as soon as that returns, which loses the writes of {1}. That failover could not be canceled ({2}). Leave the replica down until the sentinel has given up.',
+        name,
+        master.name,
+        errorMessage(error),
+      );
+    }
+    remarks.push({ node: master.id, what, isAboutData: true });
   }
   return remarks;
 }
+
+/** A reset makes a sentinel forget a paused replica, in whose socket the order to become master may still be waiting. */
+export const mayWakeAsMaster = (node: NodeSnapshot, now: TopologySnapshot): boolean =>
+  sentinelViews(now).some(
+    ({ view }) => isStalled(view, now) || !view.replicas.some(({ ip, port }) => isAt(node, ip, port)),
+  );

@@ -15,7 +15,7 @@ import type { Remark } from '../nodes/remark';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { ClientGate } from './client-gate';
 import { afterClusterElection, replicasOfAbsent } from './elections';
-import { type AfterStart, follow, leaveOldMaster, repoint } from './follow-master';
+import { type AfterStart, follow, followIfPromoted, leaveOldMaster } from './follow-master';
 import { holdAtStart, holdReplica, NOTICED_MS, postponeFailover } from './holds';
 import { informSentinels, withoutMisledSentinels } from './misled-sentinels';
 import { type Step, stepsOf } from './newest-copy/decision';
@@ -25,7 +25,7 @@ import { backUpDoubtful, backUpStrandedKeys } from './newest-copy/safeguards';
 import { releaseHolds } from './release-holds';
 import { handBack, takeOver } from './roles-at-start';
 import { SentinelGuard } from './sentinel-guard';
-import { cancelStalledPromotions } from './stalled-promotion';
+import { cancelStalledPromotions, mayWakeAsMaster } from './stalled-promotion';
 import { cancelSuspendedFailovers } from './suspended-failover';
 import { endReplacedMaster, replacedWhilePaused } from './unrecorded-pause';
 
@@ -269,14 +269,16 @@ export class Return {
     const [first] = returning;
     if (!first) return;
     const now = await monitor.query(this.topology.id);
+    this.#remarks.push(...(await cancelStalledPromotions(monitor, now, operation, first)));
     const master = sentinelsMaster(now);
-    if (!master) return;
-    const remarks = await cancelStalledPromotions(monitor, now, first, operation);
-    if (remarks.length === 0) return;
-    for (const what of remarks) this.#remarks.push({ node: master.id, what, isAboutData: true });
-    // The order to become master may be waiting in the socket of a paused node, and the sentinel has forgotten that node.
-    for (const node of dataNodes(now).filter((one) => isPaused(one) && this.nodeIds.includes(one.id)))
-      this.#whenStarted(node.id, () => repoint(monitor, now, node, master));
+    for (const { reader } of this.#plans)
+      for (const node of reader.shard.nodes.filter(({ id }) => returning.some((one) => one.id === id))) {
+        const wasReplica = isPaused(node) && reader.member(node.id).follows !== undefined;
+        if (master && wasReplica && !this.demoted.includes(node.id) && mayWakeAsMaster(node, now)) {
+          const follower = { node, topology: now, judged: reader.judged(node.id) };
+          this.#afterStart.push(followIfPromoted(monitor, follower, master, operation));
+        }
+      }
   }
 
   #isCutOff(node: NodeSnapshot): boolean {
@@ -335,6 +337,11 @@ export class Return {
         await leaveOldMaster(monitor, now, node, operation);
     }
     if (this.#postponesElection) await rest(NOTICED_MS);
+    // Anybody may start the replica later, as with a restart policy.
+    if (this.#guard.isWatched) {
+      const now = await monitor.query(topology.id);
+      this.#remarks.push(...(await cancelStalledPromotions(monitor, now, operation)));
+    }
     if (this.#underSentinels().length > 0)
       this.#remarks.push(...(await cancelSuspendedFailovers(monitor, topology, nodeIds, operation)));
   }

@@ -7,7 +7,7 @@ import { work } from '../../../fixtures/fixture';
 import { SERVER, UserProject } from '../../../fixtures/user-project';
 
 /** The master `a` is stopped. The sentinel `s` has chosen the replica `b`, which is stopped or paused, and waits for it. */
-async function withChosenReplica(how: 'stop' | 'pause'): Promise<UserProject> {
+async function withChosenReplica(how: 'stop' | 'pause', sentinels = ['s']): Promise<UserProject> {
   const project = await UserProject.create();
   const a = await project.fixedAddress();
   const serve = (name: string, host: string, script: string) =>
@@ -16,12 +16,11 @@ async function withChosenReplica(how: 'stop' | 'pause'): Promise<UserProject> {
   await serve('b', `${a}1`, `exec ${SERVER} --appendonly yes --replicaof ${a} 6379`);
   await project.says('a', 'SET k kept', /OK/);
   await project.says('b', 'GET k', /kept/);
-  await serve(
-    's',
-    `${a}2`,
-    `echo 'sentinel monitor m ${a} 6379 1' >s.conf; exec redis-sentinel s.conf --port 6379`,
-  );
-  await project.says('s', 'SENTINEL REPLICAS m', /flags\nslave\n.*master-link-status\nok/s);
+  for (const [i, name] of sentinels.entries()) {
+    const script = `echo 'sentinel monitor m ${a} 6379 1' >s.conf; exec redis-sentinel s.conf --port 6379`;
+    await serve(name, `${a}${i + 2}`, script);
+    await project.says(name, 'SENTINEL REPLICAS m', /flags\nslave\n.*master-link-status\nok/s);
+  }
   await project.look('s');
   // A sentinel takes a replica for fit for five of these periods after its last reply.
   await project.says('s', 'SENTINEL DEBUG ping-period 20000', /OK/);
@@ -67,6 +66,34 @@ test('a replica that was chosen while it was paused follows its master again', {
   await start(project, 'a');
   expect(await cli('unpause', project.name('b'))).toMatchObject({ code: 0 });
   await expectFormerRoles(project);
+});
+
+test('a replica that Docker starts later is not promoted either', async () => {
+  const project = await withChosenReplica('stop');
+  await start(project, 'a');
+  const writing = project.cli('a', '-r', '100', '-i', '0.04', 'INCR', 'n');
+  await project.docker('start', project.name('b'));
+  expect((await writing).split('\n').at(-1)).toBe('100');
+  await expectFormerRoles(project);
+  expect(await project.cli('b', 'GET', 'n')).toBe('100');
+});
+
+test('if Docker unpauses it later, the other sentinels make it a replica again', {
+  tags: ['release'],
+}, async () => {
+  const project = await withChosenReplica('pause', ['s', 't', 'u']);
+  await start(project, 'a');
+  await project.docker('unpause', project.name('b'));
+  await expectFormerRoles(project);
+});
+
+test('a master that starts alone comes with a warning if that failover cannot be canceled', {
+  tags: ['release'],
+}, async () => {
+  const project = await withChosenReplica('stop');
+  await project.says('s', 'ACL SETUSER default -sentinel|reset', /OK/);
+  const remarks = await start(project, 'a');
+  expect(remarks.map(({ what }) => render(what)).join()).toMatch(/-s will promote a replica.*NOPERM/);
 });
 
 test('it stays down if that failover cannot be canceled', { tags: ['release'] }, async () => {

@@ -20,6 +20,7 @@ import { holdAtStart, holdReplica, NOTICED_MS, postponeFailover } from './holds'
 import { informSentinels, withoutMisledSentinels } from './misled-sentinels';
 import { type Step, stepsOf } from './newest-copy/decision';
 import { planSafeStarts, type ShardPlan, type StartOptions } from './newest-copy/prepare-starts';
+import { examine } from './newest-copy/read-member';
 import { recordConsent } from './newest-copy/record-stop';
 import { backUpDoubtful, backUpStrandedKeys } from './newest-copy/safeguards';
 import { releaseHolds } from './release-holds';
@@ -27,7 +28,7 @@ import { handBack, takeOver } from './roles-at-start';
 import { SentinelGuard } from './sentinel-guard';
 import { cancelStalledPromotions, mayWakeAsMaster } from './stalled-promotion';
 import { cancelSuspendedFailovers } from './suspended-failover';
-import { endReplacedMaster, replacedWhilePaused } from './unrecorded-pause';
+import { endReplacedMaster, replacedWhilePaused, wasMaster } from './unrecorded-pause';
 
 /** How long a server may take to respond after its start, and a master to be accepted again by the others. In ms. */
 export const BACK_MS = 15_000;
@@ -197,8 +198,8 @@ export class Return {
     if (this.topology.shape === 'cluster' && !this.#isLesson)
       for (const { reader } of this.#plans)
         for (const node of reader.shard.nodes) {
-          const wasMaster = reader.judged(node.id)?.get('role') === 'master';
-          if (wasMaster && this.#gate.isClosed(node.id) && reader.shard.named !== node.id)
+          const isMaster = reader.judged(node.id)?.get('role') === 'master';
+          if (isMaster && this.#gate.isClosed(node.id) && reader.shard.named !== node.id)
             this.#whenStarted(node.id, () => this.#gate.untilDemoted(node, operation));
         }
   }
@@ -271,14 +272,11 @@ export class Return {
     const now = await monitor.query(this.topology.id);
     this.#remarks.push(...(await cancelStalledPromotions(monitor, now, operation, first)));
     const master = sentinelsMaster(now);
-    for (const { reader } of this.#plans)
-      for (const node of reader.shard.nodes.filter(({ id }) => returning.some((one) => one.id === id))) {
-        const wasReplica = isPaused(node) && reader.member(node.id).follows !== undefined;
-        if (master && wasReplica && !this.demoted.includes(node.id) && mayWakeAsMaster(node, now)) {
-          const follower = { node, topology: now, judged: reader.judged(node.id) };
-          this.#afterStart.push(followIfPromoted(monitor, follower, master, operation));
-        }
-      }
+    for (const node of returning.filter((one) => isPaused(one) && !this.demoted.includes(one.id))) {
+      const server = { node, topology: now };
+      if (master && mayWakeAsMaster(node, now) && !wasMaster(server, await examine(monitor, now, node)))
+        this.#afterStart.push(followIfPromoted(monitor, server, master, operation));
+    }
   }
 
   #isCutOff(node: NodeSnapshot): boolean {

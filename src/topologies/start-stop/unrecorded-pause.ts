@@ -52,7 +52,7 @@ export async function replacedWhilePaused(
     for (const node of nodes.filter(({ id }) => unrecorded.includes(id))) {
       if (!master || serversBeside(node, topology.nodes).length > 0) continue;
       const sleeper = { node, topology, master, examined: await examine(monitor, topology, node) };
-      if (!wasMaster(sleeper)) await refuseOverwrite(monitor, sleeper, operation);
+      if (!wasMaster(sleeper, sleeper.examined)) await refuseOverwrite(monitor, sleeper, operation);
       else if (failsOverByItself(topology) && named === master.id) replaced.push(sleeper);
     }
   }
@@ -60,7 +60,7 @@ export async function replacedWhilePaused(
 }
 
 /** The others remember its last role. Without them, its log or its configuration tells. */
-function wasMaster({ node, topology, examined: { history, startup } }: Sleeper): boolean {
+export function wasMaster({ node, topology }: Server, { history, startup }: Examined): boolean {
   const peer = topology.nodes.flatMap(peersOf).find(({ ip, port }) => isAt(node, ip, port));
   return peer ? peer.flags.includes('master') : (history?.isMaster ?? startup.mayFollow === undefined);
 }

@@ -43,6 +43,11 @@ export class SubscribedChannels {
     }
   }
 
+  /** Whether the subscriptions of a connection are all of a kind that the program also ends. */
+  comeAndGo(own: Subscriptions): boolean {
+    return own.size > 0 && own.values().every(({ stem }) => this.#changing.has(stem));
+  }
+
   receive(channel: string, at: number): void {
     this.#messages.get(channel)?.arrivals.add(at);
   }

@@ -206,7 +206,13 @@ export class TrafficLog {
   #learn({ workloads, trackers, channels, connections, pace }: ProgramTraffic, at: number): void {
     const current = [...connections].filter((one) => this.isCurrent(one));
     for (const connection of current) connection.left = undefined;
-    Workload.beginFault([...workloads.values()], at, trackers.since, (one) => this.waitersIn(one));
+    const staying = current.filter(({ subscriptions }) => !channels.comeAndGo(subscriptions));
+    Workload.beginFault([...workloads.values()], at, trackers.since, (workload) => {
+      const waiters = this.waitersIn(workload);
+      if (workload.kind !== SUBSCRIPTIONS || waiters === 0) return waiters;
+      // Clients that take turns on a channel, as for a lock, are subscribed at the same moment only by chance.
+      return Math.max(1, staying.filter(({ waitsIn }) => waitsIn.has(workload)).length);
+    });
     for (const workload of workloads.values())
       workload.connectionsBefore = current.filter(({ waitedIn }) => waitedIn.has(workload)).length;
     trackers.beginFault(at);

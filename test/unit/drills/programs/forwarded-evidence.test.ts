@@ -50,6 +50,30 @@ test.each([
   expect([impact?.verdict, impact?.missingWork]).toEqual([expected, back < 2 ? ['BLPOP mail:*'] : undefined]);
 });
 
+test.each([
+  ['take turns on a channel, as for a lock', true, 'survived'],
+  ['stay subscribed', false, 'failed'],
+])('if two clients %s, and only one at a time is subscribed after the fault', (_, takesTurns, expected) => {
+  const { connect, fail, takeOver, verdict } = scene();
+  const before = [connect(), connect()];
+  for (const client of before) {
+    if (takesTurns) {
+      client.call('subscribe lock', 29_000, { isSubscribed: true });
+      client.call('unsubscribe lock', 29_300);
+    }
+    client.call('subscribe lock', 29_900, { isSubscribed: true });
+  }
+  fail();
+  for (const client of before) client.onClientEnd(FAULT);
+  takeOver();
+  const client = connect();
+  for (let at = 36_000; at < END; at += 400) {
+    client.call('unsubscribe lock', at);
+    client.call('subscribe lock', at + 100, { isSubscribed: true });
+  }
+  expect(verdict()?.verdict).toBe(expected);
+});
+
 test('replies on a connection that a program has left do not prolong its interruption', () => {
   const { connect, fail, takeOver, verdict } = scene();
   const left = connect();

@@ -25,7 +25,7 @@ export function scene() {
         key,
         sentAt,
         blocks: name === 'blpop',
-        ...(name === 'subscribe' && key && { channels: [key] }),
+        ...(name.endsWith('subscribe') && key && { channels: [key] }),
         clientName: name === 'client' ? clientName : undefined,
         library: undefined,
       };

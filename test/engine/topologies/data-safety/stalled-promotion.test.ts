@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { startNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { cli } from '../../../fixtures/command-line';
+import { succeed } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { SERVER, UserProject } from '../../../fixtures/user-project';
 
@@ -64,7 +64,7 @@ test('a replica that was chosen while it was paused follows its master again', {
 }, async () => {
   const project = await withChosenReplica('pause');
   await start(project, 'a');
-  expect(await cli('unpause', project.name('b'))).toMatchObject({ code: 0 });
+  await succeed('unpause', project.name('b'));
   await expectFormerRoles(project);
 });
 
@@ -107,6 +107,6 @@ test('it stays down if that failover cannot be canceled', { tags: ['release'] },
 
 test('it is promoted if it starts without its master', { tags: ['release'] }, async () => {
   const project = await withChosenReplica('pause');
-  expect(await cli('unpause', project.name('b'))).toMatchObject({ code: 0 });
+  await succeed('unpause', project.name('b'));
   await project.says('s', 'INFO sentinel', new RegExp(`address=${await project.ip('b')}:`));
 });

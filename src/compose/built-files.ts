@@ -6,7 +6,7 @@ import { type Text, text } from '../core/model/text';
 import { baseName } from '../core/startup/container';
 import { inContainer, mountAt } from './read/container-files';
 import { imageInFiles } from './read/dockerfile';
-import type { FileFacts, Machine, Service } from './read/model';
+import type { Machine, Service } from './read/model';
 import type { Member, Setup } from './setup';
 
 export const slashed = (path: string): string => path.replaceAll('\\', '/');
@@ -68,14 +68,14 @@ function filesOf({ service, start }: Member, machine: Machine): Set<string> {
  * Says which files of the nodes are newer than their images. A checkout also makes a file newer, so the content decides
  * where the container still has it as the image does.
  */
-export function pendingBuilds({ members, machine }: Setup, { modifiedAt, nameOf }: FileFacts): Text[] {
+export function pendingBuilds({ members, machine }: Setup): Text[] {
   const pending = members.flatMap((member) => {
     const { service, container, node } = member;
     if (!node || !service.build || container?.builtAt === undefined) return [];
     const { id, builtAt } = container;
     const isPending = (file: string): boolean => {
       const path = pathInImage(service, file, machine);
-      if (path === undefined || modifiedAt(file) <= builtAt) return false;
+      if (path === undefined || machine.modifiedAt(file) <= builtAt) return false;
       const content = machine.read(file);
       return content !== undefined && content !== machine.read(inContainer(`image_${id}`, path));
     };
@@ -87,7 +87,7 @@ export function pendingBuilds({ members, machine }: Setup, { modifiedAt, nameOf 
     text(
       'The image of {0} is older than {1}, and a plain “up” does not build it again. Use “{2}”.',
       listed(pending.map(({ service }) => service.name)),
-      listed(pending.map(({ file }) => nameOf(file))),
+      listed(pending.map(({ file }) => machine.nameOf(file))),
       BUILD,
     ),
   ];

@@ -3,7 +3,7 @@
 import { assignmentIn } from '../core/startup/container';
 import { plainWord, spansOf } from '../core/startup/traced';
 import type { Problem } from './checks/check-context';
-import type { FileFacts, Service } from './read/model';
+import type { Service } from './read/model';
 import { readServiceStart, type ServerStart, type ServiceStart, settingOf } from './read/service-start';
 import { type Member, masterNames, memberOf, type ServerMember, type Setup } from './setup';
 
@@ -31,7 +31,7 @@ function createdStart({ service, container, node }: Member, { machine }: Setup):
 }
 
 /** Whether a member's container was created from the definition that it has now, and has read its files as they are now. */
-export function isAsStarted(member: ServerMember, setup: Setup, { modifiedAt }: FileFacts): boolean {
+export function isAsStarted(member: ServerMember, setup: Setup): boolean {
   const created = createdStart(member, setup);
   const valuesOf = ({ directives, file }: ServerStart): string =>
     JSON.stringify([file?.path, directives.map(({ words }) => words.map(({ value }) => value))]);
@@ -42,15 +42,11 @@ export function isAsStarted(member: ServerMember, setup: Setup, { modifiedAt }: 
       .flatMap(({ words }) => words.flatMap(({ chars }) => chars[0]?.spans ?? []))
       .map(({ file }) => file),
   );
-  return [...files].every((file) => modifiedAt(file) <= (member.container?.startedAt ?? 0));
+  return [...files].every((file) => setup.machine.modifiedAt(file) <= (member.container?.startedAt ?? 0));
 }
 
 /** How the settings that a problem is about differ from those with which their containers were started. */
-export function differenceIn(
-  problem: Problem,
-  setup: Setup,
-  { modifiedAt }: FileFacts,
-): Difference | undefined {
+export function differenceIn(problem: Problem, setup: Setup): Difference | undefined {
   for (const { service, name } of problem.changes.filter((one) => one.kind === 'setting')) {
     const member = memberOf(setup, service);
     if (member?.start.kind !== 'server') continue;
@@ -70,7 +66,7 @@ export function differenceIn(
       file &&
       !scalar &&
       !isByServer &&
-      modifiedAt(file) > (member.container?.startedAt ?? Number.POSITIVE_INFINITY)
+      setup.machine.modifiedAt(file) > (member.container?.startedAt ?? Number.POSITIVE_INFINITY)
     )
       return { kind: 'edited', file };
   }

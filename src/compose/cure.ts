@@ -1,22 +1,22 @@
 /** Cures one problem after another in copies of the files, and checks them again after each. */
 import { render, type Text, text } from '../core/model/text';
-import type { Change } from './change';
 import { keyOf, type Problem } from './checks/check-context';
 import type { StartCheck } from './checks/check-start';
-import type { Draft, Editor } from './edit/apply-changes';
+import { type Draft, Editor } from './edit/apply-changes';
 import type { LintRule } from './rules';
-import { nameOf } from './setup';
+import { nameOf, type Setup, type SetupSources } from './setup';
 
 export interface Cured {
   readonly draft: Draft;
   readonly check: StartCheck;
   /** The problems that were cured, including those that only an earlier change has brought to light. */
   readonly solved: readonly Problem[];
-  readonly made: readonly Change[];
   /** By problem: the harm that its changes would have done, and for which they were not made. */
   readonly harms: ReadonlyMap<string, Text>;
   /** By problem: any other reason why its changes were not made. It completes “because …”. */
   readonly obstacles: ReadonlyMap<string, Text>;
+  /** The files that an edit would have needed, but that may not be written. */
+  readonly refused: ReadonlySet<string>;
 }
 
 /** One change may uncover the next, but not without end. */
@@ -32,7 +32,7 @@ export const canBePatched = ({ changes }: Problem): boolean =>
   changes.length > 0 && !changes.some(({ isForUser }) => isForUser);
 
 export interface Treatment {
-  readonly checked: (draft: Draft) => StartCheck;
+  readonly checked: (setup: Setup) => StartCheck;
   /** False for the problems that are to be left alone. */
   readonly mayCure: (problem: Problem) => boolean;
   /** Why the files must not become a draft. */
@@ -44,12 +44,13 @@ export interface Treatment {
 }
 
 export function cure(
-  editor: Editor,
-  original: Draft,
+  sources: SetupSources,
+  setup: Setup,
   before: StartCheck,
   { checked, mayCure, objection, inBatches, stopsAtFirst }: Treatment,
 ): Cured {
-  let draft = original;
+  const editor = new Editor(sources);
+  let draft: Draft = { setup, files: new Map() };
   let check = before;
   const solved: Problem[] = [];
   const harms = new Map<string, Text>();
@@ -76,7 +77,7 @@ export function cure(
         batch.flatMap(({ changes }) => changes),
         planned,
       );
-      const after = all && !objection?.(all) ? checked(all) : undefined;
+      const after = all && !objection?.(all) ? checked(all.setup) : undefined;
       if (all && after && batch.every((one) => countOf(one, after) === 0 && !harmOf(one, check, after))) {
         keep(batch, all, after);
         continue;
@@ -88,7 +89,7 @@ export function cure(
     const obstacle = changed ? objection?.(changed) : editor.obstacle;
     obstacles.set(keyOf(next), obstacle ?? text('no edit was found that cures it in this form'));
     if (!changed || obstacle) continue;
-    const after = withoutOwnDifferences(checked(changed), before);
+    const after = withoutOwnDifferences(checked(changed.setup), before);
 
     if (
       next.changes.some(({ replacesStart }) => replacesStart) &&
@@ -103,7 +104,7 @@ export function cure(
     keep([next], changed, after);
     if (stopsAtFirst) break;
   }
-  return { draft, check, solved, made: solved.flatMap(({ changes }) => changes), harms, obstacles };
+  return { draft, check, solved, harms, obstacles, refused: editor.refused };
 }
 
 /** The problems of one rule that come first for their services. The cure of an earlier one may make a later one needless. */

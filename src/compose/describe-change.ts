@@ -111,7 +111,7 @@ export function describeChange(
   const member = memberOf(setup, change.service);
   const { service, start } = member ?? { service: change.service };
   const at = (span: Span = service.span): string => {
-    const { file, line } = placeOf(span, setup.machine.read(span.file) ?? '');
+    const { file, line } = placeOf(span, setup.contentOf(span.file));
     return `${nameOf(file)}:${line}`;
   };
   const edit = (span: Span | undefined, before: string | undefined, after: string | undefined): Text => {

@@ -10,7 +10,7 @@ import type { Problem } from './checks/check-context';
 import { describeChange } from './describe-change';
 import { type Draft, stepsFor } from './edit/apply-changes';
 import { shownDiff } from './edit/shown-diff';
-import type { FileFacts, Machine } from './read/model';
+import type { Machine } from './read/model';
 import { memberOf, type Setup } from './setup';
 
 /** Where the user can see a problem. */
@@ -18,27 +18,22 @@ export const shownSpan = ({ span, member }: Problem, machine: Machine): Span =>
   span && !span.file.startsWith('container:') && machine.read(span.file) ? span : member.service.span;
 
 /** What the user has to do about alike problems. @param harm what their patch would have done */
-export function byHand(
-  alike: readonly [Problem, ...Problem[]],
-  setup: Setup,
-  facts: FileFacts,
-  harm?: Text,
-): Text[] {
+export function byHand(alike: readonly [Problem, ...Problem[]], setup: Setup, harm?: Text): Text[] {
   const changes = alike.flatMap((one) => one.changes);
   const caveat =
     changes.find(({ isForUser }) => isForUser)?.isForUser ??
     (harm && text('This is not patched, because then {0}.', harm));
-  return [describeAll(changes, setup, facts), (changes.length > 0 ? caveat : alike[0].advice) ?? []].flat();
+  return [describeAll(changes, setup), (changes.length > 0 ? caveat : alike[0].advice) ?? []].flat();
 }
 
-export function describeAll(changes: readonly Change[], setup: Setup, { nameOf }: FileFacts): Text[] {
+export function describeAll(changes: readonly Change[], setup: Setup): Text[] {
   const steps = changes.flatMap((change) => stepsFor(change, setup));
   const edits = steps.map((change) => {
     // The file that the description names is the one that the user will edit.
     const files = new Set<string>();
     const edit = describeChange(change, steps, setup, (file) => {
       files.add(file);
-      return nameOf(file);
+      return setup.machine.nameOf(file);
     });
     return { change, edit, files };
   });
@@ -58,23 +53,15 @@ export function describeAll(changes: readonly Change[], setup: Setup, { nameOf }
   });
 }
 
-export function patchOf(
-  original: Draft,
-  draft: Draft,
-  { nameOf }: FileFacts,
-): Omit<Patch, 'result' | 'dataKeeping'> | undefined {
+export function patchOf(original: Setup, draft: Draft): Omit<Patch, 'result' | 'dataKeeping'> | undefined {
+  const { machine, contentOf } = original;
   const files = [...draft.files]
-    .map(([path, after]) => ({
-      path,
-      name: nameOf(path),
-      before: original.setup.machine.read(path) ?? '',
-      after,
-    }))
+    .map(([path, after]) => ({ path, name: machine.nameOf(path), before: contentOf(path), after }))
     .filter(({ before, after }) => before !== after);
   if (files.length === 0) return undefined;
   return {
-    folder: original.setup.projects[0]?.folder ?? '',
+    folder: original.projects[0]?.folder ?? '',
     files,
-    diff: files.flatMap((file) => shownDiff(file, [original.setup, draft.setup])).join('\n'),
+    diff: files.flatMap((file) => shownDiff(file, [original, draft.setup])).join('\n'),
   };
 }

@@ -29,7 +29,7 @@ const knownComments = oncePer((_: Setup) => new Map<string, Comment[]>());
 
 function commentsIn(file: string, setup: Setup): Comment[] {
   return getOrCreate(knownComments(setup), file, () => {
-    const content = setup.machine.read(file) ?? '';
+    const content = setup.contentOf(file);
     const services = setup.projects.flatMap(allServices);
     return [...content.matchAll(COMMENT)].map(({ 1: rules = '', index }) => {
       const isAlone = content.slice(lineStart(content, index), index).trim() === '';

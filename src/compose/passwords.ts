@@ -91,7 +91,7 @@ const writtenPasswords = (setup: Setup): { readonly value: string; readonly file
 export function copiesPassword(before: Setup, after: Setup): boolean {
   const known = writtenPasswords(before);
   return writtenPasswords(after).some(({ value, file }) => {
-    const content = before.machine.read(file) ?? '';
+    const content = before.contentOf(file);
     if (content === after.machine.read(file)) return false;
     if (known.some((one) => one.value === value && one.file === file)) return false;
     return isOrdinaryWord(value, wordsOf(before)) || !new RegExp(patternFor(value)).test(content);

@@ -10,9 +10,7 @@ import { findMisread } from './checks/misread';
 import { canBePatched, cure } from './cure';
 import { byHand, describeAll, patchOf, shownSpan } from './describe-problems';
 import { joinedByService } from './describe-start';
-import { type Draft, Editor } from './edit/apply-changes';
 import { maskedText, passwordMask } from './passwords';
-import type { FileFacts } from './read/model';
 import { isServer, namesOf, readSetup, type Setup, type SetupSources } from './setup';
 
 /**
@@ -20,51 +18,41 @@ import { isServer, namesOf, readSetup, type Setup, type SetupSources } from './s
  * @param mayPatch if false, every change is described for the user to make
  * @throws Failure
  */
-export function planNextStart(
-  sources: SetupSources,
-  live: LiveState,
-  facts: FileFacts,
-  { mayPatch = true } = {},
-): NextStart {
-  const original: Draft = { setup: readSetup(sources), files: new Map() };
-  const misread = findMisread(original.setup, live, facts);
-  const checked = ({ setup }: Draft): StartCheck => checkStart(setup, live, misread);
+export function planNextStart(sources: SetupSources, live: LiveState, { mayPatch = true } = {}): NextStart {
+  const original = readSetup(sources);
+  const misread = findMisread(original, live);
+  const checked = (setup: Setup): StartCheck => checkStart(setup, live, misread);
   const check = checked(original);
   const differences = new Map<string, Difference | undefined>(
-    check.problems.map((one) => [keyOf(one), differenceIn(one, original.setup, facts)]),
+    check.problems.map((one) => [keyOf(one), differenceIn(one, original)]),
   );
   const found = [...differences.values()];
   const isOfFiles = (one: Problem): boolean => differences.get(keyOf(one))?.kind !== 'shell';
   const problems = check.problems.filter(isOfFiles);
   const edited = found.find((one) => one?.kind === 'edited')?.file;
-  const editor = new Editor(sources, facts.mayWrite);
-  const cured =
-    mayPatch && edited === undefined
-      ? cure(editor, original, check, { checked, mayCure: isOfFiles })
-      : undefined;
+  const mayCure = (one: Problem): boolean => mayPatch && edited === undefined && isOfFiles(one);
+  const cured = cure(sources, original, check, { checked, mayCure });
   const variables = [...new Set(found.flatMap((one) => (one?.kind === 'shell' ? one.variable : [])))];
-  const patched = cured?.draft ?? original;
-  const checkAfter = cured?.check ?? check;
-  const left = checkAfter.problems.filter(isOfFiles);
+  const left = cured.check.problems.filter(isOfFiles);
   const isLeft = (problem: Problem) => left.some((one) => keyOf(one) === keyOf(problem));
   const unexplained = mayReturn(
     live.findings.filter((finding) => isUnexplained(finding, live.findings, [...problems, ...check.ignored])),
     live.findings,
-    original.setup,
+    original,
   );
   const report = (
     { outlook, unchecked, differences: unexplainedValues }: StartCheck,
     all: readonly Problem[],
-    { setup }: Draft,
+    setup: Setup,
   ) => ({
     outlook: variables.length > 0 ? [] : outlook,
     problems: groupBy(all, (one) => `${render(one.what(''))} ${isLeft(one)}`).map(
       (alike): StartProblem => ({
-        ...saidOnce(alike, setup, live, facts),
+        ...saidOnce(alike, setup, live),
         isPatched: !isLeft(alike[0]),
         isForUser: !alike.every(canBePatched),
-        edits: isLeft(alike[0]) ? [] : byHand(alike, setup, facts),
-        byHand: isLeft(alike[0]) ? byHand(alike, setup, facts, cured?.harms.get(keyOf(alike[0]))) : [],
+        edits: isLeft(alike[0]) ? [] : byHand(alike, setup),
+        byHand: isLeft(alike[0]) ? byHand(alike, setup, cured.harms.get(keyOf(alike[0]))) : [],
       }),
     ),
     notChecked: [
@@ -76,38 +64,35 @@ export function planNextStart(
       ),
     ],
   });
-  const patch = patchOf(original, patched, facts);
-  const [refused] = left.some(({ changes }) => changes.length > 0) ? editor.refused : [];
+  const patch = patchOf(original, cured.draft);
+  const [refused] = left.some(({ changes }) => changes.length > 0) ? cured.refused : [];
+  const changes = [...cured.solved, ...left].flatMap((one) => one.changes);
   const next: NextStart = {
     files: sources.projects.flatMap(({ files }) => files),
     isRead: true,
-    readNodeIds: original.setup.members.filter(isServer).flatMap(({ node }) => node?.id ?? []),
+    readNodeIds: original.members.filter(isServer).flatMap(({ node }) => node?.id ?? []),
     ...report(check, problems, original),
-    obstacle: obstacleOf(edited, refused, facts),
+    obstacle: obstacleOf(edited, refused, original),
     patch: patch && {
       ...patch,
-      dataKeeping: checkAfter.dataKeeping,
-      result: report(checkAfter, left, patched),
+      dataKeeping: cured.check.dataKeeping,
+      result: report(cured.check, left, cured.draft.setup),
     },
-    edits: describeAll(
-      [...(cured?.made ?? []), ...left.flatMap(({ changes }) => changes)],
-      original.setup,
-      facts,
-    ),
+    edits: describeAll(changes, original),
   };
-  return withoutPasswords(next, passwordMask([original.setup, patched.setup]));
+  return withoutPasswords(next, passwordMask([original, cured.draft.setup]));
 }
 
 /** Why the files are left alone: the user has edited one since the start, or the patch may not write one. */
 function obstacleOf(
   edited: string | undefined,
   refused: string | undefined,
-  facts: FileFacts,
+  { machine }: Setup,
 ): Text | undefined {
   if (edited !== undefined)
-    return text('{0} has been changed since the containers were started', facts.nameOf(edited));
+    return text('{0} has been changed since the containers were started', machine.nameOf(edited));
   if (refused !== undefined)
-    return text('{0} is outside the project, or cannot be written', facts.nameOf(refused));
+    return text('{0} is outside the project, or cannot be written', machine.nameOf(refused));
   return undefined;
 }
 
@@ -166,18 +151,11 @@ function mayReturn(unexplained: readonly Finding[], all: readonly Finding[], { m
   );
 }
 
-function saidOnce(
-  alike: readonly [Problem, ...Problem[]],
-  { machine }: Setup,
-  { findings }: LiveState,
-  { nameOf }: FileFacts,
-) {
+function saidOnce(alike: readonly [Problem, ...Problem[]], setup: Setup, { findings }: LiveState) {
   const nodeIds = alike.flatMap(({ member }) => member.node?.id ?? []);
-  const spans = alike.map((one) => shownSpan(one, machine));
-  const places = spans.map((span) => ({
-    ...placeOf(span, machine.read(span.file) ?? ''),
-    name: nameOf(span.file),
-  }));
+  const places = alike
+    .map((one) => shownSpan(one, setup.machine))
+    .map((span) => ({ ...placeOf(span, setup.contentOf(span.file)), name: setup.machine.nameOf(span.file) }));
   return {
     rule: alike[0].rule,
     what: alike[0].what(namesOf(alike.map(({ member }) => member))),

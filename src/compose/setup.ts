@@ -9,7 +9,7 @@ import type { ImageDefaults } from '../core/startup/images';
 import { mountAt } from './read/container-files';
 import { imageInFiles } from './read/dockerfile';
 import { hasGap } from './read/interpolate';
-import type { Machine, Network, Project, ProjectLabels, Service } from './read/model';
+import type { Network, Project, ProjectLabels, Service, UserFiles } from './read/model';
 import { readProject } from './read/project';
 import {
   readServiceStart,
@@ -40,7 +40,7 @@ export interface SetupSources {
   readonly projects: readonly ProjectLabels[];
   readonly containers: readonly ProjectContainer[];
   readonly nodes: readonly NodeSnapshot[];
-  readonly machine: Machine;
+  readonly machine: UserFiles;
   /** By project: what Compose has made of the services that it reads differently than we do. */
   readonly resolved: readonly Service[];
 }
@@ -66,7 +66,9 @@ export interface Setup {
   readonly members: readonly Member[];
   /** Those that a choice of profiles leaves out, but that another may start beside them. */
   readonly idle?: readonly Member[];
-  readonly machine: Machine;
+  readonly machine: UserFiles;
+  /** Empty for a file that cannot be read. */
+  readonly contentOf: (file: string) => string;
 }
 
 /** @throws Failure if a file cannot be read */
@@ -95,7 +97,7 @@ export function readSetup({ projects: labels, containers, nodes, machine, resolv
         }));
       });
     });
-  return { projects, members, machine };
+  return { projects, members, machine, contentOf: (file) => machine.read(file) ?? '' };
 }
 
 /** The volumes that only one service uses. In a new checkout, they are empty when that service starts. */

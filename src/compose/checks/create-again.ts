@@ -5,7 +5,7 @@ import { isKnown, type Word } from '../../core/startup/traced';
 import { type Change, rewrite } from '../change';
 import { forShell } from '../edit/edit-candidates';
 import { atEnd } from '../edit/text-edit';
-import { namesOf } from '../setup';
+import { namesOf, type Setup } from '../setup';
 import { hasCluster } from './add-creator';
 import type { CheckContext, Flaw } from './check-context';
 import { addressIn, type Creator, isInScript, nodeWords, spanOfCommand, WITH_VALUE } from './create-command';
@@ -30,23 +30,19 @@ export function secondStart(context: CheckContext, member: Creator): Flaw | unde
           )
         : text('{0} would fail once the nodes have saved their cluster, and be restarted without end', names),
     span: spanOfCommand(member),
-    changes: acceptExistingCluster(context, member),
+    changes: acceptExistingCluster(context.setup, member),
     advice: text('Let it succeed if “redis-cli cluster info” shows that the cluster exists.'),
   };
 }
 
 /** Lets the command succeed if it has failed only because the cluster exists. */
-function acceptExistingCluster({ setup }: CheckContext, member: Creator): Change[] {
-  const {
-    service,
-    start: { launch },
-  } = member;
-  const { words } = launch;
+function acceptExistingCluster({ contentOf }: Setup, member: Creator): Change[] {
+  const { service, start } = member;
+  const { words } = start.launch;
   const program = words[0];
   const last = words.at(-1)?.outer;
-  const first = nodeWords(launch)[0];
+  const first = nodeWords(start.launch)[0];
   if (!program || !last || !first || !words.every(isKnown)) return [];
-  const read = (file: string) => setup.machine.read(file) ?? '';
   const { host, port } = addressIn(first);
   const options = words.filter(
     ({ value }, i) =>
@@ -58,7 +54,7 @@ function acceptExistingCluster({ setup }: CheckContext, member: Creator): Change
     hasCluster(program.value, [...options.map(spell), '-h', host, '-p', port].join(' '));
   if (isInScript(member)) {
     const written = options.map(({ outer }) =>
-      outer ? read(outer.file).slice(outer.start, outer.end) : '\\',
+      outer ? contentOf(outer.file).slice(outer.start, outer.end) : '\\',
     );
     // Quotes and escapes would have to be written as the YAML around them needs.
     if (written.some((one) => /['\\]/.test(one))) return [];
@@ -67,7 +63,7 @@ function acceptExistingCluster({ setup }: CheckContext, member: Creator): Change
     return [rewrite(member, atEnd(last), added, said)];
   }
   if (service.entrypoint && service.command) return [];
-  const spell = (word: Word) => forShell(word, read);
+  const spell = (word: Word) => forShell(word, contentOf);
   const value = ['sh', '-c', `${words.map(spell).join(' ')} || ${clusterTest(spell)}`];
   const key = service.entrypoint ? 'entrypoint' : 'command';
   return [{ kind: 'key', service, path: [key], value, replacesStart: true }];

@@ -127,7 +127,6 @@ function mayBeRewritten({ words }: Directive, { members }: Setup): boolean {
 }
 
 function invalidLine(member: ServerMember, line: Directive, setup: Setup): Flaw | undefined {
-  const read = (file: string): string => setup.machine.read(file) ?? '';
   if (line.origin.kind === 'image' || line.origin.kind === 'variable') return undefined;
   const { name: spelled, values } = partsOf(line);
   const name = usualName(spelled);
@@ -135,7 +134,7 @@ function invalidLine(member: ServerMember, line: Directive, setup: Setup): Flaw 
   if (!form) return unknownSetting(member, line);
   const { counts } = form;
   const from = counts.length === 1 ? line.words.length - values.length + Math.max(...counts) : 2;
-  const commented = trailingComment(member, line, spelled, from, read);
+  const commented = trailingComment(member, line, spelled, from, setup.contentOf);
   if (commented) return commented;
   if (hasVariable(name, values, form))
     return mayBeRewritten(line, setup) ? undefined : unexpanded(line, spelled);

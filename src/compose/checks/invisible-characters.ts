@@ -44,12 +44,11 @@ const SETTING_VARIABLE =
   /^(?:REDIS|VALKEY)_\w*(?:HOST|PORT|NUMBER|MODE|NODES|FLAGS|ARGS|SET|QUORUM|CREATOR|REPLICAS)$|^ALLOW_EMPTY_PASSWORD$/;
 
 /** Those for which Compose rejects the whole project, whichever service they are in. */
-export const rejectedSlips = oncePer(({ projects, machine }: Setup): TextEdit[] => {
+export const rejectedSlips = oncePer(({ projects, contentOf }: Setup): TextEdit[] => {
   const inFiles = (
     files: readonly string[],
     find: (content: string, file: string) => readonly Slip[],
-  ): TextEdit[] =>
-    files.flatMap((file) => find(machine.read(file) ?? '', file).map((slip) => ({ ...slip, file })));
+  ): TextEdit[] => files.flatMap((file) => find(contentOf(file), file).map((slip) => ({ ...slip, file })));
   return projects.flatMap(({ composeFiles, variableFiles }) => [
     ...inFiles(composeFiles, layoutSlips),
     ...inFiles(variableFiles, envSlips),
@@ -96,7 +95,7 @@ function problemsOf(
     const { file, start } = first;
     const end = same.at(-1)?.end ?? start;
     const name = slipName(first, setup);
-    const corrected = withEdits(setup.machine.read(file)?.slice(0, end) ?? '', same).slice(start);
+    const corrected = withEdits(setup.contentOf(file).slice(0, end), same).slice(start);
     const said =
       same.length > 1
         ? text('replace {0} invisible characters with plain spaces, or remove them', same.length)
@@ -120,7 +119,7 @@ function problemsOf(
 
 function slipsOf(member: Member, setup: Setup): TextEdit[] {
   const { service, start } = member;
-  const read = (file: string): string => setup.machine.read(file) ?? '';
+  const read = setup.contentOf;
   const written = (key: string): YamlNode[] => service.definitions.flatMap((map) => valueAt(map, key) ?? []);
   const directives = start.kind === 'server' ? start.directives : [];
   const texts: Traced[] = [
@@ -131,7 +130,7 @@ function slipsOf(member: Member, setup: Setup): TextEdit[] {
       .flatMap((node) => (node.kind === 'scalar' ? [node.chars] : [])),
     ...NAME_KEYS.flatMap(written).flatMap(scalarsIn),
     ...written('healthcheck').flatMap(healthcheckTexts),
-    ...written('environment').flatMap((node) => variableNames(node, read)),
+    ...written('environment').flatMap((node) => variableNames(node, setup)),
     ...[...service.environment].flatMap(([name, value]) => (SETTING_VARIABLE.test(name) ? [value] : [])),
     // A variable may bring one along from where it is defined.
     ...directives.flatMap(({ words }) =>
@@ -202,9 +201,9 @@ const healthcheckTexts = (node: YamlNode): Traced[] =>
     scalarsIn(value).filter((chars) => value.kind === 'scalar' || /^.["']/.test(textOf(chars))),
   );
 
-const variableNames = (node: YamlNode, read: (file: string) => string): Traced[] => [
+const variableNames = (node: YamlNode, { contentOf }: Setup): Traced[] => [
   ...entriesOf(node).map(({ key, whole: { file, start } }) =>
-    traceFile(file, read(file).slice(start, start + key.length), start),
+    traceFile(file, contentOf(file).slice(start, start + key.length), start),
   ),
   ...listOf(node).flatMap((item) =>
     item.kind === 'scalar' ? [item.chars.slice(0, item.text.search(/=|$/))] : [],

@@ -7,7 +7,6 @@ import { text } from '../../core/model/text';
 import { plainWord, unknownText, wordOf } from '../../core/startup/traced';
 import { isAsStarted } from '../changed-since';
 import { containerPath } from '../read/container-files';
-import type { FileFacts } from '../read/model';
 import { type Directive, type ServerStart, settingOf } from '../read/service-start';
 import { dataFolder } from '../saved-data';
 import { isServer, type Member, type ServerMember, type Setup, settingText } from '../setup';
@@ -18,12 +17,12 @@ import { differingSettings } from './settings';
 /** By node id, the settings that are not as we have read them. */
 export type Misread = ReadonlyMap<string, readonly string[]>;
 
-export function findMisread(setup: Setup, live: LiveState, facts: FileFacts): Misread {
+export function findMisread(setup: Setup, live: LiveState): Misread {
   const misread = new Map<string, string[]>();
   for (const member of setup.members.filter(isServer)) {
     if (member.node?.answer.kind !== 'data') continue;
     const names = contradictedSettings(member, live);
-    if (names.length > 0 && isAsStarted(member, setup, facts)) misread.set(member.node.id, names);
+    if (names.length > 0 && isAsStarted(member, setup)) misread.set(member.node.id, names);
   }
   return misread;
 }

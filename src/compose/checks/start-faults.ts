@@ -229,7 +229,7 @@ const CONTINUED = /^(?:[ \t]*\r?\n\s*(?:--?\w|[\w.${}-]+:[\d$])[^\r\n#]*?(?=[ \t
 
 /** YAML folds the lines of a `>` block only if they are indented alike. */
 function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): Flaw | undefined {
-  const content = setup.machine.read(span.file) ?? '';
+  const content = setup.contentOf(span.file);
   const start = content.slice(0, span.start).trimEnd().length;
   if (!content.slice(start, span.start).includes('\n')) return undefined;
   const lines = CONTINUED.exec(content.slice(start, span.scalar?.end))?.[0] ?? '';

@@ -26,10 +26,7 @@ export class Editor {
   /** Why the latest changes were not made. It completes “because …”. */
   obstacle: Text | undefined;
 
-  constructor(
-    readonly sources: SetupSources,
-    readonly mayWrite: (file: string) => boolean,
-  ) {}
+  constructor(readonly sources: SetupSources) {}
 
   /**
    * Makes all of the changes, or none.
@@ -53,11 +50,12 @@ export class Editor {
   #together(draft: Draft, steps: readonly Change[], allowed: readonly Change[]): Draft | undefined {
     const touch = (a: TextEdit, b: TextEdit): boolean =>
       a.file === b.file && a.start <= b.end && b.start <= a.end;
+    const { machine } = this.sources;
     const edits: TextEdit[] = [];
     const taken: Change[] = [];
     for (const step of steps.filter((one) => !isMade(one, draft.setup))) {
       const [own] = candidatesFor(step, draft.setup);
-      if (!own || step.replacesStart || own.some(({ file }) => !this.mayWrite(file))) return undefined;
+      if (!own || step.replacesStart || own.some(({ file }) => !machine.mayWrite(file))) return undefined;
       const added = own.filter(
         (one) => !edits.some((other) => other.start === one.start && deepEqual(one, other)),
       );
@@ -109,7 +107,8 @@ export class Editor {
 
   /** Undefined if a file may not be written, or could no longer be read. */
   #edited(draft: Draft, candidate: Candidate): Draft | undefined {
-    const forbidden = candidate.filter(({ file }) => !this.mayWrite(file));
+    const { machine } = this.sources;
+    const forbidden = candidate.filter(({ file }) => !machine.mayWrite(file));
     for (const { file } of forbidden) this.refused.add(file);
     if (forbidden.length > 0) {
       this.obstacle ??= text('the file is outside the project, or cannot be written');
@@ -117,8 +116,7 @@ export class Editor {
     }
     const files = new Map(draft.files);
     for (const edits of groupBy(candidate, ({ file }) => file))
-      files.set(edits[0].file, withEdits(draft.setup.machine.read(edits[0].file) ?? '', edits));
-    const { machine } = this.sources;
+      files.set(edits[0].file, withEdits(draft.setup.contentOf(edits[0].file), edits));
     const read = (file: string) => files.get(file) ?? machine.read(file);
     return readable(() => ({ files, setup: readSetup({ ...this.sources, machine: { ...machine, read } }) }));
   }

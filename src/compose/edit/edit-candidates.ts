@@ -37,7 +37,7 @@ export class EditCandidates {
     readonly setup: Setup,
     readonly member: Member,
   ) {
-    this.#read = (file) => setup.machine.read(file) ?? '';
+    this.#read = setup.contentOf;
     this.#service = member.service;
   }
 

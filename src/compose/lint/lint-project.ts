@@ -9,6 +9,7 @@ import { isRedis } from '../checks/groups';
 import type { Draft } from '../edit/apply-changes';
 import { changedMembers } from '../edit/edit-effects';
 import type { Invocation } from '../next-step';
+import { passwordMask } from '../passwords';
 import { objectionTo } from '../projects/check-patch';
 import { commandLine } from '../projects/compose-command';
 import { Compose, namedProfiles, Rejection } from '../projects/compose-config';
@@ -107,7 +108,7 @@ export class ProjectLint {
     const ofOthers = (this.#neighbors ?? [])
       .filter(({ inputs }) => fix.files.some(({ path }) => inputs.includes(path)))
       .flatMap((other) => serversAtStake(other.#linter.setup, (other.#with(edited) ?? other).#linter.setup));
-    return [...this.#linter.atStakeIn(fix), ...ofOthers];
+    return [...serversAtStake(this.#linter.setup, this.#linter.setupAfter(fix)), ...ofOthers];
   }
 
   /** The last file of the first other project that some edited files would harm. */
@@ -136,7 +137,7 @@ export class ProjectLint {
 
   /** Has Compose read the fixed files, in a copy. That starts a process, but needs no engine. @throws Failure */
   async confirm(fix: LintFix): Promise<Confirmation> {
-    const compose = new Compose(this.#linter.maskFor(fix));
+    const compose = new Compose(passwordMask([this.#linter.setup, this.#linter.setupAfter(fix)]));
     const labels = { ...this.#labels, isCheckout: false };
     const read = (file: string): string | undefined => contentsOf(fix).get(file) ?? this.#machine.read(file);
     const before = readable(() => readProject(labels, this.#machine));

@@ -1,6 +1,5 @@
 /** Judges a project's files by the checks of the next start, without the evidence of any server. */
 
-import type { ServerAtStake } from '../../core/model/observed/next-start';
 import { render, type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/group-by';
 import { placeOf } from '../../core/startup/traced';
@@ -17,15 +16,14 @@ import { type Cured, canBePatched, cure, type Treatment } from '../cure';
 import { fixTitle } from '../describe-change';
 import { byHand, patchOf, shownSpan } from '../describe-problems';
 import { joinedByService } from '../describe-start';
-import { type Draft, Editor } from '../edit/apply-changes';
+import type { Draft } from '../edit/apply-changes';
 import { changedMembers } from '../edit/edit-effects';
 import { maskedText, passwordMask } from '../passwords';
 import { strayServices } from '../read/file-layout';
 import { UnreadableFile } from '../read/limits';
 import { UnknownPath } from '../read/load';
-import type { FileFacts, Machine, Project, ProjectLabels } from '../read/model';
+import type { Project, ProjectLabels, UserFiles } from '../read/model';
 import type { LintRule } from '../rules';
-import { serversAtStake } from '../servers-at-stake';
 import { type Member, memberOf, nameOf, namesOf, readSetup, type Setup, type SetupSources } from '../setup';
 import { cautionsOf } from './cautions';
 import { checkFiles, type FilesCheck } from './check-files';
@@ -42,24 +40,19 @@ export interface LintSettings {
  * refuses such a file, because the servers of a running project can still be diagnosed with it.
  * @throws UnreadableFile
  */
-function refuseOtherEncodings({ projects, machine }: Setup): void {
+function refuseOtherEncodings({ projects, machine, contentOf }: Setup): void {
   for (const file of projects.flatMap(({ composeFiles }) => composeFiles)) {
     const start = machine.invalidUtf8At?.(file);
     if (start === undefined) continue;
-    throw new UnreadableFile(
-      text('{0} is not saved as UTF-8, so Compose rejects it', file),
-      { file, start, end: start + 1 },
-      machine.read(file) ?? '',
-      'save it as UTF-8',
-    );
+    const what = text('{0} is not saved as UTF-8, so Compose rejects it', file);
+    throw new UnreadableFile(what, { file, start, end: start + 1 }, contentOf(file), 'save it as UTF-8');
   }
 }
 
 /** Without a server to judge, no problem could say that Compose rejects the project. @throws UnreadableFile */
 function refuseInvisible(setup: Setup): void {
   const [slip] = rejectedSlips(setup);
-  if (slip)
-    throw new UnreadableFile(rejectedFor(slipName(slip, setup)), slip, setup.machine.read(slip.file) ?? '');
+  if (slip) throw new UnreadableFile(rejectedFor(slipName(slip, setup)), slip, setup.contentOf(slip.file));
 }
 
 const judgedIn = ({ groups }: StartCheck): Member[] =>
@@ -67,20 +60,16 @@ const judgedIn = ({ groups }: StartCheck): Member[] =>
 
 export class Linter {
   readonly result: LintResult;
+  readonly setup: Setup;
   readonly #sources: SetupSources;
   readonly #live: LiveState;
-  readonly #original: Draft;
   readonly #check: FilesCheck;
   /** Each shown problem stands for one of each of its services. */
   readonly #parts = new WeakMap<LintProblem, readonly Problem[]>();
   readonly #fixed = new WeakMap<LintFix, Setup>();
 
   /** @throws Failure if a file cannot be read */
-  constructor(
-    labels: ProjectLabels,
-    private readonly machine: Machine & FileFacts,
-    { ignore, hostInterfaces }: LintSettings,
-  ) {
+  constructor(labels: ProjectLabels, machine: UserFiles, { ignore, hostInterfaces }: LintSettings) {
     this.#sources = {
       projects: [{ ...labels, isCheckout: true }],
       containers: [],
@@ -89,25 +78,21 @@ export class Linter {
       resolved: [],
     };
     this.#live = { ...withoutServers(hostInterfaces), ignored: ignore };
-    this.#original = { setup: readSetup(this.#sources), files: new Map() };
-    refuseOtherEncodings(this.#original.setup);
-    this.#check = checkFiles(this.#original.setup, this.#live);
+    this.setup = readSetup(this.#sources);
+    refuseOtherEncodings(this.setup);
+    this.#check = checkFiles(this.setup, this.#live);
     if (judgedIn(this.#check).length === 0) refuseInvisible(this.setup);
     const failure = judgedIn(this.#check).find(({ service }) => service.failure)?.service.failure;
     if (failure && !(failure instanceof UnknownPath)) throw failure;
-    this.result = this.#resultOf(this.#check, this.#original.setup);
-  }
-
-  get setup(): Setup {
-    return this.#original.setup;
+    this.result = this.#resultOf(this.#check, this.setup);
   }
 
   attempt(
     scope: FixScope,
     { objection, stopsAtFirst }: Pick<Treatment, 'objection' | 'stopsAtFirst'> = {},
   ): FixAttempt {
-    const cured = cure(new Editor(this.#sources, this.machine.mayWrite), this.#original, this.#check, {
-      checked: ({ setup }) => checkFiles(setup, this.#live),
+    const cured = cure(this.#sources, this.setup, this.#check, {
+      checked: (setup) => checkFiles(setup, this.#live),
       mayCure: this.#wantedIn(scope),
       inBatches: !stopsAtFirst,
       objection: (draft) =>
@@ -124,7 +109,7 @@ export class Linter {
         : obstacle && text('This is not fixed, because {0}.', obstacle);
       if (why) withheld.set(mask(key), maskedText(why, mask));
     }
-    return { fix: this.#fixOf(cured), withheld };
+    return { fix: this.#fixOf(cured, mask), withheld };
   }
 
   #wantedIn(scope: FixScope): (problem: Problem) => boolean {
@@ -144,17 +129,17 @@ export class Linter {
     return changed.length > 0 ? text('the edit would also change {0}', namesOf(changed)) : undefined;
   }
 
-  #fixOf(cured: Cured): LintFix | undefined {
-    const patch = patchOf(this.#original, cured.draft, this.machine);
+  #fixOf(cured: Cured, mask: (text: string) => string): LintFix | undefined {
+    const patch = patchOf(this.setup, cured.draft);
     if (!patch) return undefined;
     const { setup } = cured.draft;
     const left = new Set(cured.check.problems.map(keyOf));
-    const mask = passwordMask([this.#original.setup, setup]);
     const isGone = (one: LintProblem) => !this.#parts.get(one)?.some((part) => left.has(keyOf(part)));
+    const made = cured.solved.flatMap(({ changes }) => changes);
     const fix: LintFix = {
       files: patch.files,
       diff: patch.diff,
-      title: maskedText(fixTitle(cured.made, this.#original.setup), mask),
+      title: maskedText(fixTitle(made, this.setup), mask),
       fixed: [...this.result.problems.filter(isGone), ...this.#uncovered(cured)],
       result: this.#resultOf(cured.check, setup),
       cautions: cautionsOf(this.#check, this.setup, cured),
@@ -163,19 +148,14 @@ export class Linter {
     return fix;
   }
 
-  /** The servers whose data one of its fixes may cost. */
-  atStakeIn(fix: LintFix): ServerAtStake[] {
-    return serversAtStake(this.setup, this.#fixed.get(fix) ?? this.setup);
+  /** The project as it is read after one of its fixes. */
+  setupAfter(fix: LintFix): Setup {
+    return this.#fixed.get(fix) ?? this.setup;
   }
 
   /** The project, with the profiles that start what was not checked. */
   get project(): Project {
-    return { ...(this.#original.setup.projects[0] as Project), profiles: this.#check.uncheckedProfiles };
-  }
-
-  /** Hides the passwords of the project, before and after one of its fixes. */
-  maskFor(fix: LintFix): (text: string) => string {
-    return passwordMask([this.setup, this.#fixed.get(fix) ?? this.setup]);
+    return { ...(this.setup.projects[0] as Project), profiles: this.#check.uncheckedProfiles };
   }
 
   #resultOf(check: StartCheck, setup: Setup): LintResult {
@@ -197,12 +177,12 @@ export class Linter {
         setting: first.setting && mask(first.setting),
         severity: alike.every(({ isUncertain }) => isUncertain) ? 'warning' : 'error',
         what: masked(first.what(namesOf(alike.map(({ member }) => member)))),
-        place: placeOf(span, machine.read(span.file) ?? ''),
+        place: placeOf(span, setup.contentOf(span.file)),
         services: [...new Set(alike.map(({ member }) => nameOf(member)))],
         mayBeFixed: alike.some(canBePatched),
         fixIsSafe: alike.every(hasSafeFix),
         risk: risk && masked(risk),
-        cure: [...cureOf(alike, setup, this.machine), ...(risk ? [risk] : [])].map(masked),
+        cure: [...cureOf(alike, setup), ...(risk ? [risk] : [])].map(masked),
       };
       this.#parts.set(problem, alike);
       return problem;
@@ -223,7 +203,7 @@ export class Linter {
 
   /** The problems that showed only in the course of a fix. Their lines have moved since, so each is shown at its service. */
   #uncovered({ solved, draft }: Cured): LintProblem[] {
-    const { setup } = this.#original;
+    const { setup } = this;
     const known = new Set(this.#check.problems.map(keyOf));
     const problems = solved
       .filter((one) => !known.has(keyOf(one)))
@@ -241,7 +221,7 @@ export class Linter {
 }
 
 /** Services that share a warning may each need other advice, such as their own port. */
-const cureOf = (alike: readonly Problem[], setup: Setup, facts: FileFacts): Text[] =>
+const cureOf = (alike: readonly Problem[], setup: Setup): Text[] =>
   groupBy(alike, ({ changes, advice }) => (changes.length === 0 && advice ? render(advice) : '')).flatMap(
-    (same) => byHand(same, setup, facts),
+    (same) => byHand(same, setup),
   );

@@ -16,7 +16,7 @@ import type { Log } from '../../core/model/log';
 import { getOrCreate } from '../../core/model/util/cache';
 import { isRecord } from '../../core/model/util/json';
 import { MAX_FILE_BYTES } from '../read/limits';
-import type { FileFacts, Machine, PathKind, ProjectLabels } from '../read/model';
+import type { PathKind, ProjectLabels, UserFiles } from '../read/model';
 import { decode, type Encoding, encode, encodingOf } from './encoding';
 import { filesBelow } from './files-below';
 
@@ -32,7 +32,7 @@ const isInside = (file: string, folder: string): boolean => {
 };
 
 /** The files of some Compose projects. Each is read once, so that all checks see the same. */
-export class ProjectFiles implements Machine, FileFacts {
+export class ProjectFiles implements UserFiles {
   readonly variables = process.env;
   readonly #contents = new Map<string, string | undefined>();
   readonly #encodings = new Map<string, Encoding>();

@@ -79,7 +79,7 @@ export async function readNextStart(
   let builds: Text[];
   do {
     before = readSetup(sources);
-    builds = pendingBuilds(before, machine);
+    builds = pendingBuilds(before);
   } while (await machine.fetchWanted(engine));
   const live = {
     topology,
@@ -107,7 +107,7 @@ export async function readNextStart(
       notChecked: [...result.notChecked, ...gaps],
     };
   };
-  const next = planNextStart(sources, live, machine);
+  const next = planNextStart(sources, live);
   const { patch } = next;
   if (!patch) return completed(next, before);
 
@@ -118,7 +118,7 @@ export async function readNextStart(
     const ours = { before: before.projects[i] as Project, after: after.projects[i] as Project };
     const objection = theirs && (await objectionTo(patch.files, ours, theirs, compose, machine));
     if (objection) {
-      const byHand = planNextStart(sources, live, machine, { mayPatch: false });
+      const byHand = planNextStart(sources, live, { mayPatch: false });
       return { ...completed(byHand, before), obstacle: objection };
     }
   }

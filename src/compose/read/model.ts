@@ -48,8 +48,8 @@ export interface Machine {
   readonly variables: Readonly<Record<string, string | undefined>>;
 }
 
-/** What is known about the user's files, besides their content. */
-export interface FileFacts {
+/** The machine, with what it takes to show and to change the files of a project. */
+export interface UserFiles extends Machine {
   /** Whether a file belongs to the project, and can be written. */
   readonly mayWrite: (file: string) => boolean;
   /** ms since 1970. */

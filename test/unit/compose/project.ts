@@ -67,10 +67,13 @@ function imageOf(name: string) {
   };
 }
 
-const machineWith = (files: Files, variables = {}) => ({
+const machineWith = (files: Files, variables = {}, modified: readonly string[] = []) => ({
   variables,
   resolve: (folder: string, path: string) => posix.resolve(folder, path),
   read: (file: string): string | undefined => files[posix.relative('/p', file)],
+  mayWrite: (file: string) => file.startsWith('/p/'),
+  modifiedAt: (file: string) => (modified.includes(posix.relative('/p', file)) ? 2000 : 0),
+  nameOf: (file: string) => posix.relative('/p', file),
 });
 
 export function nextStart(
@@ -174,7 +177,7 @@ export function nextStart(
       projects: [labels],
       containers,
       nodes: snapshots,
-      machine: machineWith(files, options.variables),
+      machine: machineWith(files, options.variables, options.modified),
       resolved: [],
     },
     {
@@ -194,11 +197,6 @@ export function nextStart(
       isConfirmed: true,
       hasHostAlias: options.hasHostAlias ?? true,
       fingerprint: (password) => `print of ${password}`,
-    },
-    {
-      mayWrite: (file) => file.startsWith('/p/'),
-      modifiedAt: (file) => (options.modified?.includes(posix.relative('/p', file)) ? 2000 : 0),
-      nameOf: (file) => posix.relative('/p', file),
     },
     { mayPatch: options.mayPatch ?? true },
   );

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { serversAtStake } from '../../../../src/compose/servers-at-stake';
 import { render } from '../../../../src/core/model/text';
 import { compose, type Files, fixed, found, linterOf } from './project';
 
@@ -71,7 +72,8 @@ test.each<[string, Files, string]>([
   const quickFix = warning && linter.attempt(warning).fix;
   expect(quickFix?.result.problems).toEqual([]);
   expect(quickFix && render(quickFix.title)).toBe('Change “bitnami/redis:7.4” to “bitnamilegacy/redis:7.4”');
-  expect(quickFix && linter.atStakeIn(quickFix).map(({ service }) => service)).toEqual(['a', 'b']);
+  const atStake = quickFix && serversAtStake(linter.setup, linter.setupAfter(quickFix));
+  expect(atStake?.map(({ service }) => service)).toEqual(['a', 'b']);
 });
 
 test('a variable that another image uses too keeps its value', () => {

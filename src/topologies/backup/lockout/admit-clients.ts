@@ -118,20 +118,9 @@ async function admitTo(
   const isLocked = remove.length > 0;
   const compress = isLocked && compression ? [['CONFIG', 'SET', 'rdbcompression', compression]] : [];
   await runBatches(server, [[...restore, ...compress], remove]);
-  await runBatches(server, [await savingCommands(monitor, node, server, loader)]);
-  return isLocked;
-}
 
-/**
- * What rewrites the files into which the lockout was saved, as sentinels do in a failover. The others stay untouched,
- * because saving would also make other settings permanent.
- */
-async function savingCommands(
-  monitor: NodeControl,
-  node: NodeSnapshot,
-  server: Server,
-  loader: string,
-): Promise<Command[]> {
+  // A file into which the lockout was saved, as sentinels do in a failover, is rewritten. The others stay untouched,
+  // because saving would also make other settings permanent.
   const engine = await monitor.connect();
   const [info, aclFile, folder = '/'] = await Promise.all([
     infoOf(server, 'server'),
@@ -142,8 +131,9 @@ async function savingCommands(
   const content = file
     ? await readFile(engine, containerOf(node).id, posix.resolve(folder, file))
     : undefined;
-  if (!content?.includes(loader)) return [];
-  return [aclFile ? ['ACL', 'SAVE'] : ['CONFIG', 'REWRITE']];
+  if (content?.includes(loader))
+    await runBatches(server, [[aclFile ? ['ACL', 'SAVE'] : ['CONFIG', 'REWRITE']]]);
+  return isLocked;
 }
 
 /** Whether a restore that has not given up keeps clients from a topology's data. @throws Failure */

@@ -87,27 +87,19 @@ export async function resetMaster(
   plan: ModuleDataPlan,
   operation: OperationContext,
 ): Promise<void> {
+  const { signal, proveLock } = operation;
   // Some setups disable FLUSHALL by renaming it.
   if (plan.kind === 'keep' || (await runIfKnown(master, ['FLUSHALL', 'SYNC'])) === null)
-    await deleteKeys(master, operation.signal, operation.proveLock);
+    await deleteKeys(master, signal, proveLock);
   if (plan.kind !== 'load') return;
-  await loadSnapshot(monitor, master, plan.snapshot, operation);
-  if (!isDeepStrictEqual(await indexesOf(master), plan.indexes))
-    throw new Failure(text('The search indexes of {0} differ from those in the backup', master.name));
-}
 
-async function loadSnapshot(
-  monitor: NodeControl,
-  master: Master,
-  content: Buffer,
-  operation: OperationContext,
-): Promise<void> {
-  const { signal } = operation;
   const engine = await monitor.connect();
   const { id } = containerOf(master.node);
   const { folder, file } = await dumpFileOf(master);
   const owner = await ownerOfFolder(engine, id, folder, signal);
-  const files = [{ path: file, content, mode: 0o644, uid: 0, gid: 0, ...owner }];
+  const files = [{ path: file, content: plan.snapshot, mode: 0o644, uid: 0, gid: 0, ...owner }];
   await reload(monitor, master, () => putFiles(engine, id, folder, files, { signal }), operation);
   await rewritten(master, signal);
+  if (!isDeepStrictEqual(await indexesOf(master), plan.indexes))
+    throw new Failure(text('The search indexes of {0} differ from those in the backup', master.name));
 }

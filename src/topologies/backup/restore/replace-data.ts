@@ -42,6 +42,10 @@ interface Baseline {
   readonly before: ReadonlyMap<string, string>;
 }
 
+interface Replacement extends RestorePlan {
+  readonly baselines: readonly Baseline[];
+}
+
 /**
  * Replaces all data of the target, and compares the result with the source. If it fails halfway, the target has only
  * part of the data: the caller restores the previous data.
@@ -50,10 +54,10 @@ interface Baseline {
  */
 export async function replaceData(plan: RestorePlan, staged: readonly StagedShard[] = []): Promise<Replaced> {
   const { monitor, to, operation, moduleData } = plan;
-  const total = formatCount(plan.keys);
   const baselines = await Promise.all(
     to.masters.map(async (master) => ({ master, before: await infoOf(master, 'all') })),
   );
+  const replacement = { ...plan, baselines };
   operation.step(text('Deleting the current data'));
   await operation.proveLock?.();
   await settleAll(to.masters.map((master) => resetMaster(monitor, master, moduleData, operation)));
@@ -61,20 +65,16 @@ export async function replaceData(plan: RestorePlan, staged: readonly StagedShar
   const emptied = await Promise.all(
     to.masters.map(async (master) => ({ master, before: await readMemory(master.connection) })),
   );
-  const { rejected, lagging, unprotected, differences } = await (staged.length > 0
-    ? loadSnapshots(plan, staged, baselines)
-    : copyKeys(plan, baselines));
+  const filled = await (staged.length > 0 ? loadSnapshots(replacement, staged) : copyKeys(replacement));
+  const { rejected, differences } = filled;
   const { missing, different, extra, unchecked } = differences;
   await refuseOtherMasters(plan);
   const { shortage, evictions, evicted, areMany } = await memoryLosses(plan, emptied, rejected);
   refuseLoss(operation, shortage, text('Raise the memory limit.'));
-  await refuseDifferences(
-    baselines,
-    { ...differences, missing: shortage.length > 0 ? 0 : Math.max(0, missing - evicted) },
-    total,
-  );
+  const unexplained = shortage.length > 0 ? 0 : Math.max(0, missing - evicted);
+  await refuseDifferences(replacement, { ...differences, missing: unexplained });
 
-  const remarks = [...plan.losses, ...shortage, ...evictions, ...lagging, ...unprotected];
+  const remarks = [...plan.losses, ...shortage, ...evictions, ...filled.remarks];
   if (different + extra > 0)
     remarks.push(
       text(
@@ -104,14 +104,13 @@ export async function replaceData(plan: RestorePlan, staged: readonly StagedShar
 interface Filled {
   /** The number of keys that were rejected for lack of memory. */
   readonly rejected: number;
-  readonly lagging: readonly Text[];
-  /** A remark if keys have lost their protection from eviction. */
-  readonly unprotected: readonly Text[];
+  /** On replicas that lag behind, and on keys that have lost their protection from eviction. */
+  readonly remarks: readonly Text[];
   readonly differences: Differences;
 }
 
-async function copyKeys(plan: RestorePlan, baselines: readonly Baseline[]): Promise<Filled> {
-  const { from, to, operation } = plan;
+async function copyKeys(plan: Replacement): Promise<Filled> {
+  const { from, to, operation, baselines } = plan;
   await operation.proveLock?.();
   await settleAll(to.masters.map((master) => restoreFunctions(master, plan.libraries)));
   const copied = progressCounter(operation, (count) =>
@@ -121,7 +120,7 @@ async function copyKeys(plan: RestorePlan, baselines: readonly Baseline[]): Prom
   const rejected = sum(restored.map((one) => one.rejected));
   const unprotected = restored.flatMap((one) => one.unprotected ?? []).slice(0, 1);
   const lagging = (await settleAll(baselines.map((baseline) => waitForReplicas(baseline)))).flat();
-  const differences = await differencesOf(plan, baselines, async () => {
+  const differences = await differencesOf(plan, async () => {
     // RESTORE verifies the checksum of each value. What a module makes of its value, only a comparison shows.
     const present = await keysByDatabase(to);
     return (
@@ -130,15 +129,11 @@ async function copyKeys(plan: RestorePlan, baselines: readonly Baseline[]): Prom
       sum(present.values()) === plan.keys
     );
   });
-  return { rejected, lagging, unprotected, differences };
+  return { rejected, remarks: [...lagging, ...unprotected], differences };
 }
 
-async function loadSnapshots(
-  plan: RestorePlan,
-  staged: readonly StagedShard[],
-  baselines: readonly Baseline[],
-): Promise<Filled> {
-  const { monitor, operation } = plan;
+async function loadSnapshots(plan: Replacement, staged: readonly StagedShard[]): Promise<Filled> {
+  const { monitor, operation, baselines } = plan;
   const loaded = await settleAll(staged.map((shard) => loadSnapshot(monitor, shard, operation)));
   const loadedOn = (master: Master): LoadedShard | undefined => loaded.find((one) => one.master === master);
   await operation.proveLock?.();
@@ -164,28 +159,24 @@ async function loadSnapshots(
       keys + expiredSince >= counts.keys
     );
   };
-  const differences = await differencesOf(plan, baselines, async () =>
+  const differences = await differencesOf(plan, async () =>
     (await Promise.all(baselines.map(isWhole))).every(Boolean),
   );
-  return { rejected: 0, lagging: lagging.flat(), unprotected: [], differences };
+  return { rejected: 0, remarks: lagging.flat(), differences };
 }
 
 /**
  * Compares each key, unless the servers have proven that they have the data.
  * @param isWhole whether they have verified the checksums of all that they were sent, and have as many keys
  */
-async function differencesOf(
-  plan: RestorePlan,
-  baselines: readonly Baseline[],
-  isWhole: () => Promise<boolean>,
-): Promise<Differences> {
+async function differencesOf(plan: Replacement, isWhole: () => Promise<boolean>): Promise<Differences> {
   const { from, to, operation } = plan;
   const compared = progressCounter(operation, (count) =>
     text('Checking keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
   );
   compared(0);
   throwIfCancelled(operation.signal);
-  if ((await isWhole()) && !(await Promise.all(baselines.map(hasOtherWrites))).includes(true))
+  if ((await isWhole()) && !(await haveOtherWrites(plan)))
     return { missing: 0, different: 0, extra: 0, unchecked: 0 };
   operation.step(text('The checksums do not prove that the data is complete, so each key is compared'));
   return compareKeys(from, to, compared, operation.signal);
@@ -245,17 +236,14 @@ async function memoryLosses(
 }
 
 /** Keys that other clients have written are no reason to undo a restore: the same would happen to the previous data. */
-async function refuseDifferences(
-  baselines: readonly Baseline[],
-  { missing, different, extra, example }: Differences,
-  total: string,
-): Promise<void> {
+async function refuseDifferences(plan: Replacement, differences: Differences): Promise<void> {
+  const { missing, different, extra, example } = differences;
   if (missing + different + extra === 0) return;
-  const othersWrote = (await Promise.all(baselines.map(hasOtherWrites))).includes(true);
+  const othersWrote = await haveOtherWrites(plan);
   if (othersWrote && missing === 0) return;
   const what =
     missing > 0
-      ? text('{0} of {1} keys are missing', formatCount(missing), total)
+      ? text('{0} of {1} keys are missing', formatCount(missing), formatCount(plan.keys))
       : text('{0} keys differ from the backup', formatCount(different + extra));
   throw new Failure(what, {
     why: example,
@@ -265,6 +253,9 @@ async function refuseDifferences(
     remedies: ['retry', 'showLog'],
   });
 }
+
+const haveOtherWrites = async ({ baselines }: Replacement): Promise<boolean> =>
+  (await Promise.all(baselines.map(hasOtherWrites))).includes(true);
 
 const OWN_WRITES = /^(restore|flushall|unlink|bless(\|set)?|function\|.*)$/;
 

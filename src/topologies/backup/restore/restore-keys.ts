@@ -50,10 +50,14 @@ export async function restoreKeys(
   let unprotected: Text | undefined;
   const protects = await hasProtectedKeys(from.connection);
   const parking = parkingOf(from);
-  const commandsOf = (batch: KeyBatch): AsyncIterable<Buffer> =>
-    batch.restoreCommands((name, bytes) => unpark(from, parking ?? 0, name, bytes));
-  const write = (master: Server, batch: KeyBatch): Promise<number> =>
-    send(master, commandsOf(batch), batch.count + 1);
+  /** @returns the number of commands that were rejected for lack of memory */
+  const write = async ({ name, connection }: Server, batch: KeyBatch): Promise<number> => {
+    const commands = batch.restoreCommands((parked, bytes) => unpark(from, parking ?? 0, parked, bytes));
+    const errors = await connection.pipe(commands, batch.count + 1, BULK_MS);
+    const other = errors.find(({ code }) => code !== 'OOM');
+    if (!other) return errors.length;
+    throw new Failure(text('{0} rejected the keys', name), { why: other.message, remedies: ['showLog'] });
+  };
   const copy = (master: Server, batch: KeyBatch): Promise<number> => {
     if (!protects) return write(master, batch);
     const source: Send = (commands) => tryIn(from, batch.db, commands);
@@ -133,18 +137,6 @@ function encode(commands: readonly Command[]): Buffer {
   const bulk = (word: string | Buffer) => [`$${Buffer.byteLength(word)}\r\n`, word, '\r\n'];
   const parts = commands.flatMap((words) => [`*${words.length}\r\n`, ...words.flatMap(bulk)]);
   return Buffer.concat(parts.map((part) => Buffer.from(part)));
-}
-
-/** @returns the number of commands that were rejected for lack of memory */
-async function send(master: Server, commands: AsyncIterable<Buffer>, count: number): Promise<number> {
-  const errors = await master.connection.pipe(commands, count, BULK_MS);
-  const other = errors.find(({ code }) => code !== 'OOM');
-  if (other)
-    throw new Failure(text('{0} rejected the keys', master.name), {
-      why: other.message,
-      remedies: ['showLog'],
-    });
-  return errors.length;
 }
 
 /**

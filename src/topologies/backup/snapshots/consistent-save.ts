@@ -9,7 +9,7 @@ import { text } from '../../../core/model/text';
 import { ServerError } from '../../../core/redis/reply';
 import { keyCounts, type Server, sum } from '../../compare-data/keyspace';
 import { pauseWrites, type WritePause } from '../../nodes/pause-writes';
-import { NotYet, waitUntil } from '../../nodes/wait';
+import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 
 export interface SavingMaster extends Server {
   /** Set for a replica that is saved by itself, and for a master whose writes are paused already. */
@@ -62,12 +62,10 @@ async function whileWritesPause<T>(
   log: Log,
   act: () => Promise<T>,
 ): Promise<T> {
-  const asked = await Promise.allSettled(
-    masters.filter(({ needsNoPause }) => !needsNoPause).map((master) => pauseWrites(master, 'pause', log)),
-  );
-  const holds = asked.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  const pausing = masters.filter(({ needsNoPause }) => !needsNoPause);
+  const holds: WritePause[] = [];
   try {
-    for (const one of asked) if (one.status === 'rejected') throw one.reason;
+    await settleAll(pausing.map(async (master) => holds.push(await pauseWrites(master, 'pause', log))));
     const result = await act();
     refuseLate(holds);
     return result;
@@ -157,22 +155,23 @@ export async function dumpFileOf({ name, connection }: SavingMaster): Promise<Du
  * @throws Failure, Cancelled
  */
 export async function written(master: SavingMaster, signal: AbortSignal): Promise<number> {
-  return waitUntil(
-    text('{0}: waiting for the snapshot to be written', master.name),
-    async () => {
-      const info = await persistence(master);
-      if (info.get('rdb_bgsave_in_progress') === '1') return new NotYet(`${master.name} is still writing`);
-      if (info.get('rdb_last_bgsave_status') !== 'ok') {
-        throw new Failure(text('{0} could not write its snapshot', master.name), {
-          why: `rdb_last_bgsave_status:${info.get('rdb_last_bgsave_status')}`,
-          next: text('A full disk is the usual cause. The node’s log has the exact error.'),
-          remedies: ['showLog'],
-        });
-      }
-      return Number(info.get('rdb_last_save_time'));
-    },
-    { signal, timeoutMs: WRITTEN_MS, everyMs: 50 },
-  );
+  const info = await afterSaving(master, signal, WRITTEN_MS);
+  if (info.get('rdb_last_bgsave_status') === 'ok') return Number(info.get('rdb_last_save_time'));
+  throw new Failure(text('{0} could not write its snapshot', master.name), {
+    why: `rdb_last_bgsave_status:${info.get('rdb_last_bgsave_status')}`,
+    next: text('A full disk is the usual cause. The node’s log has the exact error.'),
+    remedies: ['showLog'],
+  });
+}
+
+/** What a server reports once it is writing no snapshot. */
+function afterSaving(master: SavingMaster, signal: AbortSignal, timeoutMs: number): Promise<Persistence> {
+  const what = text('{0}: waiting for the snapshot to be written', master.name);
+  const look = async (): Promise<Persistence | NotYet> => {
+    const info = await persistence(master);
+    return info.get('rdb_bgsave_in_progress') === '1' ? new NotYet(`${master.name} is still writing`) : info;
+  };
+  return waitUntil(what, look, { signal, timeoutMs, everyMs: 50 });
 }
 
 /** @throws Failure when the server has saved again since, so that the file is from another moment */
@@ -202,14 +201,7 @@ export async function tidy(
 ): Promise<void> {
   if (itsOwn) return;
   try {
-    await waitUntil(
-      text('{0}: waiting for the snapshot to be written', master.name),
-      async () => {
-        const busy = (await persistence(master)).get('rdb_bgsave_in_progress') === '1';
-        return busy ? new NotYet(`${master.name} is still writing`) : true;
-      },
-      { signal: NEVER, timeoutMs: UNWANTED_MS, everyMs: 50 },
-    );
+    await afterSaving(master, NEVER, UNWANTED_MS);
     const { exitCode, stderr } = await exec(engine, containerId, ['rm', '-f', `${folder}/${file}`]);
     if (exitCode !== 0) throw new Error(stderr.trim());
   } catch (error) {
@@ -250,6 +242,8 @@ export async function saveAgain(master: SavingMaster): Promise<boolean> {
   );
 }
 
-async function persistence({ connection }: SavingMaster): Promise<ReadonlyMap<string, string>> {
+type Persistence = ReadonlyMap<string, string>;
+
+async function persistence({ connection }: SavingMaster): Promise<Persistence> {
   return parseInfo(String(await connection.run(['INFO', 'persistence'])));
 }

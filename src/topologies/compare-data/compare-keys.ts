@@ -1,7 +1,14 @@
 /** The one way to compare keys: each server digests them, and only those that differ are looked at again. */
 
 import { ServerError } from '../../core/redis/reply';
-import { type DigestRequest, digestsOf, type KeyDigest, NO_KEY, type ScriptCommand } from './key-digests';
+import {
+  type DigestRequest,
+  digestsOf,
+  type KeyDigest,
+  NO_KEY,
+  type ScriptCommand,
+  type Side,
+} from './key-digests';
 import { infoOf, listOf, type Server, tryIn } from './keyspace';
 import { dumpDigestsOf, plainDigestsOf } from './plain-digests';
 
@@ -27,22 +34,15 @@ export type Comparer = (db: number, keys: readonly Buffer[]) => Promise<Verdict[
 /** Before Redis 7, a replica counts a time to live from when it gets the command. In ms. */
 const INEXACT_MS = 2000;
 
-interface Side {
-  readonly server: Server;
-  readonly isExact: boolean;
-  /** Undefined if it runs no script. */
-  readonly command: ScriptCommand | undefined;
-}
-
 async function sideOf(server: Server, mayWritesBePaused: boolean): Promise<Side> {
   const isExact = Number.parseInt((await infoOf(server, 'server')).get('redis_version') ?? '', 10) >= 7;
   const commands: ScriptCommand[] = isExact ? ['EVAL_RO'] : [];
   if (!mayWritesBePaused) commands.push('EVAL');
   for (const command of commands) {
     const [reply] = await tryIn(server, 0, [[command, 'return 1', '0']]);
-    if (!(reply instanceof ServerError)) return { server, isExact, command };
+    if (!(reply instanceof ServerError)) return { ...server, isExact, command };
   }
-  return { server, isExact, command: undefined };
+  return { ...server, isExact, command: undefined };
 }
 
 /** @throws Failure, and connection errors */
@@ -53,10 +53,10 @@ export async function comparerOf(original: Server, copy: Server, options: Compar
     sideOf(copy, mayWritesBePaused),
   ]);
   const toleranceMs = own.isExact && its.isExact ? 0 : inexactMs;
-  const read = async ({ server, isExact, command }: Side, request: DigestRequest): Promise<KeyDigest[]> => {
-    const digests = await (command && own.command && its.command
-      ? digestsOf(server, command, request)
-      : plainDigestsOf(server, isExact, request));
+  const read = async (side: Side, request: DigestRequest): Promise<KeyDigest[]> => {
+    const digests = await (side.command && own.command && its.command
+      ? digestsOf(side, side.command, request)
+      : plainDigestsOf(side, request));
     return digests.map((one) => (one.expires > 0 && one.expires <= request.horizon ? NO_KEY : one));
   };
   const verdictOf = (a = NO_KEY, b = NO_KEY): Verdict => {
@@ -78,12 +78,8 @@ export async function comparerOf(original: Server, copy: Server, options: Compar
     const verdicts = keys.map((_, i) => verdictOf(first[i], copies[i]));
     return rejudged(keys, verdicts, async (suspects, indexes) => {
       await caughtUp?.();
-      const again = {
-        db,
-        keys: suspects,
-        horizon: Math.max(...(await Promise.all([original, copy].map(timeOf)))),
-        signal,
-      };
+      const horizon = Math.max(...(await Promise.all([original, copy].map(timeOf))));
+      const again = { ...request, keys: suspects, horizon };
       const copiesNow = await read(its, again);
       const last = await read(own, again);
       return indexes.map((index, i) => {
@@ -97,14 +93,9 @@ export async function comparerOf(original: Server, copy: Server, options: Compar
   if (own.command && its.command) return judge;
   return async (db, keys) => {
     const request = { db, keys, horizon: 0, signal };
-    const [dumps, copies] = await Promise.all(
-      [own, its].map(({ server, isExact }) => dumpDigestsOf(server, isExact, request)),
-    );
-    return rejudged(
-      keys,
-      keys.map((_, i) => verdictOf(dumps?.[i], copies?.[i])),
-      (suspects) => judge(db, suspects),
-    );
+    const [dumps, copies] = await Promise.all([dumpDigestsOf(own, request), dumpDigestsOf(its, request)]);
+    const verdicts = keys.map((_, i) => verdictOf(dumps[i], copies[i]));
+    return rejudged(keys, verdicts, (suspects) => judge(db, suspects));
   };
 }
 

@@ -147,6 +147,14 @@ return {table.concat(lines, '\\n'), ''}`;
 /** From 7.0 on, EVAL_RO also runs while writes are paused. */
 export type ScriptCommand = 'EVAL' | 'EVAL_RO';
 
+/** One of two servers that are compared. */
+export interface Side extends Server {
+  /** Whether it tells the time of expiry, and not only the time that is left. */
+  readonly isExact: boolean;
+  /** Undefined if it runs no script. */
+  readonly command: ScriptCommand | undefined;
+}
+
 export interface DigestRequest {
   readonly db: number;
   readonly keys: readonly Buffer[];

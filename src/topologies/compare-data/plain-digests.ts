@@ -3,17 +3,15 @@
 import { createHash } from 'node:crypto';
 import { throwIfCancelled } from '../../core/model/failure';
 import { type BytesReply, type Command, ServerError } from '../../core/redis/reply';
-import { type DigestRequest, HYPERLOGLOG_HEADER, type KeyDigest, NO_KEY, PAGE_BYTES } from './key-digests';
 import {
-  fieldOf,
-  infoOf,
-  LAST_ARRAY_INDEX,
-  LATEST_EXPIRY,
-  listOf,
-  runIn,
-  type Server,
-  tryIn,
-} from './keyspace';
+  type DigestRequest,
+  HYPERLOGLOG_HEADER,
+  type KeyDigest,
+  NO_KEY,
+  PAGE_BYTES,
+  type Side,
+} from './key-digests';
+import { fieldOf, infoOf, LAST_ARRAY_INDEX, LATEST_EXPIRY, listOf, runIn, tryIn } from './keyspace';
 
 /** Limits how many values, and how many elements of one, are in memory together. */
 const AT_ONCE = 100;
@@ -25,14 +23,10 @@ const sha = (bytes: unknown): string =>
 
 /**
  * The digests of the keys' DUMPs. They are quick to get, but equal values may have different ones.
- * @param isExact whether the server tells the time of expiry, and not only the time that is left
  * @throws Failure, Cancelled, and connection errors
  */
-export async function dumpDigestsOf(
-  server: Server,
-  isExact: boolean,
-  { db, keys, signal }: DigestRequest,
-): Promise<KeyDigest[]> {
+export async function dumpDigestsOf(server: Side, { db, keys, signal }: DigestRequest): Promise<KeyDigest[]> {
+  const { isExact } = server;
   const digests: KeyDigest[] = [];
   for (let i = 0; i < keys.length; i += AT_ONCE) {
     throwIfCancelled(signal);
@@ -59,12 +53,8 @@ export async function dumpDigestsOf(
 }
 
 /** Like `digestsOf`, but with other values. @throws Failure, Cancelled, and connection errors */
-export async function plainDigestsOf(
-  server: Server,
-  isExact: boolean,
-  request: DigestRequest,
-): Promise<KeyDigest[]> {
-  const digests = await dumpDigestsOf(server, isExact, request);
+export async function plainDigestsOf(server: Side, request: DigestRequest): Promise<KeyDigest[]> {
+  const digests = await dumpDigestsOf(server, request);
   const keyspace = [...(await infoOf(server, 'keyspace')).values()].join();
   const horizon = /(subexpiry|volatile_items)=[1-9]/.test(keyspace) ? request.horizon : undefined;
   for (const [i, key] of request.keys.entries()) {
@@ -79,25 +69,27 @@ export async function plainDigestsOf(
       throw reply;
     };
     const kind = String((await runIn(server, request.db, [['TYPE', key]]))[0]);
-    digests[i] = { ...dumped, kind, ...(await digestOfValue(kind, key, ask, horizon)) };
+    digests[i] = { ...dumped, kind, ...(await digestOfValue(kind, { key, ask, horizon })) };
   }
   return digests;
 }
 
-type Ask = (...command: Command) => Promise<BytesReply>;
+/** A key whose value is read. */
+interface Reading {
+  readonly key: Buffer;
+  /** Undefined if no field or member expires. */
+  readonly horizon: number | undefined;
+  ask(...command: Command): Promise<BytesReply>;
+}
 
-/** @param horizon undefined if no field or member expires. @returns nothing new for a type that it cannot read */
-async function digestOfValue(
-  kind: string,
-  key: Buffer,
-  ask: Ask,
-  horizon: number | undefined,
-): Promise<Partial<KeyDigest>> {
+/** @returns nothing new for a type that it cannot read */
+async function digestOfValue(kind: string, reading: Reading): Promise<Partial<KeyDigest>> {
+  const { key, ask } = reading;
   const start = kind === 'string' ? await ask('GETRANGE', key, '0', String(PAGE_BYTES)) : null;
   if (Buffer.isBuffer(start) && start.length < PAGE_BYTES && start.toString('latin1', 0, 4) === 'HYLL')
     return { kind: 'hyperloglog', value: sha(start.subarray(HYPERLOGLOG_HEADER)), isOpaque: start[4] !== 0 };
   const isUnordered = kind === 'hash' || kind === 'set';
-  const parts = isUnordered ? elementsOf(kind, key, ask, horizon) : PAGES[kind]?.(key, ask);
+  const parts = isUnordered ? elementsOf(kind, reading) : PAGES[kind]?.(reading);
   if (!parts) return kind === 'none' ? NO_KEY : {};
   let sum = 0n;
   let index = 0;
@@ -105,12 +97,7 @@ async function digestOfValue(
   return sum === 0n ? NO_KEY : { value: String(sum), isOpaque: false };
 }
 
-async function* elementsOf(
-  kind: 'hash' | 'set',
-  key: Buffer,
-  ask: Ask,
-  horizon: number | undefined,
-): AsyncGenerator<unknown> {
+async function* elementsOf(kind: 'hash' | 'set', { key, ask, horizon }: Reading): AsyncGenerator<unknown> {
   const [scan, expiry, word] =
     kind === 'hash' ? ['HSCAN', 'HPEXPIRETIME', 'FIELDS'] : ['SSCAN', 'SPEXPIRETIME', 'MEMBERS'];
   const width = kind === 'hash' ? 2 : 1;
@@ -151,23 +138,23 @@ const range = (index: number, size = AT_ONCE): string[] => [
 /** The id or index with which an item begins. The next page begins with that item again. */
 const startOf = (last: BytesReply | undefined, first: string): string => String(listOf(last)[0] ?? first);
 
-const PAGES: Readonly<Record<string, (key: Buffer, ask: Ask) => AsyncGenerator<unknown>>> = {
-  async *string(key, ask) {
+const PAGES: Readonly<Record<string, (reading: Reading) => AsyncGenerator<unknown>>> = {
+  async *string({ key, ask }) {
     for (let index = 0; ; index++) {
       const bytes = await ask('GETRANGE', key, ...range(index, PAGE_BYTES));
       yield bytes;
       if (!Buffer.isBuffer(bytes) || bytes.length < PAGE_BYTES) return;
     }
   },
-  list: (key, ask) => paged(async (index) => listOf(await ask('LRANGE', key, ...range(index)))),
-  zset: (key, ask) =>
+  list: ({ key, ask }) => paged(async (index) => listOf(await ask('LRANGE', key, ...range(index)))),
+  zset: ({ key, ask }) =>
     paged(async (index) =>
       // Versions differ in how many digits they print, and in whether they keep the sign of a zero.
       listOf(await ask('ZRANGE', key, ...range(index), 'WITHSCORES')).map((item, i) =>
         i % 2 === 0 ? item : Buffer.from(String(Number(String(item).replace('inf', 'Infinity')) + 0)),
       ),
     ),
-  async *stream(key, ask) {
+  async *stream({ key, ask }) {
     yield* paged(async (_, last) =>
       listOf(await ask('XRANGE', key, startOf(last, '-'), '+', 'COUNT', String(AT_ONCE))),
     );
@@ -183,7 +170,7 @@ const PAGES: Readonly<Record<string, (key: Buffer, ask: Ask) => AsyncGenerator<u
       );
     }
   },
-  async *array(key, ask) {
+  async *array({ key, ask }) {
     // High indexes are not exact as numbers, so an array is not read in pages.
     yield [await ask('ARNEXT', key), await ask('ARSCAN', key, '0', String(LAST_ARRAY_INDEX))];
   },

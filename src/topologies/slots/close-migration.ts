@@ -11,7 +11,7 @@ import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
-import { planForMoves } from './carry-beside-keys';
+import { carryAgain, planForMoves } from './carry-beside-keys';
 import { prepareMoves } from './check-moves';
 import { closeEmptySlots } from './close-slots';
 import { assertOneDatabase, LISTED, moveKeyByKey, type TransferKind } from './key-by-key';
@@ -68,20 +68,20 @@ async function closeOpenSlots(
 ): Promise<MigrationResult> {
   const topology = await withCurrentRoles(monitor, topologyId, operation);
   const closings = closingsOf(topology);
-  const slots = openIn(closings);
+  const slots = closings.length;
   operation.step(text('{0}: {1} open slots in {2}', what, slots, topology.name));
-  const count = ({ forward }: Closings) =>
-    countMoves(movesOfSlots(forward), monitoredOwners(monitor, topology));
+  const count = (found: readonly Closing[]) =>
+    countMoves(movesOfSlots(ofKind(found, 'forward')), monitoredOwners(monitor, topology));
   const ways = await count(closings);
   const size = { method: 'keyByKey', slots, keys: keysIn(ways) } as const;
   return migrate(monitor, migrations, topology, size, budgetMs, operation, async (migration) => {
     let longestMs = 0;
     const closed = new Set<number>();
-    const close = async (found: Closings, counted: readonly CountedMove[]) => {
+    const close = async (found: readonly Closing[], counted: readonly CountedMove[]) => {
       await migration.control.proveLock();
-      await clearOpenSlots(found.settle, closed, migration);
+      await clearOpenSlots(ofKind(found, 'settle'), closed, migration);
       longestMs = Math.max(longestMs, await closeWays(migration, counted));
-      for (const { slot } of found.forward) closed.add(slot);
+      for (const { slot } of ofKind(found, 'forward')) closed.add(slot);
       assertNoneStuck(found, topology);
     };
     await close(closings, ways);
@@ -93,7 +93,7 @@ async function closeOpenSlots(
       migration.nodes.update(now);
       const found = closingsOf(now);
       silent = silentIn(now);
-      isOpen = openIn(found) > 0;
+      isOpen = found.length > 0;
       if (isOpen) {
         quiet = 0;
         await close(found, await count(found));
@@ -138,8 +138,6 @@ function withCurrentRoles(
   });
 }
 
-const openIn = ({ forward, settle, stuck }: Closings) => forward.length + settle.length + stuck.length;
-
 /** Nodes that should respond but do not: they may have open slots. */
 const silentIn = ({ nodes }: TopologySnapshot) =>
   nodes.filter((n) => n.answer.kind === 'unreachable' || n.answer.kind === 'pending').map((n) => n.name);
@@ -147,28 +145,18 @@ const silentIn = ({ nodes }: TopologySnapshot) =>
 const withOpenSlots = ({ nodes }: TopologySnapshot) =>
   nodes.filter(({ answer }) => answer.kind === 'data' && answer.cluster?.open.length).map((n) => n.name);
 
-type Forward = Extract<Closing, { kind: 'forward' }>;
-
-type Settle = Extract<Closing, { kind: 'settle' }>;
-
-interface Closings {
-  readonly forward: readonly Forward[];
-  readonly settle: readonly Settle[];
-  readonly stuck: readonly Extract<Closing, { kind: 'stuck' }>[];
-}
-
 /** Determines how to close each open slot of a topology. */
-function closingsOf(topology: TopologySnapshot): Closings {
-  const all = unfinishedSlots(topology).map((slot) => planClosing(topology, slot));
-  return {
-    forward: all.filter((c) => c.kind === 'forward'),
-    settle: all.filter((c) => c.kind === 'settle'),
-    stuck: all.filter((c) => c.kind === 'stuck'),
-  };
-}
+const closingsOf = (topology: TopologySnapshot): Closing[] =>
+  unfinishedSlots(topology).map((slot) => planClosing(topology, slot));
+
+type OfKind<Kind> = Extract<Closing, { kind: Kind }>;
+
+const ofKind = <Kind extends Closing['kind']>(all: readonly Closing[], kind: Kind): OfKind<Kind>[] =>
+  all.filter((closing): closing is OfKind<Kind> => closing.kind === kind);
 
 /** @throws Failure when a slot cannot be closed at the moment */
-function assertNoneStuck({ stuck }: Closings, topology: TopologySnapshot): void {
+function assertNoneStuck(closings: readonly Closing[], topology: TopologySnapshot): void {
+  const stuck = ofKind(closings, 'stuck');
   const [first] = stuck;
   if (!first) return;
   throw new Failure(
@@ -352,7 +340,7 @@ async function fetchBack(
  * @throws Failure naming the node that refuses
  */
 async function clearOpenSlots(
-  slots: readonly Settle[],
+  slots: readonly OfKind<'settle'>[],
   closed: Set<number>,
   migration: MigrationContext,
 ): Promise<void> {
@@ -363,7 +351,7 @@ async function clearOpenSlots(
       kind === 'migrating' && node !== owner ? { from: node, to: owner } : [],
     ),
   );
-  await prepareMoves(migration, [], await planForMoves(nodes, ways, 'keyByKey'));
+  await carryAgain(migration, ways, 'keyByKey');
   for (const { slot, owner, ends } of slots) {
     for (const { node, kind } of ends) {
       // A node that migrated the slot may not know the new owner yet. NODE tells it, and closes the slot as well.

@@ -8,10 +8,10 @@ import { text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
+import { safeMethod } from './check-moves';
 import { estimateBytes } from './measure-slots';
 import { countMoves, keysIn, monitoredOwners } from './migration-node';
 import { movesProblem } from './plans/moves';
-import { safeMethod } from './safe-method';
 
 /**
  * Estimates a migration: the keys as counted by their owners, their size, and the method that would be used.

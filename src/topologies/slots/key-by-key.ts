@@ -132,14 +132,6 @@ const mustEndByGossip = (drained: NodeSnapshot): boolean => replicatesSlots(drai
 /** A target announces its new slots at once; a source that has not heard of them by then is told. In ms. */
 const GOSSIP_MS = 2000;
 
-async function waitForGossip(source: MigrationNode, slots: readonly number[]): Promise<void> {
-  await poll(
-    () => ownsAny(source, slots),
-    (owns) => !owns,
-    { timeoutMs: GOSSIP_MS, everyMs: 10 },
-  );
-}
-
 /**
  * CLUSTER GETKEYSINSLOT only lists keys in database 0. Keys in other databases (Valkey 9, cluster-databases) would be
  * deleted with their slot.
@@ -182,10 +174,7 @@ interface BatchContext extends MigrationContext, SlotTransfer {
 }
 
 /** Slots to move from one master to another. */
-interface SlotTransfer {
-  readonly source: MigrationNode;
-  readonly target: MigrationNode;
-  readonly breaker: CircuitBreaker;
+interface SlotTransfer extends Pick<KeyTransfer, 'source' | 'target' | 'breaker'> {
   readonly slots: readonly CountedSlot[];
   readonly kind: TransferKind;
   readonly limit: TargetLimits | undefined;
@@ -220,7 +209,8 @@ async function moveBatch(context: BatchContext, batch: readonly CountedSlot[]): 
   };
   await empty({ ...context, onReplaced }, batch, movable);
   await takeover.run(slots, wait);
-  if (context.byGossip) await waitForGossip(source, slots);
+  const hasHeard = async (): Promise<boolean> => !(await ownsAny(source, slots));
+  if (context.byGossip) await poll(hasHeard, Boolean, { timeoutMs: GOSSIP_MS, everyMs: 10 });
   await setSlots(source, slots, { state: 'node', peer: target.clusterId }, wait);
   counter.end(source.id, target.id, slots, true);
   await ledger.confirm({ target, slots, keys, since });
@@ -277,21 +267,19 @@ async function empty(
 async function carryListed(transfer: BatchContext & KeyTransfer, listed: Listed | undefined): Promise<void> {
   if (!listed) return;
   const { source, target, size, counter, protects } = transfer;
-  const move = (some: readonly Buffer[], areBig = false): Promise<void> => {
+  const ends = { source: sendTo(source), target: askingOf(target) };
+  const unprotected = (why: string): void => counter.remark(lostProtection(target.name, why));
+  const move = async (some: readonly Buffer[], areBig = false): Promise<void> => {
     const copy = () => migrateKeys(transfer, some, areBig);
-    if (!protects) return copy();
-    const ends = { source: sendTo(source), target: askingOf(target) };
-    return copyWithProtection(some, ends, copy, (why) => counter.remark(lostProtection(target.name, why)));
+    await (protects ? copyWithProtection(some, ends, copy, unprotected) : copy());
+    counter.keysDone += some.length;
   };
   const { keys, big, averageBytes } = listed;
   const carried: Promise<void>[] = [];
-  const count = (n: number) => () => {
-    counter.keysDone += n;
-  };
   for (let from = 0; from < keys.length;) {
     const some = keys.slice(from, from + size.keys(averageBytes));
     from += some.length;
-    carried.push(move(some).then(count(some.length)));
+    carried.push(move(some));
   }
   for (const { key, bytes } of big) {
     counter.remark(
@@ -302,7 +290,7 @@ async function carryListed(transfer: BatchContext & KeyTransfer, listed: Listed 
         formatBytes(bytes),
       ),
     );
-    carried.push(move([key], true).then(count(1)));
+    carried.push(move([key], true));
   }
   await settleAll(carried);
 }

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MigrationControl, Migrations } from '../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure, onFailure } from '../../core/model/failure';
-import type { Log } from '../../core/model/log';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import type { Login } from '../../core/model/secrets';
@@ -15,7 +14,7 @@ import type { Move } from '../../core/model/slots/move';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { isUp, mastersOf, observedRole } from '../../core/model/topology';
+import { clusterOf, isUp, mastersOf, observedRole } from '../../core/model/topology';
 import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
 import { explained, failWith, ignoring } from '../nodes/node-handle';
@@ -36,6 +35,7 @@ const TELL_MS = 250;
 const AGREE_MS = 10_000;
 
 export interface MigrationContext {
+  readonly monitor: NodeControl;
   readonly topology: TopologySnapshot;
   readonly nodes: MigrationNodes;
   readonly counter: MigrationCounter;
@@ -50,6 +50,8 @@ export interface MigrationContext {
   /** The longest that one call may block a source, in ms. */
   readonly budgetMs: number;
 }
+
+type Migration = Omit<MigrationContext, 'login'>;
 
 interface MigrationSize {
   readonly method: MoveMethod;
@@ -75,42 +77,40 @@ export function migrate(
 ): Promise<MigrationResult> {
   return migrations.run(topology.id, outer, async (control, tell) => {
     const operation = { ...outer, signal: control.signal, proveLock: control.proveLock };
-    const counter = new MigrationCounter(size.method, size.slots, size.keys, monitor.now);
     const nodes = new MigrationNodes(monitor, topology, control.proveLock);
-    const room = new MigrationRoom(monitor, topology, nodes, operation);
-    const doubts = new KeysInDoubt(control.proveLock);
+    const migration: Migration = {
+      monitor,
+      topology,
+      nodes,
+      counter: new MigrationCounter(size.method, size.slots, size.keys, monitor.now),
+      control,
+      doubts: new KeysInDoubt(control.proveLock),
+      ledger: new KeyLedger(),
+      holdRecords: clusterHoldRecords(monitor, topology),
+      room: new MigrationRoom(monitor, topology, nodes, operation),
+      operation,
+      budgetMs,
+    };
+    const { counter, doubts, ledger, room } = migration;
     let isConfirmed = false;
     const telling = setInterval(() => tell(counter.progress(control)), TELL_MS);
     tell(counter.progress(control));
     try {
       const login = await monitor.credentials.loginOf(topology.id, 'admin');
-      const ledger = new KeyLedger();
-      const longestMs = await act({
-        topology,
-        nodes,
-        counter,
-        control,
-        doubts,
-        ledger,
-        holdRecords: clusterHoldRecords(monitor, topology),
-        login,
-        room,
-        operation,
-        budgetMs,
-      }).catch(ignoreCancelled);
+      const longestMs = await act({ ...migration, login }).catch(ignoreCancelled);
       const outcome = control.signal.aborted && counter.slotsDone < size.slots ? 'cancelled' : 'done';
-      const slotsOpen = await confirmOwners(monitor, topology.id, counter, outcome);
+      const slotsOpen = await confirmOwners(migration, outcome);
       await ledger.confirmAll();
       isConfirmed = true;
-      const losses = await confirmRoom(room, counter);
+      const losses = await confirmRoom(migration);
       const result = counter.result(outcome, longestMs);
       return { ...result, slotsOpen, losses, remarks: [...losses, ...result.remarks] };
     } catch (error) {
       const evictions = isConfirmed ? [] : await room.evictionsSoFar();
       const warnings = [...evictions, ...lateKeys(doubts)];
-      const lost = await lostLock(error, control.proveLock, monitor.log);
+      const lost = await lostLock(migration, error);
       throw lost
-        ? await withOpenSlots(lost, monitor, topology.id, warnings)
+        ? await withOpenSlots(migration, lost, warnings)
         : unfinished(error, counter.openSlots, warnings);
     } finally {
       clearInterval(telling);
@@ -159,25 +159,16 @@ function unfinished(error: unknown, open: number, warnings: readonly Text[]): un
  * @returns how many slots the masters report as open
  * @throws Failure
  */
-async function confirmOwners(
-  monitor: TopologyReader,
-  topologyId: string,
-  counter: MigrationCounter,
-  outcome: MigrationResult['outcome'],
-): Promise<number> {
+async function confirmOwners(migration: Migration, outcome: MigrationResult['outcome']): Promise<number> {
+  const { monitor, counter } = migration;
   for (const end = performance.now() + AGREE_MS; ; await sleep(50)) {
-    const topology = await awaitSlowNodes(monitor, topologyId);
-    const masters = mastersOf(topology);
-    const open = openSlots({ ...topology, nodes: masters }).length;
+    const topology = await awaitSlowNodes(monitor, migration.topology.id);
+    const open = openOnMasters(topology);
     const problem =
       outcome === 'done' && open > 0
         ? text('{0} slots are still open: finish or undo the migration.', open)
         : unconfirmedMove(topology, counter.moved);
-    const views = new Set(
-      topology.nodes.flatMap(({ answer }) =>
-        answer.kind === 'data' && answer.cluster ? [configSignature(answer.cluster)] : [],
-      ),
-    );
+    const views = new Set(topology.nodes.flatMap((node) => clusterOf(node) ?? []).map(configSignature));
     if (!problem && views.size <= 1) return open;
     if (performance.now() < end) continue;
     if (problem)
@@ -189,8 +180,11 @@ async function confirmOwners(
   }
 }
 
+const openOnMasters = (topology: TopologySnapshot): number =>
+  openSlots({ ...topology, nodes: mastersOf(topology) }).length;
+
 /** @returns the losses to report. @throws Failure for those that the user has not accepted */
-async function confirmRoom(room: MigrationRoom, counter: MigrationCounter): Promise<Text[]> {
+async function confirmRoom({ room, counter }: Migration): Promise<Text[]> {
   const { reports, unexpected } = await room
     .losses()
     .catch(failWith(text('The slots were moved, but it could not be checked whether keys were evicted')));
@@ -315,30 +309,25 @@ class MigrationCounter {
 }
 
 /** A process that has stood still often notices something else first: a timeout, or keys that a closed slot refuses. */
-async function lostLock(
-  error: unknown,
-  proveLock: () => Promise<void>,
-  log: Log,
-): Promise<LockLost | undefined> {
+async function lostLock({ monitor, control }: Migration, error: unknown): Promise<LockLost | undefined> {
   if (error instanceof LockLost) return error;
   try {
-    await proveLock();
+    await control.proveLock();
     return undefined;
   } catch (found) {
     if (!(found instanceof Failure)) throw found;
-    log.warn(`${errorMessage(error)}; after that: ${errorMessage(found)}`);
+    monitor.log.warn(`${errorMessage(error)}; after that: ${errorMessage(found)}`);
     return found instanceof LockLost ? found : undefined;
   }
 }
 
 /** Adds warnings, and how many slots the servers now report as open: the operation that took over may have closed or opened any. */
 async function withOpenSlots(
+  migration: Migration,
   lost: LockLost,
-  monitor: TopologyReader,
-  topologyId: string,
   warnings: readonly Text[],
 ): Promise<LockLost> {
-  const now = await openNow(monitor, topologyId).catch(
+  const now = await openNow(migration.monitor, migration.topology.id).catch(
     onFailure((error) => text('Whether slots are open could not be checked ({0}).', errorMessage(error))),
   );
   return new LockLost(lost.what, {
@@ -351,8 +340,7 @@ async function withOpenSlots(
 
 async function openNow(monitor: TopologyReader, topologyId: string): Promise<Text> {
   const topology = await monitor.query(topologyId, { retry: true });
-  const masters = mastersOf(topology);
-  const open = openSlots({ ...topology, nodes: masters }).length;
+  const open = openOnMasters(topology);
   if (open > 0) return text('{0} slots are still open: finish or undo the migration.', open);
   const silent = topology.nodes.find((node) => isUp(node) && !observedRole(node));
   return silent

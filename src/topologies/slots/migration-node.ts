@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
-import { eachSlot } from '../../core/model/slot-ranges';
+import { eachSlot, includesSlot } from '../../core/model/slot-ranges';
 import type { Move } from '../../core/model/slots/move';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -254,7 +254,7 @@ export async function ownsAny(
 ): Promise<boolean> {
   const { peers } = parseClusterNodes(String(await control.run(['CLUSTER', 'NODES'], timeoutMs)));
   const own = peers.find((peer) => peer.id === clusterId)?.slots ?? [];
-  return own.some(([first, last]) => slots.some((slot) => first <= slot && slot <= last));
+  return slots.some((slot) => includesSlot(own, slot));
 }
 
 /** Number of keys that a node has in each slot, whether it owns the slot or not. @throws Failure naming the node */

@@ -10,14 +10,13 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { searchFaults } from '../nodes/search-faults';
 import { assertAcceptWrites } from './accepts-writes';
 import { moveAtomically } from './atomic';
-import { awaitIndexes, planForMoves } from './carry-beside-keys';
-import { prepareMoves } from './check-moves';
+import { awaitIndexes, carryAgain, planForMoves } from './carry-beside-keys';
+import { prepareMoves, safeMethod } from './check-moves';
 import { moveKeyByKey } from './key-by-key';
 import { type MigrationContext, migrate } from './migrate';
 import { type CountedMove, countMoves, keysIn, monitoredOwners } from './migration-node';
 import { movesProblem } from './plans/moves';
 import type { CarryingPlan } from './plans/plan-carrying';
-import { safeMethod } from './safe-method';
 
 /** Default limit for how long one call may block a source, in ms. */
 export const DEFAULT_BUDGET_MS = 20;
@@ -61,7 +60,12 @@ export async function moveSlots(
     const carrying = await planForMoves(migration.nodes, moves, method);
     await prepareMoves(migration, counted, carrying);
     const left = method === 'atomic' ? await moveWithIndexes(migration, counted, carrying) : counted;
-    const longestMs = left.length > 0 ? await checkAndMoveKeys(migration, left) : undefined;
+    let longestMs: number | undefined;
+    if (left.length > 0) {
+      await assertAcceptWrites(migration.nodes, left, 'keyByKey');
+      migration.counter.method = 'keyByKey';
+      longestMs = await moveKeyByKey(migration, left, 'new');
+    }
     moved = migration.counter.moved;
     return longestMs;
   };
@@ -82,13 +86,6 @@ async function moveWithIndexes(
     if (counter.moved.some(({ from, to }) => from === delivery.from.id && to === delivery.to.id))
       await awaitIndexes(nodes, delivery, operation);
   // A migration that the servers have aborted may not have brought the indexes.
-  await prepareMoves(migration, [], await planForMoves(nodes, left, 'keyByKey'));
+  await carryAgain(migration, left, 'keyByKey');
   return left;
-}
-
-/** @returns the longest time that a source was blocked, in ms. @throws Failure, Cancelled */
-async function checkAndMoveKeys(migration: MigrationContext, moves: readonly CountedMove[]): Promise<number> {
-  await assertAcceptWrites(migration.nodes, moves, 'keyByKey');
-  migration.counter.method = 'keyByKey';
-  return moveKeyByKey(migration, moves, 'new');
 }

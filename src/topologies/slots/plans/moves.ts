@@ -85,17 +85,13 @@ export const noSuchMaster = (): MovePlan => noMovePlan(text('The selected node i
 
 /** @param already the reason to give if there is nothing to move */
 export function planOf(held: readonly MasterSlots[], moves: readonly Move[], already: Text): MovePlan {
-  const shares = sharesAfter(held, moves);
-  return moves.length === 0 ? { kind: 'nothing', why: already, shares } : { kind: 'move', moves, shares };
-}
-
-export function sharesAfter(held: readonly MasterSlots[], moves: readonly Move[]): Share[] {
-  return held.map(({ id, name, slots }) => {
+  const shares = held.map(({ id, name, slots }): Share => {
     const before = countSlots(slots);
     const sum = (some: readonly Move[]) => some.reduce((n, move) => n + countSlots(move.slots), 0);
     const after = before - sum(moves.filter((m) => m.from === id)) + sum(moves.filter((m) => m.to === id));
     return { id, name, before, after };
   });
+  return moves.length === 0 ? { kind: 'nothing', why: already, shares } : { kind: 'move', moves, shares };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { slotsInBoth } from '../../../core/model/slot-ranges';
+import { includesSlot, slotsInBoth } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import {
@@ -105,7 +105,7 @@ function wasAt(snapshot: TopologySnapshot, node: NodeSnapshot, clusterId: string
 }
 
 function ownerOf(slot: number, masters: readonly NodeSnapshot[]): NodeSnapshot | undefined {
-  const claims = (n: NodeSnapshot) => selfPeer(n)?.slots.some(([a, b]) => a <= slot && slot <= b);
+  const claims = (n: NodeSnapshot) => includesSlot(ownSlots(n), slot);
   return masters.filter(claims).sort((a, b) => epochOf(b) - epochOf(a))[0];
 }
 
@@ -148,16 +148,16 @@ export function planClosing(snapshot: TopologySnapshot, open: UnfinishedSlot): C
   const to = receivers.find((id) => id === wanted?.peer) ?? receivers[0] ?? wanted?.peer;
   if (to !== undefined && to !== owner) {
     const others = receivers.filter((id) => id !== to);
-    return others.length === 0
-      ? { kind: 'forward', slot, from: owner, to }
-      : stuck(
-          slot,
-          text('{0} and {1} both import slot {2}', nameOf(snapshot, to), names(snapshot, others), slot),
-          text(
-            'Use {0} on the finding about these slots. The repair moves all their keys to one master.',
-            userAction('repair'),
-          ),
-        );
+    if (others.length === 0) return { kind: 'forward', slot, from: owner, to };
+    const nameOf = (id: string): string => snapshot.nodes.find((n) => n.id === id)?.name ?? id;
+    return stuck(
+      slot,
+      text('{0} and {1} both import slot {2}', nameOf(to), others.map(nameOf).join(', '), slot),
+      text(
+        'Use {0} on the finding about these slots. The repair moves all their keys to one master.',
+        userAction('repair'),
+      ),
+    );
   }
   if (wanted && to === undefined && isThere(snapshot, wanted.peerId))
     return stuck(slot, text('the node that is importing slot {0} is not responding', slot));
@@ -175,9 +175,3 @@ function isThere(snapshot: TopologySnapshot, clusterId: string): boolean {
   const place = snapshot.nodes.flatMap(peersOf).find((p) => p.id === clusterId);
   return snapshot.nodes.some((n) => n.port === place?.port && hostOf(n) === place.ip);
 }
-
-const nameOf = (snapshot: TopologySnapshot, id: string) =>
-  snapshot.nodes.find((n) => n.id === id)?.name ?? id;
-
-const names = (snapshot: TopologySnapshot, ids: readonly string[]) =>
-  ids.map((id) => nameOf(snapshot, id)).join(', ');

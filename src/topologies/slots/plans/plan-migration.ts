@@ -133,17 +133,8 @@ export function planReshard(masters: readonly MasterSlots[], request: ReshardReq
   const sources = masters.filter(
     (h) => h.id !== target.id && (request.from.length === 0 || request.from.includes(h.id)),
   );
-  return 'count' in request.slots
-    ? byCount(masters, sources, target, request.slots.count)
-    : byRanges(masters, sources, target, request.slots.ranges);
-}
-
-function byCount(
-  masters: readonly MasterSlots[],
-  sources: readonly MasterSlots[],
-  target: MasterSlots,
-  count: number,
-): MovePlan {
+  if (!('count' in request.slots)) return byRanges(masters, sources, target, request.slots.ranges);
+  const { count } = request.slots;
   const available = sources.reduce((sum, h) => sum + countSlots(h.slots), 0);
   if (count > available) return noMovePlan(text('Only {0} slots are available.', available));
   if (!Number.isInteger(count) || count < 0)

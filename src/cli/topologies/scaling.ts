@@ -88,11 +88,11 @@ async function removeNode(invocation: Invocation, proposals: readonly RemovalPro
     return true;
   }
   out.result(
-    { ways: (only ? [only] : proposals).map((one) => ({ strategy: one.strategy, ...plainPlan(one) })) },
+    { ways: (only ? [only] : proposals).map((one) => ({ strategy: one.plan.way, ...plainPlan(one) })) },
     only
       ? [...planLines(only), unchanged(invocation)]
       : [
-          ...proposals.flatMap((one) => [`--strategy ${one.strategy}`, ...planLines(one), '']),
+          ...proposals.flatMap((one) => [`--strategy ${one.plan.way}`, ...planLines(one), '']),
           'Nothing has been changed. To do it, add --yes and one --strategy.',
         ],
   );

@@ -8,7 +8,7 @@ import { beginWork } from '../../core/locks/work-lease';
 import { startupLines } from '../../core/model/config/server-settings';
 import { Failure, throwIfCancelled } from '../../core/model/failure';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
-import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, observedRole } from '../../core/model/topology';
@@ -72,7 +72,7 @@ export async function addNodes(
     };
     const inherited = model ? startupLines(await readSettings(await monitor.connectionTo(model.id))) : [];
     const containers = monitor.containerSettings();
-    const { spec, topologyId, network, places } = plan;
+    const { spec, topologyId, places } = plan;
     const server = await serverVersionOf(engine, image, operation.signal);
     const start = await serverStartOf(engine, image, operation.signal);
     const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
@@ -80,17 +80,7 @@ export async function addNodes(
     const nodes = places.map((p) =>
       planNode(p, { id: topologyId, spec: configured, secrets, server }, timeout),
     );
-    const launch = {
-      topologyId,
-      spec,
-      image,
-      network,
-      nodes,
-      start,
-      containers,
-      addition,
-      creator: work.creator,
-    };
+    const launch = { ...plan, image, nodes, start, containers, addition, creator: work.creator };
     const added = await launchNodes(engine, launch, secrets, operation, opened);
     const responding = topology.nodes.filter((node) => observedRole(node) !== undefined);
     await checkNetwork(
@@ -134,14 +124,6 @@ async function imageOfPeer(
   return id === undefined || id === (await imageIdOf(engine, spec.image, signal)) ? spec.image : image;
 }
 
-/** The spec of the topology after the addition, from the new containers' labels. @throws Failure */
-async function addedSpec(engine: Engine, node: JoiningNode): Promise<Spec> {
-  const rows = await listTopologyContainers(engine);
-  const spec = rows.find((r) => r.facts.id === node.container.id)?.labels?.spec;
-  if (!spec) throw new Failure(text('The role of {0} is unknown', node.name));
-  return spec;
-}
-
 /**
  * Finishes an addition that was interrupted when its window closed or crashed: starts stopped nodes, joins and checks
  * them. Only possible if all containers were created; otherwise the addition can only be removed. May be repeated.
@@ -157,11 +139,23 @@ export async function finishAddition(
   await monitor.relist();
   const found = monitor.store.findJoining(nodeId);
   if (!found) throw new Failure(text('This node no longer exists.'));
-  const { addition } = found.node;
+  const { addition, container, name, planned } = found.node;
   const topology = (await monitor.askAll(found.topology.id)) ?? found.topology;
   const nodes = (topology.joining ?? []).filter((n) => n.addition === addition);
-  const spec = await addedSpec(engine, found.node);
-  assertWhole(topology, nodes, found.node.planned);
+  // The labels of the new containers have the spec of the topology after the addition.
+  const rows = await listTopologyContainers(engine);
+  const spec = rows.find(({ facts }) => facts.id === container.id)?.labels?.spec;
+  if (!spec) throw new Failure(text('The role of {0} is unknown', name));
+  if (nodes.length < planned)
+    throw new Failure(
+      text(
+        'Adding nodes to {0} cannot be finished, because only {1} of {2} containers were created',
+        topology.name,
+        nodes.length,
+        planned,
+      ),
+      { next: text('Remove the partly added nodes, then add them again.') },
+    );
   const opened: NodeConnection[] = [];
   let joined: string[] = [];
   let remarks: Text[];
@@ -187,19 +181,6 @@ export async function finishAddition(
   }
   await monitor.askAll(topology.id);
   return remarks;
-}
-
-function assertWhole(topology: TopologySnapshot, nodes: readonly JoiningNode[], planned: number): void {
-  if (nodes.length >= planned) return;
-  throw new Failure(
-    text(
-      'Adding nodes to {0} cannot be finished, because only {1} of {2} containers were created',
-      topology.name,
-      nodes.length,
-      planned,
-    ),
-    { next: text('Remove the partly added nodes, then add them again.') },
-  );
 }
 
 /** Plans an addition with ports and addresses that are currently free. Changes nothing. @throws Failure */

@@ -25,30 +25,21 @@ export async function allocateAddresses(
   request: AdditionRequest,
 ): Promise<AddressAllocation> {
   const count = requestedNodes(request);
+  const sentinels = request.kind === 'sentinels';
   if (sharesNetwork(topology.spec))
-    return allocateSparePorts(engine, topology, request.kind === 'sentinels' ? 'sentinels' : 'data', count);
+    return allocateSparePorts(engine, topology, sentinels ? 'sentinels' : 'data', count);
+  // A node whose container was removed still has its volume, which is named after its port.
+  const kin = [...topology.nodes, ...(topology.missing?.nodes ?? [])]
+    .filter((n) => (n.intended === 'sentinel') === sentinels && n.port > 0)
+    .map((n) => n.port);
+  // The numbering continues after the ports of the same kind of node.
+  const from = kin.length > 0 ? Math.max(...kin) + 1 : FIRST_SENTINEL_PORT;
   const [first, addresses] = await Promise.all([
-    firstPort(engine, topology, request, count),
+    firstFreePort(engine, from, count, highestPort(topology.shape)),
     freeAddresses(engine, topology, count),
   ]);
   const ports = Array.from({ length: count }, (_, i) => first + i);
   return { addresses, ports, machines: engine.machines };
-}
-
-/** The first free port after those of the same kind of node, so that numbering continues. */
-function firstPort(
-  engine: Engine,
-  { nodes, missing, shape }: TopologySnapshot,
-  request: AdditionRequest,
-  count: number,
-): Promise<number> {
-  const sentinels = request.kind === 'sentinels';
-  // A node whose container was removed still has its volume, which is named after its port.
-  const kin = [...nodes, ...(missing?.nodes ?? [])]
-    .filter((n) => (n.intended === 'sentinel') === sentinels && n.port > 0)
-    .map((n) => n.port);
-  const from = kin.length > 0 ? Math.max(...kin) + 1 : FIRST_SENTINEL_PORT;
-  return firstFreePort(engine, from, count, highestPort(shape));
 }
 
 async function freeAddresses(

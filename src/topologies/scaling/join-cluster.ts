@@ -4,10 +4,10 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { ClusterView } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { itemsIn } from '../../core/model/util/json';
-import { ServerError } from '../../core/redis/reply';
+import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { librariesOf, listLibraries, loadCommands } from '../compare-data/beside-keys';
+import { fieldOf, listOf } from '../compare-data/keyspace';
 import { linkUp } from '../create/configure-replication';
 import { agreement } from '../create/form-cluster';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
@@ -143,7 +143,7 @@ const TOLD_MS = 15_000;
 async function shardIdsKnown(nodes: readonly NodeHandle[], signal: AbortSignal): Promise<void> {
   const areKnown = async (): Promise<boolean> => {
     throwIfCancelled(signal);
-    const answers = await Promise.all(nodes.map((m) => m.connection.batch([['CLUSTER', 'SHARDS']])));
+    const answers = await Promise.all(nodes.map((m) => m.connection.batchBytes([['CLUSTER', 'SHARDS']])));
     return !answers.some(([shards]) => hasLoneReplica(shards));
   };
   await poll(areKnown, Boolean, { signal, timeoutMs: TOLD_MS, everyMs: 100 });
@@ -153,12 +153,7 @@ async function shardIdsKnown(nodes: readonly NodeHandle[], signal: AbortSignal):
  * Whether some shard consists of replicas only, which means that its id is an invented one. Servers before 7.0 lack the
  * command.
  */
-const hasLoneReplica = (shards: unknown): boolean =>
-  itemsIn(shards).some(
-    (shard) => !itemsIn(fieldOf(shard, 'nodes')).some((node) => fieldOf(node, 'role') === 'master'),
+const hasLoneReplica = (shards: BytesReply | ServerError | undefined): boolean =>
+  listOf(shards).some(
+    (shard) => !listOf(fieldOf(shard, 'nodes')).some((node) => String(fieldOf(node, 'role')) === 'master'),
   );
-
-/** A field of a reply that encodes a map as a flat list. */
-function fieldOf(list: unknown, name: string): unknown {
-  return Array.isArray(list) ? list[list.indexOf(name) + 1] : undefined;
-}

@@ -294,21 +294,13 @@ function remarks(snapshot: TopologySnapshot, request: AdditionRequest): Text[] {
 
 /** The spec after an addition; undefined if the request does not fit the topology's shape. */
 function specAfter(spec: Spec, request: AdditionRequest, firstPort: number): Spec | undefined {
-  switch (request.kind) {
-    case 'shard':
-      return spec.shape === 'cluster' ? { ...spec, masters: spec.masters + 1 } : undefined;
-    case 'replica':
-      return spec.shape === 'cluster' ? spec : { ...spec, replicas: spec.replicas + 1 };
-    case 'sentinels':
-      return spec.shape === 'cluster' ? undefined : withSentinels(spec, request, firstPort);
+  if (spec.shape === 'cluster') {
+    if (request.kind === 'sentinels') return undefined;
+    return request.kind === 'shard' ? { ...spec, masters: spec.masters + 1 } : spec;
   }
-}
-
-function withSentinels(
-  spec: Exclude<Spec, { shape: 'cluster' }>,
-  { count, quorum }: Extract<AdditionRequest, { kind: 'sentinels' }>,
-  firstPort: number,
-): SentinelSpec {
+  if (request.kind === 'shard') return undefined;
+  if (request.kind === 'replica') return { ...spec, replicas: spec.replicas + 1 };
+  const { count, quorum } = request;
   if (spec.shape === 'sentinel') return { ...spec, sentinels: spec.sentinels + count, quorum };
   const usual = defaultSpec('sentinel', spec.name, spec.image) as SentinelSpec;
   return { ...usual, ...spec, shape: 'sentinel', sentinels: count, quorum, firstSentinelPort: firstPort };

@@ -8,7 +8,9 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
+  clusterOf,
   containerOf,
+  dataNodes,
   hostOf,
   mastersOf,
   membersOf,
@@ -122,7 +124,7 @@ function clusterDeparture(
   leavers: readonly NodeSnapshot[],
   remarks: readonly Text[],
 ): RemovalPlan {
-  const ids = leavers.flatMap((n) => (n.answer.kind === 'data' ? (n.answer.cluster?.myId ?? []) : []));
+  const ids = leavers.flatMap((n) => clusterOf(n)?.myId ?? []);
   const names = namesOf(leavers);
   const others = snapshot.nodes.filter((n) => !leavers.includes(n) && observedRole(n) !== undefined);
   const forgetting = {
@@ -183,22 +185,16 @@ function deafRemarks({ nodes }: TopologySnapshot, leavers: readonly NodeSnapshot
 function groupRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
   const masters = mastersOf(snapshot);
   if (masters.length !== 1) return notOneMaster(masters);
+  const copies = dataNodes(snapshot).filter((n) => n !== node && observedRole(n) !== undefined);
   const leaving = departure(snapshot, [node], {
     steps: forgettingSentinels(snapshot, [node]),
-    remarks:
-      left(snapshot, node) > 0 ? [] : [text('No replica will be left, so the data will be on only one node')],
+    remarks: copies.length > 1 ? [] : [text('No replica will be left, so the data will be on only one node')],
   });
   if (masters[0] !== node) return { kind: 'ways', plans: [leaving] };
   const [shard] = topologyStructure(snapshot).shards;
   const successor = shard && successorIn(shard, snapshot);
   if (!successor) return cannot(text('{0} is the master, and no replica can take over from it', node.name));
   return { kind: 'ways', plans: [succession(leaving, node, nodeRef(successor.node))] };
-}
-
-/** The number of responding replicas without this node. */
-function left({ nodes }: TopologySnapshot, node: NodeSnapshot): number {
-  const data = nodes.filter((n) => n.intended !== 'sentinel' && n !== node && observedRole(n) !== undefined);
-  return data.length - 1;
 }
 
 interface Place {
@@ -286,7 +282,7 @@ function machineRemarks(
 export function mayBeAllThatIsLeft({ shape, nodes }: TopologySnapshot, port: number): boolean {
   const masters = nodes.filter((n) => observedRole(n) === 'master');
   if (shape !== 'cluster' || masters.length === 0) return masters.length === 0;
-  const views = nodes.flatMap(({ answer }) => (answer.kind === 'data' ? (answer.cluster ?? []) : []));
+  const views = nodes.flatMap((n) => clusterOf(n) ?? []);
   const responding = new Set(masters.map((m) => selfPeer(m)?.id));
   return views.some(({ peers }) => {
     const self = peers.find((p) => p.port === port);

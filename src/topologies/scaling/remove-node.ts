@@ -206,7 +206,7 @@ class RemovalSteps {
     // Also after a move, during which a client may have loaded a library.
     const emptied = await monitor.query(topology.id);
     const inherited = await inheritBesideKeys(monitor, emptied, plan.leavers, operation, 'copy');
-    await this.#repointReplicas(topology.id, plan);
+    await this.#repointReplicas(plan);
     return [...remarks, ...inherited];
   }
 
@@ -317,15 +317,19 @@ class RemovalSteps {
    * another machine than the replica's come first.
    * @throws Failure, Cancelled
    */
-  async #repointReplicas(topologyId: string, plan: RemovalPlan): Promise<void> {
-    const { monitor, operation } = this;
+  async #repointReplicas(plan: RemovalPlan): Promise<void> {
+    const { monitor, topologyId, operation } = this;
     if (plan.repointed.length === 0) return;
     const topology = await monitor.query(topologyId);
-    const gone = new Set(plan.leavers.map((l) => l.id));
-    const moving = new Set(plan.repointed.map((r) => r.id));
     const nodes = await nodeHandles(monitor, topology);
     const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
-    const counts = replicaCounts(topology, (n) => !gone.has(n.id) && !moving.has(n.id));
+    const stays = ({ id }: NodeSnapshot): boolean =>
+      ![...plan.leavers, ...plan.repointed].some((n) => n.id === id);
+    // The remaining masters with slots, by id, with the number of replicas that stay with each.
+    const counts = new Map<string, number>();
+    for (const { master, replicas } of topologyStructure(topology).shards)
+      if (master && stays(master) && ownSlots(master).length > 0)
+        counts.set(master.id, replicas.filter(stays).length);
     const machineOf = (id: string) => topology.nodes.find((n) => n.id === id)?.container?.machine;
     for (const replica of plan.repointed) {
       const isNeighbor = (id: string) => Number(machineOf(id) === machineOf(replica.id));
@@ -342,17 +346,6 @@ class RemovalSteps {
     const answering = topology.nodes.filter(observedRole).flatMap((n) => byId.get(n.id) ?? []);
     await this.#onceLoaded(() => agreement(answering, operation.signal));
   }
-}
-
-/** The remaining masters with slots, by id, with the number of replicas that stay with each. */
-function replicaCounts(
-  topology: TopologySnapshot,
-  stays: (node: NodeSnapshot) => boolean,
-): Map<string, number> {
-  const serving = topologyStructure(topology).shards.filter(
-    ({ master }) => master && stays(master) && ownSlots(master).length > 0,
-  );
-  return new Map(serving.map(({ master, replicas }) => [master?.id ?? '', replicas.filter(stays).length]));
 }
 
 /** The engine serializes part of the work anyway. */
@@ -385,7 +378,19 @@ export async function forgetAndErase(
   await forgetInSentinels(monitor, topology, nodes, removed, operation);
   if (removed.some(({ role }) => role !== 'sentinel'))
     await assertMastersSurvived(monitor, topology, removed);
-  await eraseNodes(engine, removed, operation);
+  await operation.proveLock?.();
+  // Those that are already gone are ignored.
+  await forEachLimit(removed, AT_A_TIME, async (l) => {
+    operation.step(text('Removing {0}', l.name));
+    await removeContainer(engine, l.containerId);
+    if (l.volume !== undefined) await removeVolume(engine, l.volume);
+  });
+  const listed = new Set((await listTopologyContainers(engine)).map(({ facts }) => facts.id));
+  const left = removed.find(({ containerId }) => listed.has(containerId));
+  if (left)
+    throw new Failure(text('The engine still lists the container of {0}', left.name), {
+      remedies: ['retry', 'showLog'],
+    });
 }
 
 /** If a master has died or restarted since the snapshot, a removed node's volume may hold the last copy. @throws Failure */
@@ -411,26 +416,6 @@ async function assertMastersSurvived(
       remedies: ['openDashboard'],
     },
   );
-}
-
-/** Removes the containers and volumes of nodes. Those already gone are ignored. @throws Failure */
-async function eraseNodes(
-  engine: Engine,
-  removed: readonly RemovedNode[],
-  operation: OperationContext,
-): Promise<void> {
-  await operation.proveLock?.();
-  await forEachLimit(removed, AT_A_TIME, async (l) => {
-    operation.step(text('Removing {0}', l.name));
-    await removeContainer(engine, l.containerId);
-    if (l.volume !== undefined) await removeVolume(engine, l.volume);
-  });
-  const listed = new Set((await listTopologyContainers(engine)).map(({ facts }) => facts.id));
-  const left = removed.find(({ containerId }) => listed.has(containerId));
-  if (left)
-    throw new Failure(text('The engine still lists the container of {0}', left.name), {
-      remedies: ['retry', 'showLog'],
-    });
 }
 
 /** The nodes that an addition has created so far, as listed by the engine. @throws Failure */

@@ -17,7 +17,7 @@ import { runOperation } from '../run-operation';
 import { checkInheritance, checkMoves } from '../slots/check-moves';
 import { addNodes, finishAddition, prepareAddition, removeAddition } from './add-nodes';
 import type { AdditionPlan, AdditionRequest } from './plan-addition';
-import { planRemoval, type RemovalPlan, type RemovalWay } from './plan-removal';
+import { planRemoval, type RemovalPlan } from './plan-removal';
 import { removeNode } from './remove-node';
 
 /** Adds nodes as planned. @returns what was done, in a sentence. @throws Failure, Cancelled; nothing is left behind */
@@ -162,7 +162,6 @@ function additionRequest(
 }
 
 export interface RemovalProposal extends Proposal<Scaled> {
-  readonly strategy: RemovalWay;
   readonly plan: RemovalPlan;
 }
 
@@ -190,7 +189,6 @@ export function proposeNodeRemovals(
   return plans.map((plan) => {
     const nodes = plan.leavers.map(({ name }) => name);
     return {
-      strategy: plan.way,
       plan,
       title: text('Remove {0}?', nodes.join(', ')),
       remarks: plan.remarks,

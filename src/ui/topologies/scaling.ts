@@ -16,6 +16,7 @@ import {
   type NamedAddition,
   proposeAddition,
   proposeNodeRemovals,
+  type RemovalProposal,
   resumeAddition,
   type Scaled,
 } from '../../topologies/scaling/scaling';
@@ -166,7 +167,7 @@ export const removeShardCommand: Command = async (from, args) => {
     { placeHolder: t('Select the master of the shard to remove') },
   );
   const ways = proposeNodeRemovals(context, now, master.name, undefined);
-  const whole = ways.find(({ strategy }) => strategy === 'together' || strategy === 'leave');
+  const whole = ways.find(({ plan }) => plan.way === 'together' || plan.way === 'leave');
   if (!whole) {
     // Only a failover is possible, so the slots cannot move.
     const drain = planMoves(now, { kind: 'drain', from: master.id, includeEmpty: false });
@@ -181,7 +182,7 @@ async function remove(
   context: CommandContext,
   { id }: TopologySnapshot,
   node: Pick<NodeSnapshot, 'id' | 'name'>,
-  way: Proposal<Scaled> & { readonly plan: RemovalPlan },
+  way: RemovalProposal,
 ): Promise<void> {
   const run = async (): Promise<void> => {
     const { summary } = await confirmAndRun(context, way, t('Remove'), t('Removing {0}', node.name));

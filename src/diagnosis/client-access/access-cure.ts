@@ -28,6 +28,8 @@ const BUS_PORT = 'BUS_PORT';
 
 const MASTER_PORT = 'MASTER_PORT';
 
+type AddressMap = AccessCure['addressMap'];
+
 type Change = Pick<NodeCure, 'publish' | 'settings'>;
 
 interface Recipe {
@@ -43,7 +45,7 @@ export function accessCure(
   inContainer: Pick<Verdict, 'answer'>,
 ): AccessCure {
   const addressMap = place === 'host' ? addressMapOf(walk, topology) : {};
-  const alternative = alternativeOf(addressMap, inNetworkOf(place, inContainer, topology), topology);
+  const alternative = alternativeOf(addressMap, inNetworkOf(place, inContainer.answer, topology), topology);
   // In a Swarm, no one host leads to all nodes.
   if (topology.nodes.some(({ container }) => container?.machine))
     return { nodes: [], notes: [], alternative, addressMap };
@@ -97,7 +99,7 @@ export const ADMIT_OTHERS: AccessCure = {
 };
 
 /** Empty if a master has no port that could be mapped: a client needs all of them. */
-function addressMapOf(walk: ClientWalk, topology: TopologySnapshot): Record<string, string> {
+function addressMapOf(walk: ClientWalk, topology: TopologySnapshot): AddressMap {
   const unseen = topology.origin === 'address' ? `${givenHost(walk, topology)}:${PORT}` : undefined;
   const pairs = walk.redirections
     .filter(({ outcome }) => outcome !== 'reached')
@@ -109,11 +111,7 @@ function addressMapOf(walk: ClientWalk, topology: TopologySnapshot): Record<stri
   return Object.fromEntries(pairs.flatMap(({ from, to }) => (to ? [[from, to]] : [])));
 }
 
-function inNetworkOf(
-  place: ClientPlace,
-  { answer }: Pick<Verdict, 'answer'>,
-  { nodes }: TopologySnapshot,
-): Text {
+function inNetworkOf(place: ClientPlace, answer: Verdict['answer'], { nodes }: TopologySnapshot): Text {
   const [holder, ...more] = new Set(
     nodes.map(({ container }) => container?.sharedNetwork?.holder ?? container?.name),
   );
@@ -132,11 +130,7 @@ function inNetworkOf(
   return text('A client in a container on the network {0} works without any change.', network ?? '');
 }
 
-function alternativeOf(
-  addressMap: AccessCure['addressMap'],
-  inNetwork: Text,
-  topology: TopologySnapshot,
-): Text {
+function alternativeOf(addressMap: AddressMap, inNetwork: Text, topology: TopologySnapshot): Text {
   const announced = Object.keys(addressMap);
   if (announced.length === 0) return inNetwork;
   const generated = natMapOf(connectionInfo(topology, 'host', false));
@@ -341,11 +335,7 @@ function forSentinels(host: string, ports: HostPorts, topology: TopologySnapshot
   };
 }
 
-function commonNotes(
-  nodes: readonly NodeCure[],
-  addressMap: AccessCure['addressMap'],
-  topology: TopologySnapshot,
-): Text[] {
+function commonNotes(nodes: readonly NodeCure[], addressMap: AddressMap, topology: TopologySnapshot): Text[] {
   const lines = [
     ...nodes.flatMap(({ publish, settings }) => [...publish, ...settings]),
     ...Object.values(addressMap),

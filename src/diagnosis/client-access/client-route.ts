@@ -6,7 +6,7 @@ import { hostPort } from '../../core/model/connection-info';
 import type { Arrival } from '../../core/model/observed/client-access';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { nodeAt, peersById, rightfulMaster } from '../../core/model/topology';
+import { clusterOf, nodeAt, peersById, rightfulMaster, viewsOf } from '../../core/model/topology';
 import { itemsIn } from '../../core/model/util/json';
 
 /** An address, and the node that is meant by it if we know that one. */
@@ -14,6 +14,9 @@ export interface Stop {
   readonly place: Place;
   readonly node: NodeSnapshot | undefined;
 }
+
+/** A node, and the address at which a client asks it. */
+export type Entry = Stop & { readonly node: NodeSnapshot };
 
 export interface Redirection extends Stop {
   readonly role: 'master' | 'replica';
@@ -26,7 +29,7 @@ export interface Redirection extends Stop {
 /** What a client on this machine has met. */
 export interface ClientWalk {
   /** The address of each node that the user gave, or that is published. */
-  readonly entries: readonly (Stop & Arrival & { readonly node: NodeSnapshot })[];
+  readonly entries: readonly (Entry & Arrival)[];
   readonly redirections: readonly (Redirection & Arrival)[];
   /** The redirections of all nodes, also of those at which no client on this machine can begin. */
   readonly told: readonly Redirection[];
@@ -53,39 +56,26 @@ export function firstNodes({ entries }: ClientWalk, topology: TopologySnapshot):
 }
 
 /** Where a sentinel sends clients: to the master now, and to a replica after a failover. */
-export function sentinelRedirections({ answer }: NodeSnapshot, topology: TopologySnapshot): Redirection[] {
-  const to = (
-    role: Redirection['role'],
-    host: string,
-    port: number,
-    runId: string | undefined,
-  ): Redirection => ({
+export function sentinelRedirections(sentinel: NodeSnapshot, topology: TopologySnapshot): Redirection[] {
+  const to = (role: Redirection['role'], place: Place, runId: string | undefined): Redirection => ({
     role,
-    place: { host, port },
+    place,
     node:
       topology.nodes.find((one) => 'server' in one.answer && one.answer.server.runId === runId) ??
-      nodeAt(topology, host, port),
+      nodeAt(topology, place.host, place.port),
   });
-  return (answer.kind === 'sentinel' ? answer.views : []).flatMap((view) => [
-    to('master', view.masterIp, view.masterPort, view.masterRunId),
+  return viewsOf(sentinel).flatMap((view) => [
+    to('master', { host: view.masterIp, port: view.masterPort }, view.masterRunId),
     ...view.replicas
       .filter(({ flags }) => flags.join() === 'slave')
-      .map(({ ip, port, runId }) => to('replica', ip, port, runId)),
+      .map(({ ip, port, runId }) => to('replica', { host: ip, port }, runId)),
   ]);
 }
 
-/**
- * Where a reply to CLUSTER SLOTS sends clients. Unlike CLUSTER NODES, it has the endpoints that are meant for them.
- * @param asked the node that replied, and the address at which a client asks it
- */
-export function clusterRedirections(
-  reply: unknown,
-  asked: Stop & { readonly node: NodeSnapshot },
-  topology: TopologySnapshot,
-): Redirection[] {
-  const viewOf = ({ answer }: NodeSnapshot) => (answer.kind === 'data' ? answer.cluster : undefined);
-  const byId = new Map(topology.nodes.map((node) => [viewOf(node)?.myId, node]));
-  const view = viewOf(asked.node);
+/** Where a reply to CLUSTER SLOTS sends clients. Unlike CLUSTER NODES, it has the endpoints that are meant for them. */
+export function clusterRedirections(reply: unknown, asked: Entry, topology: TopologySnapshot): Redirection[] {
+  const byId = new Map(topology.nodes.map((node) => [clusterOf(node)?.myId, node]));
+  const view = clusterOf(asked.node);
   return itemsIn(reply).flatMap((range) =>
     itemsIn(range)
       .slice(2)

@@ -16,6 +16,7 @@ import { identify } from '../../core/redis/queries/identify';
 import {
   type ClientWalk,
   clusterRedirections,
+  type Entry,
   type Redirection,
   type Stop,
   sentinelRedirections,
@@ -23,8 +24,6 @@ import {
 import { judgeAccess } from './judge-access';
 
 export type WalkSource = Pick<TopologySource, 'targetTo' | 'connectionTo'>;
-
-type Entry = Stop & { readonly node: NodeSnapshot };
 
 /** Each node has its own setting for the kind of endpoint that it names. In a large cluster, a sample has to do. */
 const MAPS_READ = 12;

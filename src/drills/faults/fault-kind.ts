@@ -45,7 +45,7 @@ export interface FaultKind {
   readonly remembers?:
     | { readonly field: 'memory'; read(victim: Victim): Promise<MemorySettings> }
     | { readonly field: 'saving'; read(victim: Victim): Promise<SaveSettings> };
-  begin?(victim: Victim & Beginning, before: Remembered, atMostMs: number): Promise<void>;
+  begin?(victim: Victim, before: Remembered, beginning: Beginning): Promise<void>;
   /** True if the servers show its effect; otherwise what they show instead. */
   shows(probe: Probe): Promise<true | string>;
   /** Waits for a moment, and does what keeps it going. The times are those since it began, at the last call and now. */
@@ -54,9 +54,9 @@ export interface FaultKind {
   end?(victim: Victim, before: Remembered): Promise<void>;
 }
 
-/** What only the process that begins a fault can do. */
+/** What only the process that begins a fault has. */
 interface Beginning {
-  restart(): Promise<void>;
+  readonly atMostMs: number;
   /** Tells the drill that the fault was ended before its time, with the remark for the report. */
   endedEarly(remark: (node: string) => Text): void;
 }
@@ -87,6 +87,7 @@ export interface Victim {
   /** A server that has stopped has forgotten its script and what CONFIG SET told it. */
   readonly hasStopped: boolean;
   kill(): Promise<void>;
+  restart(): Promise<void>;
   /** Lets a replica with newer data take over first. */
   start(): Promise<void>;
   /** These two include the neighbors that the fault hits. */

@@ -6,8 +6,7 @@ import { NEVER, type OperationContext } from '../../core/model/operation-context
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
-import type { NodeControl, Provisioner } from '../../core/monitor/roles';
-import { restartNodes } from '../../topologies/start-stop/lifecycle';
+import type { Provisioner } from '../../core/monitor/roles';
 import type { DrillPlan } from '../drill/plan-drill';
 import { pickSettings } from '../drill/read-drill-settings';
 import { disconnects, FAULT_KINDS } from './faults';
@@ -15,7 +14,7 @@ import { victimOf } from './victim';
 
 /** Records the fault and what undoing it requires. Nothing has been done yet. @throws Failure */
 export async function recordOf(
-  monitor: NodeControl,
+  monitor: Provisioner,
   target: NodeSnapshot,
   { fault, persistence, neighbors, pausesInstead }: DrillPlan,
   keys: readonly string[],
@@ -44,24 +43,14 @@ export async function recordOf(
 export async function beginFault(
   monitor: Provisioner,
   record: DrillRecord,
-  { atMostMs, victim }: DrillPlan,
+  plan: DrillPlan,
   operation: OperationContext,
   onEndedEarly?: (remark: Text) => void,
 ): Promise<readonly Text[]> {
   const remarks: Text[] = [];
-  const restart = async (): Promise<void> => {
-    for (const { what } of await restartNodes(monitor, [record.node], operation, { isFault: true }))
-      remarks.push(what);
-  };
-  await FAULT_KINDS[record.fault].begin?.(
-    {
-      ...victimOf(monitor, record, operation),
-      restart,
-      endedEarly: (remark) => onEndedEarly?.(remark(victim.name)),
-    },
-    record,
-    atMostMs,
-  );
+  const endedEarly = (remark: (node: string) => Text): void => onEndedEarly?.(remark(plan.victim.name));
+  const victim = victimOf(monitor, record, operation, remarks);
+  await FAULT_KINDS[record.fault].begin?.(victim, record, { atMostMs: plan.atMostMs, endedEarly });
   return remarks;
 }
 
@@ -72,7 +61,7 @@ export async function beginFault(
  * @throws Failure, LockLost, NoRoute, NoReply, ServerError
  */
 export function continueFault(
-  monitor: NodeControl,
+  monitor: Provisioner,
   record: DrillRecord,
   { beforeMs, lastedMs }: { readonly beforeMs: number; readonly lastedMs: number },
   operation: OperationContext,
@@ -87,7 +76,7 @@ export function continueFault(
  * @throws Failure
  */
 export async function endFault(
-  monitor: NodeControl,
+  monitor: Provisioner,
   record: DrillRecord,
   operation: OperationContext,
 ): Promise<readonly Text[]> {

@@ -27,7 +27,7 @@ export const busy: FaultKind = {
   isTakenForDown: true,
   endsByItself: 'afterPlannedTime',
   whyNot: needsScripts,
-  begin: (victim, _, atMostMs) => victim.startScript(atMostMs, () => victim.endedEarly(wasKilled)),
+  begin: (victim, _, { atMostMs, endedEarly }) => victim.startScript(atMostMs, () => endedEarly(wasKilled)),
   shows: (probe) => probe.isSilent(),
   async end(victim) {
     if (!victim.hasStopped) await victim.endScript();

@@ -12,7 +12,7 @@ import { existing, Failure } from '../../core/model/failure';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { Provisioner } from '../../core/monitor/roles';
 import {
   dumpFileOf,
   hasSaved,
@@ -26,6 +26,7 @@ import { settleAll } from '../../topologies/nodes/wait';
 import { cutOff, reconnect } from '../../topologies/partition/cut';
 import { planPartition } from '../../topologies/partition/plan-partition';
 import { bringBack } from '../../topologies/start-stop/bring-back';
+import { restartNodes } from '../../topologies/start-stop/lifecycle';
 import { confirmStarted } from '../../topologies/verify/node-states';
 import type { Victim } from './fault-kind';
 import { endScript, runScript, startScript } from './scripts';
@@ -35,7 +36,7 @@ import { endScript, runScript, startScript } from './scripts';
  * @param remarks receives what the user should know, such as that a replica had to become master
  */
 export function victimOf(
-  monitor: NodeControl,
+  monitor: Provisioner,
   record: DrillRecord,
   operation: OperationContext,
   remarks: Text[] = [],
@@ -59,6 +60,10 @@ export function victimOf(
   return {
     hasStopped: known?.container?.state === 'exited',
     kill: async () => killContainer(await monitor.connect(), container, 'SIGKILL'),
+    async restart() {
+      const said = await restartNodes(monitor, [id], operation, { isFault: true });
+      remarks.push(...said.map(({ what }) => what));
+    },
     async start() {
       const engine = await monitor.connect();
       // Not cancelable: the node must be restored even if the drill was canceled.

@@ -48,13 +48,8 @@ export function checkSummary(check: ClusterCheck): Text {
       ),
     ...findingsSummary(check),
     refused.length > 0 && text('The server refused some commands, which were not checked.'),
-  ];
-  return existing(
-    joinTexts(
-      sentences.filter((sentence) => sentence !== false),
-      ' ',
-    ),
-  );
+  ].filter((sentence) => sentence !== false);
+  return existing(joinTexts(sentences, ' '));
 }
 
 function findingsSummary(check: ClusterCheck): Text[] {

@@ -10,7 +10,7 @@ import type { Text } from '../../core/model/text';
 import { sentinelNodes, sentinelsMaster } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import type { Reply } from '../../core/redis/reply';
-import { directClientNames } from '../programs/direct-clients';
+import { directClientNames } from '../programs/connected-programs';
 import type { TrafficLog } from '../programs/forwarded/traffic-log';
 import { programsIn } from '../programs/sampled/unnamed-nodes';
 import { earlyDemotionRemark } from './drill-result';

@@ -31,11 +31,8 @@ export async function drillFailover(
   assertPossible(topology, 'failOver');
   const keepClients = (through.oldConnections ?? through.endpoint.oldConnections) === 'keep';
   const plan = { victim, holdMs };
-  const watch = new DrillPrograms(new EndpointPrograms(through, plan), plan, {
-    deadline,
-    watchMs,
-    exited: through.exited,
-  });
+  const options = { deadline, watchMs, exited: through.exited };
+  const watch = new DrillPrograms(new EndpointPrograms(through, plan), plan, options);
   try {
     await watch.seeWorking(signal);
     await watch.beforeFault();

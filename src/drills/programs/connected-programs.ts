@@ -1,9 +1,18 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../core/model/failure';
 import type { ListedClient } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { dataNodes, observedRole } from '../../core/model/topology';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { TopologySource } from '../../core/monitor/roles';
-import { type ConnectedProgram, groupByProgram, mayBeSameProgram, programKey } from './program-identity';
+import type { ServerAccess, TopologySource } from '../../core/monitor/roles';
+import type { TrafficLog } from './forwarded/traffic-log';
+import {
+  type ConnectedProgram,
+  groupByProgram,
+  identityOf,
+  mayBeSameProgram,
+  programKey,
+} from './program-identity';
 import { programsIn } from './sampled/unnamed-nodes';
 
 type Monitor = Pick<TopologySource, 'connectionTo' | 'log' | 'now'>;
@@ -48,6 +57,9 @@ async function programsOn(
   }
 }
 
+export const connectionCount = ({ connections }: ConnectedProgram): number =>
+  Object.values(connections).reduce((sum, one) => sum + one, 0);
+
 /** The programs that are connected to some nodes now. Nodes that do not respond have none. */
 export async function connectedPrograms(
   monitor: Monitor & Pick<TopologySource, 'store'>,
@@ -59,6 +71,49 @@ export async function connectedPrograms(
       (await programsOn(monitor, node, monitor.store.findNode(node.id)?.topology.nodes ?? nodes)) ?? [],
   }));
   return groupByProgram(await Promise.all(listed));
+}
+
+/** Longer than a server takes to notice that a connection was closed. ms */
+const PAUSE_MS = 200;
+
+/**
+ * The names of the programs that have connections to the nodes themselves, past our forwarders. Behind a published port,
+ * servers do not see where a connection comes from, so the connections that last are counted on both sides.
+ */
+export async function directClientNames(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+  traffic: TrafficLog,
+): Promise<Set<string>> {
+  const responding = dataNodes(topology).filter(observedRole);
+  const names = await Promise.all(responding.map((node) => directOn(monitor, node, traffic)));
+  return new Set(names.flat());
+}
+
+async function directOn(monitor: ServerAccess, node: NodeSnapshot, traffic: TrafficLog): Promise<string[]> {
+  const earlier = new Set((await clientsOf(monitor, node)).map(({ id }) => id));
+  const open = [...traffic.connections].filter((one) => one.node === node.name);
+  await sleep(PAUSE_MS);
+  const forwarded = open.filter((one) => traffic.connections.has(one) && !one.isCutOff);
+  await sleep(PAUSE_MS);
+  const lasting = (await clientsOf(monitor, node)).filter(({ id }) => earlier.has(id));
+  const count = (all: readonly { readonly name: string }[], name: string): number =>
+    all.filter((one) => one.name === name).length;
+  return lasting
+    .filter(({ name }) => count(lasting, name) > count(forwarded, name))
+    .map((client) => identityOf(client).name);
+}
+
+async function clientsOf(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<ListedClient[]> {
+  try {
+    const reply = await (await monitor.connectionTo(id)).run(['CLIENT', 'LIST']);
+    const nodes = monitor.store.findNode(id)?.topology.nodes ?? [];
+    return programsIn(String(reply), nodes);
+  } catch (error) {
+    // Such a node cannot be sampled either.
+    monitor.log.warn(`the clients of ${name} could not be listed: ${errorMessage(error)}`);
+    return [];
+  }
 }
 
 /** What is known of the clients of a responding data node. */
@@ -77,8 +132,6 @@ interface Listing {
 
 /** The programs that use a topology, and those that a failure has driven away. Has no timer: it follows the polls. */
 export class ProgramList {
-  readonly #monitor: Monitor;
-  #onListed: (() => void) | undefined;
   /** By node id. */
   #listings = new Map<string, Listing>();
   /** When a node last failed, restarted or changed its role. */
@@ -91,10 +144,10 @@ export class ProgramList {
   #stale = false;
 
   /** @param onListed called when a node has listed its clients, so that {@link update} has something new */
-  constructor(monitor: Monitor, onListed: () => void) {
-    this.#monitor = monitor;
-    this.#onListed = onListed;
-  }
+  constructor(
+    private readonly monitor: Monitor,
+    private onListed: (() => void) | undefined,
+  ) {}
 
   /** The programs as of the last {@link update}; the same array until they change. */
   get current(): readonly ConnectedProgram[] {
@@ -103,7 +156,7 @@ export class ProgramList {
 
   /** Takes in the answers so far, and asks the nodes that are due without waiting for them. */
   update({ nodes }: TopologySnapshot): void {
-    const now = this.#monitor.now();
+    const now = this.monitor.now();
     const before = this.#listings;
     this.#listings = new Map();
     for (const node of nodes) {
@@ -128,7 +181,7 @@ export class ProgramList {
 
   /** Answers that are still on their way are no longer reported. */
   dispose(): void {
-    this.#onListed = undefined;
+    this.onListed = undefined;
   }
 
   async #askIfDue(
@@ -142,12 +195,12 @@ export class ProgramList {
     const everyMs = same && listing.steady ? EVERY_MS.steady : EVERY_MS.changing;
     if (listing.asking || (listing.askedAt !== undefined && now - listing.askedAt < everyMs)) return;
     Object.assign(listing, { count, steady: same, askedAt: now, asking: true });
-    const clients = count > MAX_CLIENTS ? [] : await programsOn(this.#monitor, node, nodes);
+    const clients = count > MAX_CLIENTS ? [] : await programsOn(this.monitor, node, nodes);
     listing.asking = false;
     if (!clients) return;
     listing.clients = clients;
     this.#stale = true;
-    this.#onListed?.();
+    this.onListed?.();
   }
 
   #regroup(now: number): void {
@@ -186,8 +239,7 @@ export class ProgramList {
         mayBeSameProgram(one, program) &&
         joinedAt(program) > Math.max(joinedAt(one), one.goneAt - AFFECTED_MS),
     );
-    const connections = Object.values(program.connections).reduce((sum, one) => sum + one, 0);
     // Say two programs are missing, and this one has a single connection. It cannot be both, so both stay missing.
-    return connections >= former.length ? former : [];
+    return connectionCount(program) >= former.length ? former : [];
   }
 }

@@ -48,7 +48,7 @@ export interface WorkEvidence {
   readonly outage: { readonly from: number; readonly ms: number };
   /** The node that served it last, and one to which the program is connected for it. */
   readonly node: string | undefined;
-  readonly connectedTo: string | undefined;
+  readonly connectedTo?: string | undefined;
 }
 
 /** A command or subscription that waits for a master that was replaced, or for unusually long on another node. */

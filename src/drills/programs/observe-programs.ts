@@ -100,11 +100,8 @@ async function sampleNode(
 }
 
 interface ObserverOptions {
-  /**
-   * Whether nodes may be reached at their container's loopback address. Not when a drill disconnects one: programs cannot
-   * reach it either.
-   */
-  readonly throughContainers?: boolean;
+  /** Whether a drill disconnects a node. Its container's loopback address is not used then: programs cannot reach it. */
+  readonly isDisconnecting?: boolean;
   /** Whether to follow the commands and keys of each program, which costs the servers more. */
   readonly followsCommands?: boolean;
   /** Whether slots move between shards, so that programs use other nodes than before. */
@@ -118,9 +115,6 @@ interface ObserverOptions {
  * own. Nodes that do not respond are tried again.
  */
 export class ProgramObserver {
-  readonly #throughContainers: boolean;
-  readonly #slotsMove: boolean;
-  readonly #names: ReadonlySet<string> | undefined;
   readonly #connections = new Connections();
   readonly #log: ProgramLog;
   readonly #replaced: ReplacedMasters;
@@ -138,12 +132,9 @@ export class ProgramObserver {
   constructor(
     private readonly monitor: ServerAccess,
     private readonly topologyId: string,
-    { throughContainers = true, slotsMove = false, followsCommands = false, names }: ObserverOptions = {},
+    private readonly options: ObserverOptions = {},
   ) {
-    this.#throughContainers = throughContainers;
-    this.#slotsMove = slotsMove;
-    this.#names = names;
-    this.#executed = followsCommands ? new ExecutedCommands(monitor.log) : undefined;
+    this.#executed = options.followsCommands ? new ExecutedCommands(monitor.log) : undefined;
     this.#log = new ProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel', (node) =>
       this.#shardOf(node),
     );
@@ -168,13 +159,13 @@ export class ProgramObserver {
   /** What happened to the programs since an event (ms since 1970). */
   since(at: number, goneAfterMs?: number): ProgramImpact[] {
     const period = { at, until: Date.now() };
-    return this.evidence(at, goneAfterMs)
+    return this.evidenceSince(at, goneAfterMs)
       .map((program) => judge(program, period))
       .sort(worstFirst);
   }
 
   /** What the samples show since an event (ms since 1970). @param goneAfterMs as in {@link Period} */
-  evidence(at: number, goneAfterMs?: number): ProgramEvidence[] {
+  evidenceSince(at: number, goneAfterMs?: number): ProgramEvidence[] {
     const period = { ...this.#period(at), ...(goneAfterMs !== undefined && { goneAfterMs }) };
     return sampledEvidence(this.#log, this.#replaced.dropped, period).filter(({ facts }) =>
       this.#isReported(facts),
@@ -211,11 +202,8 @@ export class ProgramObserver {
         if (!target) return;
         // A connection over the network would not outlast its disconnection.
         const { address: _, published: __, ...inside } = target;
-        await this.#replaced.follow(
-          name,
-          this.#connectionTo(id, target),
-          this.#throughContainers ? target : inside,
-        );
+        const route = this.options.isDisconnecting ? inside : target;
+        await this.#replaced.follow(name, this.#connectionTo(id, target), route);
       }),
     );
   }
@@ -226,7 +214,7 @@ export class ProgramObserver {
   }
 
   /** Which nodes each program uses. @param at when the event happened, if it has; ms since 1970 */
-  positions(at = Date.now()): ProgramPosition[] {
+  positionsSince(at = Date.now()): ProgramPosition[] {
     return sampledPositions(joinAcrossVersions(this.#log.records, this.#period(at))).filter((one) =>
       this.#isReported(one),
     );
@@ -252,7 +240,7 @@ export class ProgramObserver {
     trackers.recoveredAt = Math.min(trackers.recoveredAt, until);
     if (!wereHeld) return;
     const workAtRelease = new Map(
-      this.evidence(at).map(({ facts, work }) => [programKey(facts), work.filter(({ label }) => label)]),
+      this.evidenceSince(at).map(({ facts, work }) => [programKey(facts), work.filter(({ label }) => label)]),
     );
     this.#fault = {
       ...this.#fault,
@@ -312,11 +300,11 @@ export class ProgramObserver {
   }
 
   #isReported({ name }: ProgramIdentity): boolean {
-    return this.#names?.has(name) ?? true;
+    return this.options.names?.has(name) ?? true;
   }
 
   #shardOf(node: string): number {
-    return this.#slotsMove ? 0 : (this.#shards.get(node) ?? 0);
+    return this.options.slotsMove ? 0 : (this.#shards.get(node) ?? 0);
   }
 
   #period(at: number): Period {
@@ -324,7 +312,7 @@ export class ProgramObserver {
   }
 
   #connectionTo(id: string, target: Target): NodeConnection {
-    return this.#connections.to(id, this.#throughContainers ? target : overNetwork(target));
+    return this.#connections.to(id, this.options.isDisconnecting ? overNetwork(target) : target);
   }
 
   async #round(): Promise<void> {

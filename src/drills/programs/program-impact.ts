@@ -54,13 +54,10 @@ export const worstFirst = (a: ProgramImpact, b: ProgramImpact): number =>
   rankOf(a) - rankOf(b) || b.silentMs - a.silentMs;
 
 /** Whether anything is known about a program, beyond that it was connected. */
-export const wasObserved = ({
-  outcome,
-  lostWrites,
-  possiblyLostWrites,
-  stuckLocks,
-}: ProgramImpact): boolean =>
-  outcome !== 'idle' || Boolean(lostWrites) || Boolean(possiblyLostWrites) || Boolean(stuckLocks);
+export function wasObserved(program: ProgramImpact): boolean {
+  const { outcome, lostWrites, possiblyLostWrites, stuckLocks } = program;
+  return outcome !== 'idle' || Boolean(lostWrites || possiblyLostWrites || stuckLocks);
+}
 
 /** Whether a program that was working did not survive, or may not have. */
 export const hasTrouble = (programs: readonly ProgramImpact[]): boolean =>
@@ -268,12 +265,8 @@ export function programRow(
   ];
 }
 
-function unjudgedCell({
-  unjudgedWork,
-  limitedWork,
-  abandonedWrites,
-  withoutKeys,
-}: ProgramImpact): Text | string {
+function unjudgedCell(program: ProgramImpact): Text | string {
+  const { unjudgedWork, limitedWork, abandonedWrites, withoutKeys } = program;
   const all = [
     ...(withoutKeys ? [text('its keys, because MONITOR could not be used')] : []),
     ...(unjudgedWork ? [text('too rare, or finished: {0}', workList(unjudgedWork))] : []),
@@ -318,7 +311,7 @@ const FORWARDED_METHOD = text(
 export function methodFor(programs: readonly ProgramImpact[]): Text {
   if (!programs.some(({ via }) => via)) return PROGRAMS_METHOD;
   if (programs.every(({ via }) => via)) return FORWARDED_METHOD;
-  return joinTexts([FORWARDED_METHOD, PROGRAMS_METHOD], ' ') ?? FORWARDED_METHOD;
+  return joinTexts([FORWARDED_METHOD, PROGRAMS_METHOD], ' ');
 }
 
 function expiryOf({ expiresInMs, state }: StuckLock): Text {

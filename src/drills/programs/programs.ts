@@ -5,7 +5,7 @@ import type { ProgramsReport } from '../../core/model/observed/program-impact';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { observedRole } from '../../core/model/topology';
+import { mastersOf } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { connectedPrograms } from './connected-programs';
@@ -91,7 +91,7 @@ export async function watchPrograms(
   try {
     await observer.start();
     let last = (await monitor.askAll(topology.id)) ?? topology;
-    const begun = mastersOf(last);
+    const begun = mastersOf(last).map(({ name }) => name);
     const now = () => {
       const found = monitor.store.get(topology.id);
       // While the engine is not listed, for example because it was reconnected, nothing is known to be removed.
@@ -106,7 +106,7 @@ export async function watchPrograms(
         observer.forget(Date.now() - REMEMBERED_MS);
         const outage = outageOf(now());
         if (outage) return outage.sentence;
-        const promoted = mastersOf(now()).filter((name) => !begun.includes(name));
+        const promoted = mastersOf(now()).flatMap(({ name }) => (begun.includes(name) ? [] : name));
         return promoted.length === 0 ? new NotYet('') : text('{0} became master', promoted.join(', '));
       },
       { signal, timeoutMs: Number.POSITIVE_INFINITY, everyMs: 250 },
@@ -127,10 +127,6 @@ export async function watchPrograms(
     monitor.attention(watcher, undefined);
   }
 }
-
-/** The names of the nodes that say they are masters. */
-const mastersOf = ({ nodes }: TopologySnapshot): string[] =>
-  nodes.filter((node) => observedRole(node) === 'master').map(({ name }) => name);
 
 export const programNames = async (
   monitor: EngineMonitor,

@@ -5,6 +5,7 @@ import { isSentinelHello } from '../../core/model/parse/monitor';
 import { CommandFeed } from '../../core/redis/command-feed';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';
+import { warnOf } from '../../topologies/nodes/node-handle';
 import { type DroppedWrites, STAYED_MS, WriteTally } from './forwarded/dropped-writes';
 import type { NodeSample } from './sampled/node-sample';
 import type { LateWork } from './sampled/program-log';
@@ -12,8 +13,8 @@ import type { Succession } from './succession';
 
 /** Collects the writes that masters accept after they have been replaced. */
 export class ReplacedMasters {
-  /** The latest tap of each node, and when it opened (ms since 1970). */
-  readonly #current = new Map<string, { readonly tap: WriteTap; since?: number }>();
+  /** The latest tap of each node. */
+  readonly #current = new Map<string, WriteTap>();
   readonly #taps: WriteTap[] = [];
   /** What no tap has seen, so that only the node's own counts tell. */
   readonly #unseen: DroppedWrites[] = [];
@@ -37,16 +38,10 @@ export class ReplacedMasters {
     const writing = await this.#writingCommands(node, connection);
     if (!writing || this.#isClosed) return;
     const tap = new WriteTap(node, writing, () => this.succession.replacedAt(node));
-    const entry: { tap: WriteTap; since?: number } = { tap };
-    this.#current.get(node)?.tap.close();
-    this.#current.set(node, entry);
+    this.#current.get(node)?.close();
+    this.#current.set(node, tap);
     this.#taps.push(tap);
-    try {
-      await tap.open(target);
-      entry.since = Date.now();
-    } catch (error) {
-      this.log.warn(`the writes of each program on ${node} cannot be counted: ${errorMessage(error)}`);
-    }
+    await tap.open(target).catch(warnOf(this.log, `the writes of each program on ${node} cannot be counted`));
   }
 
   /** Takes in a sample of a node, and what it showed if the node had been replaced. */
@@ -59,14 +54,14 @@ export class ReplacedMasters {
     const { node, at, isMaster } = sample;
     const previous = this.#lastSampleAt.get(node) ?? at;
     this.#lastSampleAt.set(node, at);
-    const current = this.#current.get(node);
+    const tap = this.#current.get(node);
     const isSeen =
-      current?.tap.isOpen &&
-      current.since !== undefined &&
-      current.since <= Math.max(previous, this.succession.replacedAt(node) ?? 0);
-    if (current && !isMaster) {
+      tap?.isOpen &&
+      tap.openedAt !== undefined &&
+      tap.openedAt <= Math.max(previous, this.succession.replacedAt(node) ?? 0);
+    if (tap && !isMaster) {
       this.#current.delete(node);
-      setTimeout(() => current.tap.close(), STAYED_MS * 3).unref();
+      setTimeout(() => tap.close(), STAYED_MS * 3).unref();
     }
     if (!late || isSeen || late.programs.length === 0) return;
     const writing = await this.#writingCommands(node, connection);
@@ -75,23 +70,16 @@ export class ReplacedMasters {
       0,
     );
     if (writes > 0)
-      this.#unseen.push(
-        ...late.programs.map((program) => ({
-          program,
-          node,
-          at,
-          writes,
-          acknowledgment: 'unknown' as const,
-        })),
-      );
+      for (const program of late.programs)
+        this.#unseen.push({ program, node, at, writes, acknowledgment: 'unknown' });
     // A node that has refused once is not asked again.
-    if (isMaster && (!current || (current.since !== undefined && !current.tap.isOpen)))
+    if (isMaster && (!tap || (tap.openedAt !== undefined && !tap.isOpen)))
       await this.follow(node, connection, target);
   }
 
   /** Stops following the nodes that were not replaced after all. */
   spareTrueMasters(): void {
-    for (const [node, { tap }] of this.#current) {
+    for (const [node, tap] of this.#current) {
       if (this.succession.isOutdated(node)) continue;
       tap.close();
       this.#current.delete(node);
@@ -115,8 +103,9 @@ export class ReplacedMasters {
 }
 
 /** Counts the writes that a master executes after it has been replaced, with MONITOR. */
-class WriteTap {
-  readonly #tally: WriteTally;
+class WriteTap extends WriteTally {
+  /** ms since 1970 */
+  openedAt: number | undefined;
   readonly #replacedAt: () => number | undefined;
   #feed: CommandFeed | undefined;
   #isListing = false;
@@ -127,7 +116,7 @@ class WriteTap {
 
   /** @param replacedAt from when on writes count, ms since 1970; undefined while the node is the true master */
   constructor(node: string, writing: ReadonlySet<string>, replacedAt: () => number | undefined) {
-    this.#tally = new WriteTally(node, (command) => writing.has(command));
+    super(node, (command) => writing.has(command));
     this.#replacedAt = replacedAt;
   }
 
@@ -139,24 +128,20 @@ class WriteTap {
         if (replacedAt === undefined || isSentinelHello(sent)) return;
         // A server that is frozen in the middle of a command sends its reply, and this line, when it continues.
         const isInFlight = command.at < replacedAt;
-        if (this.#tally.add(isInFlight ? { ...command, at: Date.now() } : command, isInFlight))
-          this.#checkWriters();
+        if (this.add(isInFlight ? { ...command, at: Date.now() } : command, isInFlight)) this.#checkWriters();
       },
       onClients: (clients) => {
-        this.#tally.listed(clients, Date.now());
+        this.listed(clients, Date.now());
         this.#isListing = false;
         if (this.#isDue) this.#checkWriters();
       },
     });
+    this.openedAt = Date.now();
     if (this.#isClosed) this.#feed.close();
   }
 
   get isOpen(): boolean {
     return this.#feed?.isOpen ?? false;
-  }
-
-  get dropped(): DroppedWrites[] {
-    return this.#tally.dropped;
   }
 
   close(): void {

@@ -6,24 +6,21 @@ import { type Text, text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
 import { rest, waitWhile } from '../../../core/wait';
 import { NotYet, waitUntil } from '../../../topologies/nodes/wait';
-import { connectedPrograms } from '../../programs/connected-programs';
-import { directClientNames } from '../../programs/direct-clients';
+import { connectedPrograms, connectionCount, directClientNames } from '../../programs/connected-programs';
 import type { ProgramTraffic } from '../../programs/forwarded/program-traffic';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import { ProgramObserver } from '../../programs/observe-programs';
 import { type ConnectedProgram, mayBeSameProgram, programKey } from '../../programs/program-identity';
 import { wasObserved } from '../../programs/program-impact';
 import { type DrillDeadline, steadyWaitEnd } from '../deadline';
+import type { DrillTimes } from './drill-programs';
 
 /** Time for a program that has begun to work to open its other connections, ms. */
 const STARTING_MS = 2000;
 
-export interface ProgramWait {
-  readonly timeoutMs: number;
-  /** What the user can do if no program works in time. */
-  readonly next: Text;
-  readonly deadline: DrillDeadline | undefined;
-}
+/** How long a program may take to send its first command, unless the whole drill has a time limit. ms */
+export const firstCommandMs = (deadline: DrillDeadline | undefined): number =>
+  deadline ? Number.POSITIVE_INFINITY : 60_000;
 
 /** Where a program is expected to connect. */
 interface Destination {
@@ -48,12 +45,9 @@ export async function programsBefore({ monitor, topology, traffic }: Destination
 
 /** How many connections the nodes listed for a program before the awaited one was started. */
 export function connectionsBefore({ listed }: ProgramsBefore, program: ProgramIdentity): number {
-  return listed
-    .filter((one) =>
-      one.isLibraryUnknown ? mayBeSameProgram(one, program) : programKey(one) === programKey(program),
-    )
-    .flatMap(({ connections }) => Object.values(connections))
-    .reduce((sum, one) => sum + one, 0);
+  const isSame = (one: ConnectedProgram): boolean =>
+    one.isLibraryUnknown ? mayBeSameProgram(one, program) : programKey(one) === programKey(program);
+  return listed.filter(isSame).reduce((sum, one) => sum + connectionCount(one), 0);
 }
 
 /** Whether a program has connected since `before`. Without `traffic`, only connections that are still open show. */
@@ -74,11 +68,15 @@ export interface StartingProgram {
   readonly steady: Promise<string | undefined>;
 }
 
-/** Waits until a program works with a topology. @throws Failure if none does in time; Cancelled */
+/**
+ * Waits until a program works with a topology.
+ * @param next what the user can do if none does in time
+ * @throws Failure if none does in time; Cancelled
+ */
 export async function awaitProgram(
   before: ProgramsBefore,
-  { timeoutMs, next, deadline }: ProgramWait,
-  { signal, step }: OperationContext,
+  next: Text,
+  { signal, step, deadline }: OperationContext & DrillTimes,
 ): Promise<StartingProgram> {
   const { monitor, topology, traffic } = before;
   const { id, name, nodes } = topology;
@@ -121,7 +119,7 @@ export async function awaitProgram(
   try {
     step(what);
     await observer.start();
-    await waitUntil(what, test, { signal, timeoutMs, everyMs: 100, next });
+    await waitUntil(what, test, { signal, timeoutMs: firstCommandMs(deadline), everyMs: 100, next });
   } catch (error) {
     observer.stop();
     throw error;

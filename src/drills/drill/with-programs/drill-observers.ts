@@ -2,14 +2,14 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { observedRole } from '../../../core/model/topology';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { disconnects, silences } from '../../faults/faults';
-import { directClientNames } from '../../programs/direct-clients';
-import type { MasterEndpoint } from '../../programs/endpoint-forwarder';
+import { directClientNames } from '../../programs/connected-programs';
 import type { ProgramEvidence } from '../../programs/evidence';
 import { forwardedEvidence, releasePrograms } from '../../programs/forwarded/forwarded-evidence';
 import { forwardedPositions, type ProgramPosition } from '../../programs/forwarded/program-positions';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import { readKeyState } from '../../programs/forwarding';
 import type { KeyPlace, KeyState } from '../../programs/locks/watched-lock';
+import type { MasterEndpoint } from '../../programs/master-endpoint';
 import { AWAY_MS, CALM_MS, ProgramObserver } from '../../programs/observe-programs';
 import type { OldConnections } from '../../programs/old-connections';
 import { wasObserved } from '../../programs/program-impact';
@@ -111,9 +111,8 @@ export class EndpointPrograms extends ForwardedPrograms {
 }
 
 /** The user's programs during a drill, as the nodes list them. */
-class SampledPrograms implements DrillObserver {
+class SampledPrograms extends ProgramObserver implements DrillObserver {
   readonly calmMs = CALM_MS;
-  readonly #observer: ProgramObserver;
   /** Those that the fault affects. */
   readonly #masters: readonly NodeSnapshot[];
   #faultAt: number | undefined;
@@ -125,54 +124,34 @@ class SampledPrograms implements DrillObserver {
     private readonly plan: DrillPlan,
     names?: ReadonlySet<string>,
   ) {
-    this.#observer = new ProgramObserver(monitor, id, {
-      throughContainers: !disconnects(plan.fault),
-      followsCommands: true,
-      names,
-    });
+    super(monitor, id, { isDisconnecting: disconnects(plan.fault), followsCommands: true, names });
     const affected = [plan.victim.id, ...plan.neighbors];
     this.#masters = nodes.filter((node) => affected.includes(node.id) && observedRole(node) === 'master');
   }
 
-  get hasTakenOver(): boolean {
-    return this.#observer.hasTakenOver;
-  }
-
-  start(): Promise<void> {
-    return this.#observer.start();
-  }
-
   hasIdlePrograms(): boolean {
-    return !this.#observer.since(Date.now()).every(wasObserved);
-  }
-
-  needsWatching(): boolean {
-    return this.#observer.needsWatching();
+    return !this.since(Date.now()).every(wasObserved);
   }
 
   async beforeFault(): Promise<void> {
     const { rescue, fault } = this.plan;
-    if (rescue.kind === 'failover' && silences(fault)) await this.#observer.expectSilence(this.#masters);
+    if (rescue.kind === 'failover' && silences(fault)) await this.expectSilence(this.#masters);
     this.#faultAt = Date.now();
-    this.#observer.faultBegins(this.#masters.map(({ name }) => name));
+    this.faultBegins(this.#masters.map(({ name }) => name));
   }
 
   beforeUndoing(wereHeld: boolean): void {
-    this.#observer.faultEnds(this.#faultAt ?? Date.now(), wereHeld);
+    this.faultEnds(this.#faultAt ?? Date.now(), wereHeld);
   }
 
   evidence(isWary: boolean): ProgramEvidence[] {
-    const all = this.#observer.evidence(this.#faultAt ?? Date.now(), isWary ? AWAY_MS : undefined);
+    const all = this.evidenceSince(this.#faultAt ?? Date.now(), isWary ? AWAY_MS : undefined);
     // Only a master that continues can still answer.
     return silences(this.plan.fault) ? all : all.map((one) => ({ ...one, isLingering: false }));
   }
 
   positions(): ProgramPosition[] {
-    return this.#observer.positions(this.#faultAt);
-  }
-
-  stop(): void {
-    this.#observer.stop();
+    return this.positionsSince(this.#faultAt);
   }
 }
 

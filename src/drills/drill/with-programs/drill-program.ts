@@ -17,6 +17,7 @@ import { runningDrills, trackedBy } from '../running-drills';
 import {
   awaitProgram,
   connectionsBefore,
+  firstCommandMs,
   hasConnected,
   programsBefore,
   type StartingProgram,
@@ -26,9 +27,6 @@ import type { DrilledEndpoint, DrilledPrograms } from './drill-observers';
 import { PlainClientWatch } from './plain-client';
 import { markStillRunning } from './program-run';
 import { RequestLoad, type RequestOptions } from './request-load';
-
-/** How long a program may take to send its first command, unless the whole drill has a time limit. ms */
-const FIRST_COMMAND_MS = 60_000;
 
 /** How long an offered URL may take to answer. Its server has said that it listens. ms */
 const OFFERED_URL_MS = 10_000;
@@ -86,21 +84,16 @@ export async function withWorkingProgram<T>(
   });
   let load = url && new RequestLoad(url, program.requestOptions);
   const awaitWork = async (): Promise<StartingProgram> => {
-    const { deadline } = work;
     const untilExit = { ...work, signal: AbortSignal.any([work.signal, exited, plainClient.seen]) };
-    const timeoutMs = deadline ? Number.POSITIVE_INFINITY : FIRST_COMMAND_MS;
-    const wait = (next: Text, signal: AbortSignal): Promise<StartingProgram> =>
-      awaitProgram(before, { timeoutMs, next, deadline }, { ...work, signal });
     if (!load) {
-      const first = await workOrUrl(
-        (ended) => wait(urlAdvice, AbortSignal.any([untilExit.signal, ended])),
-        program,
-      );
+      const wait = (ended: AbortSignal): Promise<StartingProgram> =>
+        awaitProgram(before, urlAdvice, { ...work, signal: AbortSignal.any([untilExit.signal, ended]) });
+      const first = await workOrUrl(wait, program);
       if (!(first instanceof URL)) return first;
       load = new RequestLoad(first, program.requestOptions);
     }
-    await load.start(url ? timeoutMs : OFFERED_URL_MS, untilExit);
-    return wait(text('Choose a URL that makes your program use Redis.'), untilExit.signal);
+    await load.start(url ? firstCommandMs(work.deadline) : OFFERED_URL_MS, untilExit);
+    return awaitProgram(before, text('Choose a URL that makes your program use Redis.'), untilExit);
   };
   let wasCanceled = false;
   const finish: FinishRun = async (result) => {
@@ -137,21 +130,14 @@ export async function withWorkingProgram<T>(
   try {
     const isConnected = async (): Promise<boolean> =>
       (await plainClient.failure(command)) !== undefined || hasConnected(before);
-    const starting = await withConnectionHint(
-      awaitWork().catch(explainExit),
-      program,
-      isConnected,
-      work.signal,
-    );
+    const waiting = awaitWork().catch(explainExit);
+    const starting = await withConnectionHint(waiting, program, isConnected, work.signal);
     plainClient.noteWorking();
     const steady = starting.steady.catch(explainExit).finally(() => plainClient.stop());
     // It may reject before `act` awaits it, or after `act` has failed for a reason of its own.
     steady.catch(() => {});
-    const result = await act({
-      steady,
-      finish,
-      through: isEndpoint ? { ...front, exited } : { traffic, exited },
-    });
+    const through = isEndpoint ? { ...front, exited } : { traffic, exited };
+    const result = await act({ steady, finish, through });
     // A program that was given no time to come back cannot be judged.
     if (wasCanceled) throw new Cancelled();
     return result;

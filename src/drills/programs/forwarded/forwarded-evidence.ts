@@ -155,7 +155,6 @@ function workloadEvidence(
       ? refusal.code === 'NOSCRIPT' || !isRefusal(refusal.code)
       : hasClientMoved(view, workload),
     outage: workload.longestOutage,
-    connectedTo: undefined,
   };
 }
 

@@ -80,7 +80,6 @@ export class SubscribedChannels {
         hasClientMoved: false,
         outage: { from: this.#faultAt, ms: 0 },
         node: undefined,
-        connectedTo: undefined,
       };
       if (!current.some((own) => own.has(label))) return missing;
       const channels = [...this.#messages.values()].filter((one) => one.label === label);

@@ -65,14 +65,8 @@ export class MonitorTrackers {
       if (blocks || (waiting.has(name) && !waitsOnRequest(name))) continue;
       const reply = { kind: mayMiss ? 'null' : 'value', code: undefined, at: sentAt } as const;
       const trackers = getOrCreate(this.#programs, program, () => new PatternTrackers());
-      trackers.add(
-        command,
-        reply,
-        this.#workloadOf(one, shard),
-        { node, database },
-        recoveredAt,
-        missesAfter,
-      );
+      const workload = this.#workloadOf(one, shard);
+      trackers.add(command, reply, workload, { node, database }, recoveredAt, missesAfter);
     }
     return senders;
   }

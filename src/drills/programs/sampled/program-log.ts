@@ -144,15 +144,9 @@ export class ProgramLog {
       const { parts, isRefused } = whatTheyDid(own, now, before, growth);
       for (const [part, counts] of parts)
         program.served = extended(program.served, { node, part, seenAt: at, from, to: at, ...counts }, joins);
+      const blames = blamed?.get(program) ?? [];
       if (before && growth)
-        program.refused = withRefusals(
-          program.refused,
-          before,
-          sample,
-          growth,
-          blamed?.get(program) ?? [],
-          isRefused,
-        );
+        program.refused = withRefusals(program.refused, before, sample, growth, blames, isRefused);
     }
     return undefined;
   }

@@ -8,6 +8,7 @@ import { keyWithoutLibrary, programKey } from '../program-identity';
 import { NOTICED_MS, wasObserved } from '../program-impact';
 import type { CommandStatsTrackers } from './command-stats-trackers';
 import { type JoinedRecord, joinAcrossVersions, mayContinueAsLookalike } from './mixed-versions';
+import type { ConnectionsOn } from './monitor-trackers';
 import { JOINED_MS } from './node-sample';
 import { type ProgramLog, ProgramRecord, type RefusedSpan, type Span } from './program-log';
 import {
@@ -33,24 +34,9 @@ export function sampledEvidence(
   const all = new Map(records.map((record) => [programKey(record.program), record]));
   for (const { program } of dropped)
     getOrCreate(all, programKey(program), () => ({ ...new ProgramRecord(program), mostConnections: 1 }));
-  const programs = joinAcrossVersions([...all.values()], period).map((record) => ({
-    record,
-    keys: record.listedAs.map(programKey),
-    parts: workloadsOf(record, period).map((workload) => partOf(record, workload, period)),
-  }));
-  const found = programs.map(({ record, keys, parts }) => {
-    const connectionsOn = (shard: number | undefined): 'all' | 'fewer' | undefined => {
-      const own = parts.filter((one) => shard === undefined || one.shard === shard);
-      const isBack = own.some(
-        ({ isOver, served }) => isOver && served.some(({ to }) => to >= trackers.recoveredAt),
-      );
-      if (!isBack) return undefined;
-      return own.some(({ lacking }) => lacking > 0) ? 'fewer' : 'all';
-    };
-    const commands = trackers.evidence({ keys, connectionsOn }, period.until);
-    const own = dropped.filter(({ program }) => keys.includes(programKey(program)));
-    return evidenceOf(record, parts, commands, own, period);
-  });
+  const found = joinAcrossVersions([...all.values()], period).map((record) =>
+    evidenceOf(record, trackers, dropped, period),
+  );
   return found.filter(
     (one) =>
       wasObserved(judge(one, period)) ||
@@ -118,12 +104,21 @@ const wasMoving = (record: JoinedRecord, parts: readonly Part[], period: Period,
 
 function evidenceOf(
   record: JoinedRecord,
-  parts: readonly Part[],
-  commands: ReturnType<CommandStatsTrackers['evidence']>,
+  trackers: CommandStatsTrackers,
   dropped: readonly DroppedWrites[],
   period: Period,
 ): ProgramEvidence {
   const { at, until, held = [] } = period;
+  const keys = record.listedAs.map(programKey);
+  const parts = workloadsOf(record, period).map((workload) => partOf(record, workload, period));
+  const connectionsOn: ConnectionsOn = (shard) => {
+    const own = parts.filter((one) => shard === undefined || one.shard === shard);
+    const isServed = ({ to }: Span): boolean => to >= trackers.recoveredAt;
+    if (!own.some(({ isOver, served }) => isOver && served.some(isServed))) return undefined;
+    return own.some(({ lacking }) => lacking > 0) ? 'fewer' : 'all';
+  };
+  const commands = trackers.evidence({ keys, connectionsOn }, until);
+  const ownDropped = dropped.filter(({ program }) => keys.includes(programKey(program)));
   const refusals = record.refused.filter(({ to }) => to >= at);
   const lasting = (kind: RefusedSpan['kind']): RefusedSpan | undefined =>
     refusals.findLast((span) => span.kind === kind && isNew(span, period) && isLasting(span, period));
@@ -145,7 +140,7 @@ function evidenceOf(
       connections: record.mostConnections,
       perSecond: rateBefore(record, at),
       refusals: [...totals(refusals), ...commands.refusals],
-      ...lossOf(record, dropped, period),
+      ...lossOf(record, ownDropped, period),
       ...(isBack && missingConnections > 0 && { missingConnections }),
       ...(isBack && commands.lacksKeys && { withoutKeys: true }),
       ...(isBack && consumers > 0 && { missingConsumers: consumers }),

@@ -107,7 +107,6 @@ export class CommandTracker {
         this.replies.change ?? (this.#isSlower(recoveredAt, hasFewerConnections) ? 'slower' : undefined),
       hasClientMoved: error !== undefined && !isPassing(error.code) && error.code !== 'READONLY',
       outage: this.#outage,
-      connectedTo: undefined,
     };
   }
 

@@ -267,6 +267,10 @@ export class ClientConnections {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }
 
 const AT_A_TIME = 1000;

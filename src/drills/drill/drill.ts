@@ -20,7 +20,7 @@ import { drillOutcome, isAboutPrograms, longestWait, scriptFailure } from './dri
 import type { DrillPlan } from './plan-drill';
 import { planPossibleDrill } from './prepare-drill';
 import { type DrillWork, drill } from './run-drill';
-import type { Runbook } from './runbook/runbook';
+import type { Runbook } from './runbook';
 import { runningDrills, trackedBy } from './running-drills';
 import type { DrilledPrograms } from './with-programs/drill-observers';
 import { programsGrade } from './with-programs/program-figures';
@@ -72,9 +72,6 @@ export async function runDrill(
   return report;
 }
 
-/** How often it is checked which nodes the programs use, ms. */
-const POSITIONS_MS = 250;
-
 /** Runs a drill so that dashboards can show and cancel it. */
 function trackedDrill(
   monitor: Application['monitor'],
@@ -83,24 +80,13 @@ function trackedDrill(
   work: DrillWork,
 ): Promise<DrillReport> {
   const begun = { stage: 'preparing', fault, pausesInstead, victim: victim.name } as const;
-  return runningDrills.track(topologyId, begun, async (tracker) => {
-    let timer: NodeJS.Timeout | undefined;
-    const tracked: DrillWork = {
-      ...trackedBy(tracker, work),
-      report(activity) {
-        tracker.update({ activity });
-        work.report(activity);
-      },
-      onStage(stage, positions, faultAt) {
-        tracker.update({ stage, ...(faultAt !== undefined && { faultAt }) });
-        timer ??= setInterval(() => tracker.update({ programs: positions() }), POSITIONS_MS);
-      },
+  return runningDrills.track(topologyId, begun, (tracker) => {
+    const report = (activity: Text): void => {
+      tracker.update({ activity });
+      work.report(activity);
     };
-    try {
-      return await drill(monitor, topologyId, victim.id, fault, tracked, holdMs);
-    } finally {
-      clearInterval(timer);
-    }
+    const tracked = { ...trackedBy(tracker, work), report, show: tracker.update };
+    return drill(monitor, topologyId, victim.id, fault, tracked, holdMs);
   });
 }
 

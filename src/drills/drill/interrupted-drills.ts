@@ -59,7 +59,7 @@ export async function undoInterruptedDrill(
             'A failure drill on {0} was interrupted. Its fault was undone, and its keys expire within an hour.',
             node.name,
           );
-  const what = joinTexts([done, ...undone.remarks], ' ') ?? done;
+  const what = joinTexts([done, ...undone.remarks], ' ');
   app.timeline.note(topology.id, { severity: 'good', what, nodes: [node.id] });
   return what;
 }

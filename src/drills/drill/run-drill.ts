@@ -18,14 +18,13 @@ import { explained } from '../../topologies/nodes/node-handle';
 import { FaultWitness } from '../faults/fault-witness';
 import { FAULT_KINDS, faultWords } from '../faults/faults';
 import { beginFault, continueFault, endFault, recordOf } from '../faults/inject-fault';
-import type { ProgramPosition } from '../programs/forwarded/program-positions';
 import { DrillClients } from './drill-clients';
 import { EarlyDemotion } from './early-demotion';
 import type { DrillPlan } from './plan-drill';
 import { isSingleServer, planPossibleDrill, TRY_A_FAILOVER } from './prepare-drill';
 import { restoreSettings, settingsOf, settingsToCompare } from './read-drill-settings';
-import { type Runbook, rehearse } from './runbook/runbook';
-import type { DrillStage } from './running-drill';
+import { type Runbook, rehearse } from './runbook';
+import type { RunningDrill } from './running-drill';
 import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/drill-observers';
 import type { DrillPrograms, DrillTimes } from './with-programs/drill-programs';
 
@@ -40,12 +39,15 @@ export interface DrillWork extends OperationContext, DrillTimes {
   readonly isDisposable?: boolean;
   /** Run once the fault has taken effect. The fault lasts at least until it has ended. */
   readonly runbook?: Runbook | undefined;
-  /** Called when a stage begins, with a way to ask where the programs are from then on. */
-  readonly onStage?: (stage: DrillStage, positions: () => ProgramPosition[], faultAt?: number) => void;
+  /** Tells dashboards of its stage, and where the programs are. */
+  readonly show?: (changes: Partial<RunningDrill>) => void;
 }
 
 /** Clients count as recovered after this long without an interruption, in ms. */
 const CALM_MS = 2000;
+
+/** How often it is checked which nodes the programs use, ms. */
+const POSITIONS_MS = 250;
 
 /** A killed master takes about 12 s to become a replica; a sentinel that was paused stays in TILT for 30 s. In ms. */
 const WELL_AGAIN_MS = 60_000;
@@ -98,10 +100,10 @@ export async function drill(
   const restore = async (): Promise<void> => {
     if (running) remarks.push(...(await restoreSettings(monitor, node, running, work)));
   };
-  const enter = (stage: DrillStage): void => work.onStage?.(stage, () => programs.positions());
+  const positions = setInterval(() => work.show?.({ programs: programs.positions() }), POSITIONS_MS);
   let isBroken = false;
   try {
-    enter('preparing');
+    work.show?.({ stage: 'preparing' });
     await witness.open();
     work.step(text('Writing to {0}', plan.written.map((ref) => ref.name).join(', ')));
     await programs.start();
@@ -111,14 +113,14 @@ export async function drill(
     const { at, from, lastedMs, events, haveMoved, earlyEnd, script } =
       await breakNode(drilled).finally(restore);
     if (earlyEnd) remarks.push(earlyEnd);
-    enter('recovery');
+    work.show?.({ stage: 'recovery' });
     work.step(text('Waiting for {0} to recover', topology.name));
     const mustSettle = keepsServing || script !== undefined;
     const recovery = waitForRecovery(drilled, haveMoved ? demotion : undefined, mustSettle);
     const { trouble, health } = await recovery.finally(() => demotion?.end());
     if (demotion?.remark) remarks.push(demotion.remark);
     const outcomes = await programs.settled(at, work);
-    enter('checking');
+    work.show?.({ stage: 'checking' });
     work.step(text('Checking the written keys'));
     const { shape, victim, rescue, pausesInstead } = plan;
     const result = { shape, fault, victim, rescue, at, lastedMs, ...(await clients.end(from)), trouble };
@@ -143,6 +145,7 @@ export async function drill(
     isBroken = error instanceof StillBroken;
     throw error;
   } finally {
+    clearInterval(positions);
     witness.close();
     programs.stop();
     await clients.dispose();
@@ -202,7 +205,7 @@ async function breakNode(drilled: Drilled) {
     await witness.confirm(work.signal);
     /** From when on acknowledged writes show that service is restored. */
     let countsFrom = keepsServing && plan.rescue.kind === 'failover' ? undefined : performance.now();
-    work.onStage?.('fault', () => programs.positions(), at);
+    work.show?.({ stage: 'fault', faultAt: at });
     let keptUpMs = 0;
     const keepUp = async (): Promise<void> => {
       const lastedMs = performance.now() - begun;

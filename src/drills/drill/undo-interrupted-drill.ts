@@ -84,41 +84,25 @@ async function deleteKeys(
   monitor: ServerAccess,
   topologyId: string,
   { keys }: InterruptedDrill,
-  operation: OperationContext,
+  { signal }: OperationContext,
 ): Promise<boolean> {
   await monitor.relist();
   if (!monitor.store.get(topologyId)?.nodes.some(({ container }) => container?.state === 'running'))
     return false;
   try {
-    for (const prefix of keys) await removeWhenPossible(monitor, topologyId, prefix, operation);
+    for (const prefix of keys) {
+      using connections = new ClientConnections(monitor, true);
+      const removed = async () =>
+        removeKeys(await monitor.query(topologyId), prefix, connections).catch(
+          (error: unknown) => new NotYet(errorMessage(error)),
+        );
+      const pace = { signal, timeoutMs: MASTER_MS, everyMs: 500 };
+      await waitUntil(text('Deleting the keys of the drill'), removed, pace);
+    }
     return true;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     monitor.log.warn(`drill: ${errorMessage(error)}`);
     return false;
-  }
-}
-
-async function removeWhenPossible(
-  monitor: ServerAccess,
-  topologyId: string,
-  prefix: string,
-  { signal }: OperationContext,
-): Promise<void> {
-  const connections = new ClientConnections(monitor, true);
-  const removed = async () => {
-    const topology = await monitor.query(topologyId);
-    return removeKeys(topology, prefix, connections).catch(
-      (error: unknown) => new NotYet(errorMessage(error)),
-    );
-  };
-  try {
-    await waitUntil(text('Deleting the keys of the drill'), removed, {
-      signal,
-      timeoutMs: MASTER_MS,
-      everyMs: 500,
-    });
-  } finally {
-    connections.close();
   }
 }

@@ -6,7 +6,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
 import { observedRole } from '../../core/model/topology';
 import type { DrillPlan } from '../../drills/drill/plan-drill';
-import { scriptCommand } from '../../drills/drill/runbook/script-command';
+import { scriptCommand } from '../../drills/drill/runbook';
 import { FAULT_KINDS } from '../../drills/faults/faults';
 import { OLD_CONNECTIONS, type OldConnections } from '../../drills/programs/old-connections';
 import { failureSentence, localize, t } from '../core/localize';

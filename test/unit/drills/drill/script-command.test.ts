@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { scriptCommand } from '../../../../src/drills/drill/runbook/script-command';
+import { scriptCommand } from '../../../../src/drills/drill/runbook';
 
 const folder = mkdtempSync(join(tmpdir(), 'my "scripts" $-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,10 +1,53 @@
-// Works out how to start a script, so that one which cannot run is refused before a drill has broken anything.
 import { constants } from 'node:fs';
 import { access, readFile, stat } from 'node:fs/promises';
 import { basename, delimiter, extname, isAbsolute, join, resolve } from 'node:path';
-import { errorMessage, Failure } from '../../../core/model/failure';
-import { type Text, text } from '../../../core/model/text';
-import { isWindows } from '../../programs/child-program';
+import { errorMessage, Failure } from '../../core/model/failure';
+import type { ScriptRun } from '../../core/model/observed/drill-report';
+import type { OperationContext } from '../../core/model/operation-context';
+import { type Text, text } from '../../core/model/text';
+import { type BackgroundProgram, isWindows } from '../programs/child-program';
+
+/** How long a script may run unless the user gives another limit, ms. */
+export const USUAL_SCRIPT_MS = 300_000;
+
+/** The user's own procedure, which a drill runs in place of a fault or during one. */
+export interface Runbook {
+  /** The name of its file. */
+  readonly name: string;
+  /** It is stopped after this time, ms. */
+  readonly limitMs: number;
+  /** Starts it with the variables of the topology. @throws Failure */
+  start(): Promise<BackgroundProgram>;
+}
+
+/**
+ * Runs a script until it exits, its time is up or the operation is canceled, and ends all processes that it has left. The
+ * topology is unlocked meanwhile, because a runbook may call our own command line.
+ * @param since when the drill's measurement began (performance.now())
+ * @param keepUp waits for a moment, and keeps the drill's fault going
+ * @throws Failure; what `keepUp` throws
+ */
+export function rehearse(
+  { name, limitMs, start }: Runbook,
+  since: number,
+  { signal, step, withoutLock = (act) => act() }: OperationContext,
+  keepUp: () => Promise<void>,
+): Promise<ScriptRun> {
+  step(text('Running {0}', name));
+  return withoutLock(async (): Promise<ScriptRun> => {
+    const begun = performance.now();
+    const { exited, stop } = await start();
+    const tookMs = (): number => Math.round(performance.now() - begun);
+    try {
+      while (!exited.aborted && !signal.aborted && tookMs() < limitMs) await keepUp();
+      const run = { name, fromMs: Math.round(begun - since), tookMs: tookMs() };
+      if (exited.aborted) return { ...run, ending: 'exited', exitCode: Number(exited.reason) };
+      return { ...run, ending: signal.aborted ? 'canceled' : 'timedOut' };
+    } finally {
+      await stop();
+    }
+  });
+}
 
 /** The programs that can run a script, the preferred one first, and the options before the script's path. */
 interface Interpreter {
@@ -34,7 +77,8 @@ const cannotRun = (file: string, why: Text, next?: Text): Failure =>
   new Failure(text('The script {0} cannot be run: {1}', file, why), { next });
 
 /**
- * The program and arguments that run a script. It need not be executable.
+ * The program and arguments that run a script. It need not be executable. One that cannot run is refused here, before a
+ * drill has broken anything.
  * @throws Failure that names the cause
  */
 export async function scriptCommand(file: string): Promise<[string, ...string[]]> {

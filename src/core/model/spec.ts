@@ -90,6 +90,20 @@ export function defaultSpec(shape: Shape, name: string, image: string): Spec {
   }
 }
 
+/** A spec in another shape, whose default sizes and ports it gets. It keeps the settings that every shape has. */
+export function inShape(spec: Spec, shape: Shape): Spec {
+  const { name, image, auth, appRights, tls, persistence, maxmemoryMb, extraConfig } = spec;
+  return {
+    ...defaultSpec(shape, name, image),
+    auth,
+    persistence,
+    extraConfig,
+    ...(appRights !== undefined && { appRights }),
+    ...(tls && { tls }),
+    ...(maxmemoryMb !== undefined && { maxmemoryMb }),
+  };
+}
+
 /** The name under which the sentinels of a new topology monitor its master. */
 export const masterNameOf = (spec: Spec): string =>
   (spec.shape === 'sentinel' ? spec.masterName : undefined) ?? spec.name;
@@ -105,6 +119,16 @@ export const holderName = (topology: string): string => `${topology}-network`;
 export function dataNodeCount(spec: Spec): number {
   return spec.shape === 'cluster' ? spec.masters * (1 + spec.replicasPerMaster) : 1 + spec.replicas;
 }
+
+export const PORT_FIELDS = ['firstPort', 'firstSentinelPort'] as const;
+
+export type PortField = (typeof PORT_FIELDS)[number];
+
+/** The consecutive ports that a field stands for; none for the sentinels of a shape that has none. */
+export const portsIn = (spec: Spec, field: PortField): { readonly first: number; readonly count: number } =>
+  field === 'firstSentinelPort' && spec.shape === 'sentinel'
+    ? { first: spec.firstSentinelPort, count: spec.sentinels }
+    : { first: spec.firstPort, count: field === 'firstPort' ? dataNodeCount(spec) : 0 };
 
 /** Number of nodes, sentinels included. */
 export function nodeCount(spec: Spec): number {

@@ -2,7 +2,7 @@ import type { ClientLocation } from '../../core/model/connection-info';
 import { Failure } from '../../core/model/failure';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { Spec } from '../../core/model/spec';
+import { PORT_FIELDS, type Spec } from '../../core/model/spec';
 import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
 import type { NodeChange } from './rolling-restart/restart-plan';
 import type { Values, WantedSetting } from './settings';
@@ -19,8 +19,6 @@ export interface Difference {
   /** False if only a new topology can have the wanted value. */
   readonly inPlace: boolean;
 }
-
-export const PORT_FIELDS = ['firstPort', 'firstSentinelPort'] as const;
 
 export const isPort = ({ field }: Difference): boolean => PORT_FIELDS.some((name) => name === field);
 

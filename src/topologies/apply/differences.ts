@@ -1,10 +1,10 @@
 import { linesOf } from '../../core/model/config/directives';
 import { sentinelViews } from '../../core/model/health/node-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { type Spec, USUAL_RIGHTS } from '../../core/model/spec';
+import { PORT_FIELDS, type Spec, USUAL_RIGHTS } from '../../core/model/spec';
 import { observedRole, topologyStructure } from '../../core/model/topology';
 import { specToRepeat } from '../export/current-spec';
-import { type Difference, PORT_FIELDS } from './apply-plan';
+import type { Difference } from './apply-plan';
 import { withoutReleased } from './plan-size';
 import { changedDirectives } from './settings';
 import { type ApplyRequest, type Goal, NEVER_COMPARED, wantedSpec } from './wanted-spec';

@@ -1,7 +1,7 @@
 import { Failure } from '../../core/model/failure';
 import type { ApplyRequest } from '../../core/model/observed/unfinished-change';
 import { majorityOf } from '../../core/model/sizes';
-import type { Spec } from '../../core/model/spec';
+import { PORT_FIELDS, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { impliedByOlderFile } from '../../core/stored/topology-file';
 import { normalizeFields, specFromFields, type TopologyFields } from '../topology-file/topology-fields';
@@ -25,7 +25,7 @@ export interface Goal {
 const DECIDED_AT_CREATION = ['image', 'auth', 'clients'];
 
 /** Ports that were taken have been replaced by others, the name only selects, and a seed is loaded only once. */
-export const NEVER_COMPARED = ['name', 'firstPort', 'firstSentinelPort', 'seeded'];
+export const NEVER_COMPARED = ['name', ...PORT_FIELDS, 'seeded'];
 
 /** The spec that a request asks for. @throws Failure that says which fields are wrong and why */
 export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Spec {
@@ -62,9 +62,7 @@ export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Sp
 /** Like {@link wantedSpec}, for a new topology, which can have the ports that are asked for. */
 export function specOfClone(current: Spec, request: ApplyRequest): Spec {
   const wanted = wantedSpec(current, request);
-  const ports = ['firstPort', 'firstSentinelPort'].filter(
-    (field) => field in wanted && typeof request.fields[field] === 'number',
-  );
+  const ports = PORT_FIELDS.filter((field) => field in wanted && typeof request.fields[field] === 'number');
   return { ...wanted, ...Object.fromEntries(ports.map((field) => [field, request.fields[field]])) };
 }
 

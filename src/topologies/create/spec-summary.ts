@@ -12,13 +12,13 @@ import {
   dataNodeCount,
   masterNameOf,
   type Persistence,
+  portsIn,
   type ReplicationSpec,
   type SentinelSpec,
   type Spec,
   USUAL_RIGHTS,
 } from '../../core/model/spec';
 import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
-import { deepEqual } from '../../core/model/util/deep-equal';
 import { groupBy } from '../../core/model/util/group-by';
 import { specProblems } from '../../core/model/validate-spec';
 import { placeNodes } from './placement';
@@ -59,15 +59,15 @@ const RIGHTS: Readonly<Record<AppRights, Text>> = {
 
 /** "ports 6379–6381, sentinels 26379–26381" */
 function describePorts(spec: Spec): Text {
-  const data = portRange(spec.firstPort, dataNodeCount(spec));
+  const data = portRange(portsIn(spec, 'firstPort'));
   if (dataNodeCount(spec) === 1 && spec.shape !== 'sentinel') return text('port {0}', data);
   return spec.shape === 'sentinel'
-    ? text('ports {0}, sentinels {1}', data, portRange(spec.firstSentinelPort, spec.sentinels))
+    ? text('ports {0}, sentinels {1}', data, portRange(portsIn(spec, 'firstSentinelPort')))
     : text('ports {0}', data);
 }
 
 /** "7000–7005", or "6379" alone. */
-export function portRange(first: number, count: number): string {
+export function portRange({ first, count }: ReturnType<typeof portsIn>): string {
   return count === 1 ? String(first) : `${first}–${first + count - 1}`;
 }
 
@@ -165,8 +165,6 @@ export function sizeOf(spec: Spec): TopologySize {
 export function withSize(spec: Spec, size: TopologySize): Spec {
   return spec.shape === size.shape ? ({ ...spec, ...size } as Spec) : spec;
 }
-
-export const sameSize = (a: TopologySize, b: TopologySize): boolean => deepEqual(a, b);
 
 /** Describes a size: "3 masters, 1 replica each". */
 export function describeSize(size: TopologySize): Text {

@@ -3,16 +3,12 @@
 import { randomInt } from 'node:crypto';
 import type { Application } from '../../core/application';
 import { Failure } from '../../core/model/failure';
-import { dataNodeCount, type Spec } from '../../core/model/spec';
+import { PORT_FIELDS, type PortField, portsIn, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { MAX_NODES } from '../../core/model/validate-spec';
 import type { TopologyFields } from '../topology-file/topology-fields';
 import { holderOfPorts, withFreePorts } from './create';
 import { portRange } from './spec-summary';
-
-const PORT_FIELDS = ['firstPort', 'firstSentinelPort'] as const;
-
-type PortField = (typeof PORT_FIELDS)[number];
 
 /** For a field that is absent, any free ports will do. */
 export type PortNeeds = Partial<Readonly<Record<PortField, 'required' | 'preferred'>>>;
@@ -29,35 +25,25 @@ export const portNeeds = (named: TopologyFields, file: TopologyFields = {}): Por
     ]),
   );
 
-interface Range {
-  readonly first: number;
-  readonly count: number;
-}
-
-const rangeOf = (spec: Spec, field: PortField): Range =>
-  field === 'firstSentinelPort' && spec.shape === 'sentinel'
-    ? { first: spec.firstSentinelPort, count: spec.sentinels }
-    : { first: spec.firstPort, count: field === 'firstPort' ? dataNodeCount(spec) : 0 };
-
 export const needsPort = (spec: Spec, needs: PortNeeds, port: number): boolean =>
   PORT_FIELDS.some((field) => {
-    const { first, count } = rangeOf(spec, field);
+    const { first, count } = portsIn(spec, field);
     return needs[field] && port >= first && port < first + count;
   });
 
 /** The named fields for which a topology has other ports. */
 export const movedPorts = (wanted: Spec, needs: PortNeeds, got: Spec): PortField[] =>
-  PORT_FIELDS.filter((field) => needs[field] && rangeOf(wanted, field).first !== rangeOf(got, field).first);
+  PORT_FIELDS.filter((field) => needs[field] && portsIn(wanted, field).first !== portsIn(got, field).first);
 
 /** Tells which ports a topology has in place of the preferred ones. */
 export const movedPortNotes = (wanted: Spec, needs: PortNeeds, got: Spec): Text[] =>
   movedPorts(wanted, needs, got).map((field) => {
-    const { first, count } = rangeOf(wanted, field);
+    const asked = portsIn(wanted, field);
     return text(
       'The ports in the file ({0}) are not all free, so {1} has {2} instead. A program that has them built in would reach another server.',
-      portRange(first, count),
+      portRange(asked),
       got.name,
-      portRange(rangeOf(got, field).first, count),
+      portRange({ ...asked, first: portsIn(got, field).first }),
     );
   });
 
@@ -79,8 +65,8 @@ async function refuseMoved(
 ): Promise<void> {
   const field = movedPorts(spec, needs, placed).find((one) => needs[one] === 'required');
   if (!field) return;
-  const { first, count } = rangeOf(spec, field);
-  const free = text('The next free port range begins at {0}.', String(rangeOf(placed, field).first));
+  const { first, count } = portsIn(spec, field);
+  const free = text('The next free port range begins at {0}.', String(portsIn(placed, field).first));
   const holder = await holderOfPorts(app, first, count);
   throw new Failure(text('The required ports, starting at port {0}, are not all free', String(first)), {
     next: holder ? text('{0} {1}', holder, free) : free,

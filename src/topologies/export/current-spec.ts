@@ -2,7 +2,7 @@ import { announcedFor } from '../../core/model/connection-info';
 import { isBeingWired } from '../../core/model/exercise-steps';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { type ClusterSpec, defaultSpec, type Spec } from '../../core/model/spec';
+import { type ClusterSpec, defaultSpec, inShape, type Spec } from '../../core/model/spec';
 import { topologyStructure, usesTls } from '../../core/model/topology';
 import { masterNameProblem } from '../../core/model/validate-spec';
 
@@ -12,12 +12,7 @@ import { masterNameProblem } from '../../core/model/validate-spec';
  */
 export function specToRepeat(snapshot: TopologySnapshot): Spec {
   const { shards, sentinels } = topologyStructure(snapshot);
-  const image = snapshot.nodes[0]?.container?.image ?? '';
-  const known = snapshot.spec?.shape === snapshot.shape ? snapshot.spec : undefined;
-  const made = known ?? {
-    ...defaultSpec(snapshot.shape, snapshot.name, image),
-    ...(snapshot.spec ? commonOf(snapshot.spec) : usesTls(snapshot) ? { tls: true as const } : {}),
-  };
+  const made = originalSpec(snapshot);
   // A master that does not respond is listed among the replicas of its shard.
   const perShard = shards.map((shard) => shard.replicas.length - (shard.master ? 0 : 1));
   // Outside a cluster, a second master is a replica that has left, or an old master that has just returned.
@@ -62,21 +57,10 @@ function clientsNow(snapshot: TopologySnapshot, { clients = 'containers' }: Pick
   return now === undefined || now === clients ? {} : { clients: now };
 }
 
-/**
- * The settings that are independent of the shape. A replication topology that was given sentinels has no sentinel
- * settings in its spec.
- */
-function commonOf(spec: Spec) {
-  const { name, image, firstPort, auth, appRights, tls, persistence, maxmemoryMb, extraConfig } = spec;
-  return {
-    name,
-    image,
-    firstPort,
-    auth,
-    persistence,
-    extraConfig,
-    ...(appRights === undefined ? {} : { appRights }),
-    ...(tls && { tls }),
-    ...(maxmemoryMb === undefined ? {} : { maxmemoryMb }),
-  };
+/** A replication topology that was given sentinels has no sentinel settings in its spec. */
+function originalSpec(snapshot: TopologySnapshot): Spec {
+  const { spec, shape, name, nodes } = snapshot;
+  if (spec) return spec.shape === shape ? spec : { ...inShape(spec, shape), firstPort: spec.firstPort };
+  const image = nodes[0]?.container?.image ?? '';
+  return { ...defaultSpec(shape, name, image), ...(usesTls(snapshot) && { tls: true }) };
 }

@@ -1,6 +1,6 @@
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { dataNodeCount, type Spec } from '../../core/model/spec';
+import { portsIn, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
 import { choosePorts, releasePorts } from '../create/choose-ports';
@@ -12,8 +12,8 @@ import { assertCreatorGone, specOfUnused } from './unused-remains';
 
 const portsOf = (spec: Spec): string =>
   [
-    portRange(spec.firstPort, dataNodeCount(spec)),
-    ...(spec.shape === 'sentinel' ? [portRange(spec.firstSentinelPort, spec.sentinels)] : []),
+    portRange(portsIn(spec, 'firstPort')),
+    ...(spec.shape === 'sentinel' ? [portRange(portsIn(spec, 'firstSentinelPort'))] : []),
   ].join(', ');
 
 /** What is asked of a topology that is created again. */

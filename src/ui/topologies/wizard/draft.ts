@@ -5,9 +5,7 @@ import { listLocalImages } from '../../../core/docker/images/images';
 import { listTopologyNetworks } from '../../../core/docker/networks/networks';
 import { listTopologyVolumes } from '../../../core/docker/volumes/volumes';
 import { DEFAULT_IMAGE } from '../../../core/model/images/official-images';
-import type { MachineFacts } from '../../../core/model/machines';
-import type { AbsentMachine } from '../../../core/model/snapshot';
-import { defaultSpec, type Shape, type Spec } from '../../../core/model/spec';
+import { defaultSpec, inShape, type Shape, type Spec } from '../../../core/model/spec';
 import type { Text } from '../../../core/model/text';
 import { freeName } from '../../../core/model/validate-spec';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
@@ -30,34 +28,8 @@ export function firstDraft(taken: readonly string[]): Draft {
   return { spec: defaultSpec('replication', freeName('demo', taken), ''), password: undefined };
 }
 
-/**
- * Changes the draft's shape. Settings that apply to every shape are kept: image, authentication, TLS, persistence,
- * memory limit, extra configuration lines and the name. Sizes and ports are the new shape's defaults.
- */
-export function withShape(draft: Draft, shape: Shape): Draft {
-  const { spec } = draft;
-  if (spec.shape === shape) return draft;
-  const fresh = defaultSpec(shape, spec.name, spec.image);
-  const { auth, appRights, tls, persistence, maxmemoryMb, extraConfig } = spec;
-  return {
-    ...draft,
-    spec: {
-      ...fresh,
-      auth,
-      ...(appRights !== undefined && { appRights }),
-      ...(tls && { tls }),
-      persistence,
-      extraConfig,
-      ...(maxmemoryMb !== undefined && { maxmemoryMb }),
-    },
-  };
-}
-
-/** Undefined if the field is not set. */
-export function numberIn(spec: Spec, field: string): number | undefined {
-  const value: unknown = spec[field as keyof Spec];
-  return typeof value === 'number' ? value : undefined;
-}
+export const withShape = (draft: Draft, shape: Shape): Draft =>
+  draft.spec.shape === shape ? draft : { ...draft, spec: inShape(draft.spec, shape) };
 
 /** Callers only pass fields of the spec's own shape. */
 export function withNumber(spec: Spec, field: string, value: number | undefined): Spec {
@@ -65,13 +37,9 @@ export function withNumber(spec: Spec, field: string, value: number | undefined)
 }
 
 /** What the wizard looks up while it asks. None of it changes anything. */
-export interface WizardContext {
+export interface WizardContext extends Pick<Engine, 'machines' | 'absentMachines' | 'machineFacts'> {
   /** From the user's settings. */
   readonly defaultImage: string;
-  /** The machines that can get nodes; none for a single engine. */
-  readonly machines: readonly string[];
-  readonly absentMachines: readonly AbsentMachine[];
-  readonly machineFacts: readonly MachineFacts[];
   /** Whether only published ports can be reached from this machine. */
   readonly needsHostClients: boolean;
   takenNames(): Promise<readonly string[]>;

@@ -3,6 +3,8 @@ import {
   dataNodeCount,
   masterNameOf,
   type Persistence,
+  type PortField,
+  portsIn,
   type SentinelSpec,
   type Spec,
 } from '../../../core/model/spec';
@@ -25,8 +27,9 @@ import {
 import { localize, t } from '../../core/localize';
 import { settings } from '../../core/settings';
 import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
-import { type Draft, numberIn, type WizardContext, withNumber } from './draft';
-import { askInTurn, askLine, type Choice, forbid, remarkOn, type Step, warn, wholeNumber } from './prompt';
+import type { Draft, WizardContext } from './draft';
+import { askInTurn, askLine, type Choice, forbid, type Step, warn } from './prompt';
+import { numberStep, remarkOn } from './shape-size';
 
 /**
  * Shows every option with its current value until the user creates the topology or goes back.
@@ -63,8 +66,7 @@ const optionItem = ({ id, label, value }: OptionRow): Choice<OptionId> => ({
   description: localize(value),
 });
 
-export type OptionId =
-  NumberOption | 'password' | 'tls' | 'persistence' | 'clients' | 'masterName' | 'extraConfig';
+export type OptionId = NumberOption | keyof typeof STEPS;
 
 export interface OptionRow<Id = OptionId> {
   readonly id: Id;
@@ -75,20 +77,24 @@ export interface OptionRow<Id = OptionId> {
 
 /** The options for a spec's shape, each with its current value. */
 export function optionRows(spec: Spec): OptionRow[] {
+  const ports = (field: PortField): string => portRange(portsIn(spec, field));
   return [
-    {
-      id: 'firstPort',
-      label: text('First port'),
-      value: said(portRange(spec.firstPort, dataNodeCount(spec))),
-    },
-    ...sentinelPortRow(spec),
-    { id: 'password', label: text('Password or users'), value: authValue(spec) },
-    { id: 'tls', label: text('TLS'), value: spec.tls ? text('required') : text('none') },
-    { id: 'persistence', label: text('Persistence'), value: describePersistence(spec.persistence) },
-    { id: 'maxmemoryMb', label: text('Memory limit'), value: describeMemory(spec) },
+    row('firstPort', text('First port'), ports('firstPort')),
+    ...(spec.shape === 'sentinel'
+      ? [row('firstSentinelPort', text('First sentinel port'), ports('firstSentinelPort'))]
+      : []),
+    row('password', text('Password or users'), authValue(spec)),
+    row('tls', text('TLS'), spec.tls ? text('required') : text('none')),
+    row('persistence', text('Persistence'), describePersistence(spec.persistence)),
+    row('maxmemoryMb', text('Memory limit'), describeMemory(spec)),
     ...shapeRows(spec),
-    { id: 'extraConfig', label: text('Configuration lines'), value: describeExtra(spec) },
+    row('extraConfig', text('Configuration lines'), describeExtra(spec)),
   ];
+}
+
+/** @param value a string if it is the same in every language */
+function row(id: OptionId, label: Text, value: Text | string): OptionRow {
+  return { id, label, value: typeof value === 'string' ? text('{0}', value) : value };
 }
 
 function authValue(spec: Spec): Text {
@@ -96,82 +102,30 @@ function authValue(spec: Spec): Text {
   return spec.auth === 'password' ? text('set') : text('none');
 }
 
-function sentinelPortRow(spec: Spec): OptionRow[] {
-  if (spec.shape !== 'sentinel') return [];
-  const value = said(portRange(spec.firstSentinelPort, spec.sentinels));
-  return [{ id: 'firstSentinelPort', label: text('First sentinel port'), value }];
-}
-
 function shapeRows(spec: Spec): OptionRow[] {
-  switch (spec.shape) {
-    case 'replication':
-      return [];
-    case 'cluster':
-      return [
-        { id: 'nodeTimeoutMs', label: text('Node timeout'), value: said(describeTime(spec.nodeTimeoutMs)) },
-        { id: 'clients', label: text('Clients'), value: describeClients(spec) },
-      ];
-    case 'sentinel':
-      return [
-        { id: 'downAfterMs', label: text('Down after'), value: said(describeTime(spec.downAfterMs)) },
-        {
-          id: 'failoverTimeoutMs',
-          label: text('Failover timeout'),
-          value: said(describeTime(spec.failoverTimeoutMs)),
-        },
-        { id: 'parallelSyncs', label: text('Parallel syncs'), value: said(String(spec.parallelSyncs)) },
-        { id: 'masterName', label: text('Master name'), value: said(masterNameOf(spec)) },
-        { id: 'clients', label: text('Clients'), value: describeClients(spec) },
-      ];
-  }
-}
-
-/** Text that is the same in every language. */
-function said(words: string): Text {
-  return text('{0}', words);
+  if (spec.shape === 'replication') return [];
+  const clients = row('clients', text('Clients'), describeClients(spec));
+  if (spec.shape === 'cluster')
+    return [row('nodeTimeoutMs', text('Node timeout'), describeTime(spec.nodeTimeoutMs)), clients];
+  return [
+    row('downAfterMs', text('Down after'), describeTime(spec.downAfterMs)),
+    row('failoverTimeoutMs', text('Failover timeout'), describeTime(spec.failoverTimeoutMs)),
+    row('parallelSyncs', text('Parallel syncs'), String(spec.parallelSyncs)),
+    row('masterName', text('Master name'), masterNameOf(spec)),
+    clients,
+  ];
 }
 
 export function optionStep(id: OptionId, context: WizardContext): Step<Draft> {
-  switch (id) {
-    case 'password':
-      return passwordStep;
-    case 'tls':
-      return tlsStep;
-    case 'clients':
-      return clientsStep;
-    case 'masterName':
-      return masterNameStep;
-    case 'persistence':
-      return persistenceStep;
-    case 'extraConfig':
-      return extraLinesStep;
-    default:
-      return numberStep(id, context);
-  }
+  if (!isNumberOption(id)) return STEPS[id];
+  return numberStep(id, localize(prompts[id]), async (spec) =>
+    id === 'firstPort' || id === 'firstSentinelPort'
+      ? forbid(portProblem(spec, id) ?? (await taken(spec, id, context)))
+      : remarkOn(spec, [id]),
+  );
 }
 
-/** If a port is taken, the error suggests the next free range. */
-function numberStep(option: NumberOption, context: WizardContext): Step<Draft> {
-  const optional = option === 'maxmemoryMb';
-  return async (ask, draft) => {
-    const present = numberIn(draft.spec, option);
-    const typed = await ask.line({
-      prompt: localize(prompts[option]),
-      value: present === undefined ? '' : String(present),
-      validate: async (input) => {
-        if (optional && input.trim() === '') return undefined;
-        const n = wholeNumber(input);
-        if (n === undefined) return forbid(text('Enter a whole number.'));
-        const spec = withNumber(draft.spec, option, n);
-        if (option === 'firstPort' || option === 'firstSentinelPort')
-          return forbid(portProblem(spec, option) ?? (await taken(spec, option, context)));
-        return remarkOn(specProblems(spec, []).filter((p) => p.field === option));
-      },
-    });
-    if (typed === undefined) return undefined;
-    return { ...draft, spec: withNumber(draft.spec, option, wholeNumber(typed)) };
-  };
-}
+const isNumberOption = (id: OptionId): id is NumberOption => id in prompts;
 
 type NumberOption = keyof typeof prompts;
 
@@ -218,10 +172,11 @@ const persistenceStep: Step<Draft> = async (ask, draft) => {
   return persistence && { ...draft, spec: { ...draft.spec, persistence } };
 };
 
-async function taken(spec: Draft['spec'], field: PortField, context: WizardContext) {
+/** If a port is taken, the error suggests the next free range. */
+async function taken(spec: Spec, field: PortField, context: WizardContext) {
   try {
-    const free = portOf(await context.withFreePorts(spec), field);
-    const first = portOf(spec, field);
+    const free = portsIn(await context.withFreePorts(spec), field).first;
+    const { first } = portsIn(spec, field);
     if (free === first) return undefined;
     const inUse = text('Some of these ports are in use. A free range starts at port {0}.', free);
     const holder = await context.holderOfPorts(first, free - first);
@@ -230,12 +185,6 @@ async function taken(spec: Draft['spec'], field: PortField, context: WizardConte
     if (error instanceof Failure) return error.what;
     throw error;
   }
-}
-
-type PortField = 'firstPort' | 'firstSentinelPort';
-
-function portOf(spec: Spec, field: PortField): number {
-  return field === 'firstSentinelPort' && spec.shape === 'sentinel' ? spec.firstSentinelPort : spec.firstPort;
 }
 
 /** What is wrong with a spec's ports, regardless of which ports are in use; undefined if nothing is. */
@@ -279,6 +228,15 @@ const extraLinesStep: Step<Draft> = async (ask, draft) => {
     });
     if (typed !== undefined) lines = withLine(lines, chosen, typed.trim());
   }
+};
+
+const STEPS = {
+  password: passwordStep,
+  tls: tlsStep,
+  clients: clientsStep,
+  masterName: masterNameStep,
+  persistence: persistenceStep,
+  extraConfig: extraLinesStep,
 };
 
 const DONE = -1;

@@ -1,7 +1,6 @@
 import * as vscode from 'vscode';
 import { Cancelled } from '../../../core/model/failure';
 import type { Text } from '../../../core/model/text';
-import type { SpecProblem } from '../../../core/model/validate-spec';
 import { localize } from '../../core/localize';
 
 /** Delay before input is validated, ms: long enough that typing a word queries the engine only once. */
@@ -40,7 +39,8 @@ async function asking<T>(questions: () => Promise<T>): Promise<T> {
 class Prompt {
   constructor(
     readonly title: string,
-    readonly place: StepPosition,
+    private readonly canGoBack: boolean,
+    private readonly number?: { readonly step: number; readonly total: number },
   ) {}
 
   pick<T>({ placeholder, items, isActive }: Pick<T>): Promise<T | undefined> {
@@ -112,13 +112,13 @@ class Prompt {
     wire: (accept: (value: T) => void, fail: (error: unknown) => void) => vscode.Disposable,
   ): Promise<T | undefined> {
     input.title = this.title;
-    const { number } = this.place;
+    const { number } = this;
     if (number && number.total > 1) {
       input.step = number.step;
       input.totalSteps = number.total;
     }
     input.ignoreFocusOut = true;
-    input.buttons = this.place.canGoBack ? [vscode.QuickInputButtons.Back] : [];
+    input.buttons = this.canGoBack ? [vscode.QuickInputButtons.Back] : [];
     const parts: vscode.Disposable[] = [];
     return new Promise<T | undefined>((accept, fail) => {
       const goBack = () => accept(undefined);
@@ -171,7 +171,7 @@ export function askInTurn<S>(
   return asking(async () => {
     for (let at = first, step = steps[at]; step; step = steps[at]) {
       const number = within ? undefined : { step: at + 1, total: steps.length };
-      const next = await step(new Prompt(title, { canGoBack: within || at > 0, number }), known, keep);
+      const next = await step(new Prompt(title, within || at > 0, number), known, keep);
       if (next !== undefined) {
         known = next;
         at++;
@@ -184,12 +184,7 @@ export function askInTurn<S>(
 
 /** Asks for one line, alone or within a sequence. @returns undefined if the user went back */
 export const askLine = (title: string, entry: Entry): Promise<string | undefined> =>
-  asking(() => new Prompt(title, { canGoBack: depth > 1, number: undefined }).line(entry));
-
-interface StepPosition {
-  readonly canGoBack: boolean;
-  readonly number: { readonly step: number; readonly total: number } | undefined;
-}
+  asking(() => new Prompt(title, depth > 1).line(entry));
 
 export interface Choice<T> extends vscode.QuickPickItem {
   readonly value: T;
@@ -214,7 +209,7 @@ interface Entry {
   readonly validate: (value: string) => Promise<Remark> | Remark;
 }
 
-type Remark = vscode.InputBoxValidationMessage | undefined;
+export type Remark = vscode.InputBoxValidationMessage | undefined;
 
 /** An error for an input box: the value cannot be accepted. */
 export function forbid(what: Text | undefined): Remark {
@@ -224,12 +219,6 @@ export function forbid(what: Text | undefined): Remark {
 /** A warning for an input box: the value is allowed but unwise. */
 export function warn(what: Text | undefined): Remark {
   return what && { message: localize(what), severity: vscode.InputBoxValidationSeverity.Warning };
-}
-
-/** The first error among the problems, or else the first warning. */
-export function remarkOn(problems: readonly SpecProblem[]): Remark {
-  const error = problems.find((p) => p.severity === 'error');
-  return forbid(error?.what) ?? warn(problems[0]?.what);
 }
 
 /** Parses a whole number, ignoring surrounding spaces; undefined if it is not one. */

@@ -1,11 +1,11 @@
 import { majorityOf } from '../../../core/model/sizes';
 import type { Shape, Spec } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
+import { deepEqual } from '../../../core/model/util/deep-equal';
 import { specProblems } from '../../../core/model/validate-spec';
 import {
   describeCost,
   describeSize,
-  sameSize,
   sizeOf,
   sizeWarnings,
   type TopologySize,
@@ -13,8 +13,8 @@ import {
   withSize,
 } from '../../../topologies/create/spec-summary';
 import { localize, t } from '../../core/localize';
-import { type Draft, numberIn, withNumber, withShape } from './draft';
-import { askInTurn, type Choice, forbid, remarkOn, type Step, wholeNumber } from './prompt';
+import { type Draft, withNumber, withShape } from './draft';
+import { askInTurn, type Choice, forbid, type Remark, type Step, warn, wholeNumber } from './prompt';
 
 export function shapeStep(needsHostClients: boolean): Step<Draft> {
   return async (ask, draft) => {
@@ -61,13 +61,12 @@ export const sizeStep: Step<Draft> = async (ask, draft) => {
     const chosen = await ask.pick<TopologySize | typeof OTHER>({
       placeholder: t('Select a size'),
       items: [...offered(draft.spec).map((size) => sizeItem(draft.spec, size)), otherItem(draft.spec)],
-      isActive: (value) => value !== OTHER && sameSize(value, sizeOf(draft.spec)),
+      isActive: (value) => value !== OTHER && deepEqual(value, sizeOf(draft.spec)),
     });
     if (chosen === undefined) return undefined;
     if (chosen !== OTHER) return { ...draft, spec: withSize(draft.spec, chosen) };
-    const sequence = { title: ask.title, within: true };
-    const spec = await askInTurn(sequence, sizeNumbers(draft.spec), draft.spec);
-    if (spec) return { ...draft, spec };
+    const custom = await askInTurn({ title: ask.title, within: true }, sizeNumbers(draft.spec), draft);
+    if (custom) return custom;
   }
 };
 
@@ -75,7 +74,7 @@ export const sizeStep: Step<Draft> = async (ask, draft) => {
 function offered(spec: Spec): readonly TopologySize[] {
   const usual = usualSizes[spec.shape];
   const present = sizeOf(spec);
-  return usual.some((size) => sameSize(size, present)) ? usual : [present, ...usual];
+  return usual.some((size) => deepEqual(size, present)) ? usual : [present, ...usual];
 }
 
 function sizeItem(spec: Spec, size: TopologySize): Choice<TopologySize> {
@@ -102,18 +101,18 @@ function otherItem({ shape }: Spec): Choice<typeof OTHER> {
 }
 
 /** The questions for a custom size, one number each. */
-function sizeNumbers({ shape }: Spec): Step<Spec>[] {
+function sizeNumbers({ shape }: Spec): Step<Draft>[] {
   if (shape === 'cluster')
     return [
-      numberStep('masters', t('How many masters? They share the 16384 slots.')),
-      numberStep('replicasPerMaster', t('How many replicas for each master?')),
+      countStep('masters', t('How many masters? They share the 16384 slots.')),
+      countStep('replicasPerMaster', t('How many replicas for each master?')),
     ];
-  const replicas = numberStep('replicas', t('How many replicas?'));
+  const replicas = countStep('replicas', t('How many replicas?'));
   if (shape === 'replication') return [replicas];
   return [
     replicas,
-    numberStep('sentinels', t('How many sentinels? Use an odd number, at least 3.')),
-    numberStep(
+    countStep('sentinels', t('How many sentinels? Use an odd number, at least 3.')),
+    countStep(
       'quorum',
       t(
         'Quorum: how many sentinels must consider the master down? A majority must still agree to the failover.',
@@ -122,23 +121,37 @@ function sizeNumbers({ shape }: Spec): Step<Spec>[] {
   ];
 }
 
-/** Asks for a whole number and validates it against the spec's rules while the user types. */
-function numberStep(field: string, prompt: string): Step<Spec> {
-  return async (ask, spec) => {
-    const put = (n: number): Spec => {
-      const changed = withNumber(spec, field, n);
+const countStep = (field: string, prompt: string): Step<Draft> =>
+  numberStep(field, prompt, (spec) => remarkOn(spec, [field, 'size']));
+
+/** Asks for a whole number. @param judge gets the spec with that number while the user types */
+export function numberStep(
+  field: string,
+  prompt: string,
+  judge: (spec: Spec) => Promise<Remark> | Remark,
+): Step<Draft> {
+  return async (ask, draft) => {
+    const put = (n: number | undefined): Spec => {
+      const changed = withNumber(draft.spec, field, n);
       // The old quorum may no longer fit, so the next question proposes a majority.
-      return field === 'sentinels' ? withNumber(changed, 'quorum', majorityOf(n)) : changed;
+      return field === 'sentinels' ? withNumber(changed, 'quorum', majorityOf(n ?? 0)) : changed;
     };
     const typed = await ask.line({
       prompt,
-      value: String(numberIn(spec, field)),
+      value: String(draft.spec[field as keyof Spec] ?? ''),
       validate: (input) => {
+        if (field === 'maxmemoryMb' && input.trim() === '') return undefined;
         const n = wholeNumber(input);
-        if (n === undefined) return forbid(text('Enter a whole number.'));
-        return remarkOn(specProblems(put(n), []).filter((p) => p.field === field || p.field === 'size'));
+        return n === undefined ? forbid(text('Enter a whole number.')) : judge(put(n));
       },
     });
-    return typed === undefined ? undefined : put(Number(typed));
+    return typed === undefined ? undefined : { ...draft, spec: put(wholeNumber(typed)) };
   };
+}
+
+/** The first error in these fields of a spec, or else the first warning. */
+export function remarkOn(spec: Spec, fields: readonly string[]): Remark {
+  const problems = specProblems(spec, []).filter(({ field }) => fields.includes(field));
+  const error = problems.find((p) => p.severity === 'error');
+  return forbid(error?.what) ?? warn(problems[0]?.what);
 }

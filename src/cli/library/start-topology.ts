@@ -108,10 +108,10 @@ export const startTopology: typeof StartTopology = async (options = {}) => {
       for (const warning of await swarmWarnings(app, spec)) step(warning);
       const ports = portNeeds(fields);
       const anyName = fields.name === undefined;
-      const seed = seedOf(fields);
+      const request = { spec, ports, password, seed: seedOf(fields) };
       const temporary = reuse
-        ? await reuseOrCreate(app, { spec, ports, anyName, password, seed, onNote: step }, { signal, step })
-        : await createTemporary(app, spec, ports, { signal, step }, password, seed);
+        ? await reuseOrCreate(app, { ...request, anyName, onNote: step }, { signal, step })
+        : await createTemporary(app, request, { signal, step });
       try {
         if (temporary.warning) step(temporary.warning);
         // Few tests have an `onStep`, and an open door must not go unnoticed.

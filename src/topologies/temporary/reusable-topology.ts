@@ -9,9 +9,8 @@ import { atLeast } from '../../core/model/images/server-version';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import type { Seed } from '../backup/seed';
 import { withFreePorts } from '../create/create';
-import { movedPorts, type PortNeeds } from '../create/wanted-ports';
+import { movedPorts } from '../create/wanted-ports';
 import { interruptedDrillNotes } from '../find-topologies';
 import { explained, isForeseen, type NodeHandle, nodeHandles } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
@@ -32,22 +31,16 @@ import {
   adoptTemporary,
   createTemporary,
   type LeasedTopology,
-  type PortWishes,
+  type TemporaryRequest,
   type TemporaryTopology,
 } from './temporary-topology';
 
 /** An unused topology is removed by the first run after this time. */
 export const UNUSED_MINUTES = 60;
 
-export interface ReuseRequest {
-  readonly spec: Spec;
-  readonly ports: PortNeeds;
+export interface ReuseRequest extends Omit<TemporaryRequest, 'avoided'> {
   /** Whether a topology with another name will do. */
   readonly anyName: boolean;
-  /** See {@link PortWishes}. */
-  readonly freesFirstPort?: boolean | undefined;
-  readonly password: string | undefined;
-  readonly seed: Seed | undefined;
   /** Is told why a topology is not reused. */
   readonly onNote: (note: Text) => void;
 }
@@ -128,7 +121,7 @@ export async function reuseOrCreate(
     // It was created while the preferred ports were taken, and they are free now.
     if (isSecondBest(offer) && !lacksPorts(await withFreePorts(app, spec))) break;
     try {
-      const { topology, prepared } = await adoptTemporary(app, offer, operation, () =>
+      const { prepared, ...topology } = await adoptTemporary(app, offer, operation, () =>
         proveAsNew(app, offer, password, operation).finally(() => {
           const firstPort = app.monitor.store.get(offer.topology)?.spec?.firstPort;
           if (firstPort !== undefined) avoided.push(firstPort);
@@ -140,10 +133,7 @@ export async function reuseOrCreate(
     }
   }
 
-  const topology = await createTemporary(app, spec, ports, operation, password, seed, {
-    avoided,
-    freesFirstPort,
-  });
+  const topology = await createTemporary(app, { ...wanted, avoided }, operation);
   try {
     // Older servers do not count subcommands, by which changes are noticed.
     if (seed || !atLeast(await serverVersionOf(engine, spec.image, operation.signal), 7, 0)) {

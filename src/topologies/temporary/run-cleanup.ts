@@ -11,6 +11,7 @@ import { NEVER, type OperationContext } from '../../core/model/operation-context
 import { text } from '../../core/model/text';
 import { scaled } from '../../core/time-limits';
 import { tearDownTopology } from '../create/create';
+import { ignoring } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { removeByLabel } from '../removal/remove-topology';
 
@@ -77,10 +78,7 @@ export async function removeLeftovers(app: Application, isChosen: Choice): Promi
 
 async function removeLeftover(app: Application, id: string, isChosen: Choice): Promise<void> {
   const engine = await app.monitor.connect();
-  const lease = await takeOverRunLease(engine, id, 'cleanup').catch((error: unknown) => {
-    if (error instanceof LeaseTaken) return undefined;
-    throw error;
-  });
+  const lease = await takeOverRunLease(engine, id, 'cleanup').catch(ignoring(LeaseTaken));
   if (!lease) return;
   try {
     // Until we had the lease, it could be reused or become an ordinary topology.

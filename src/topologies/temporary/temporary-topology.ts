@@ -63,8 +63,12 @@ export interface LeasedTopology extends TemporaryTopology {
   release(): Promise<void>;
 }
 
-/** What some callers need of the ports of a temporary topology. */
-export interface PortWishes {
+export interface TemporaryRequest {
+  readonly spec: Spec;
+  readonly ports: PortNeeds;
+  /** The one that applications log in with; generated if omitted. */
+  readonly password?: string | undefined;
+  readonly seed?: Seed | undefined;
   /** First ports that are not chosen, because a program may still connect to them. */
   readonly avoided?: readonly number[];
   /** Whether the first node's port stays free on the host, for a forwarder. In its network, the node still has it. */
@@ -77,19 +81,15 @@ const ATTEMPTS = 5;
 /**
  * Creates a topology that exists only as long as this process uses it. What earlier runs have left behind is removed
  * meanwhile.
- * @param password the one that applications log in with; generated if omitted
  * @throws Failure, Cancelled; nothing is left behind then
  */
 export async function createTemporary(
   app: Application,
-  asked: Spec,
-  ports: PortNeeds,
+  request: TemporaryRequest,
   operation: OperationContext,
-  password?: string,
-  seed?: Seed,
-  { avoided = [], freesFirstPort = false }: PortWishes = {},
 ): Promise<LeasedTopology> {
-  const spec = await withImageForSeed(asked, seed);
+  const { ports, password, seed } = request;
+  const spec = await withImageForSeed(request.spec, seed);
   const secrets = secretsFor(spec, password);
   const loadData = await prepareSeed(app, seed);
   const engine = await app.monitor.connect();
@@ -111,16 +111,12 @@ export async function createTemporary(
   await fetchImage(engine, spec.image, operation);
   const id = randomUUID();
   const options = { id, loadData, temporary: true };
-  const { topology } = await withRunLease(app, { topology: id, image: spec.image }, cleaned, operation, () =>
-    createSomewhere(app, spec, { ports, avoided, freesFirstPort }, operation, secrets, options),
+  return withRunLease(app, { topology: id, image: spec.image }, cleaned, operation, () =>
+    createSomewhere(app, { ...request, spec }, operation, secrets, options),
   );
-  return topology;
 }
 
-interface Leased<T> {
-  readonly topology: LeasedTopology;
-  readonly prepared: T;
-}
+type Leased<T> = LeasedTopology & { readonly prepared: T };
 
 /**
  * Makes an unused topology a temporary one of this process.
@@ -227,10 +223,7 @@ async function withRunLease<T>(
     const access = { ...found, variables };
     const warning = topology && (await searchWarning(app.monitor, topology, operation.signal));
     const name = topology?.name ?? id;
-    return {
-      topology: { id, name, access, needsAddressMap, warning, remove, keep, isOurs, release },
-      prepared,
-    };
+    return { id, name, access, needsAddressMap, warning, remove, keep, isOurs, release, prepared };
   } catch (error) {
     // Should that fail too, whoever creates the next topology tries again.
     await remove(unstoppable).catch(logFailure);
@@ -240,8 +233,7 @@ async function withRunLease<T>(
 
 async function createSomewhere(
   app: Application,
-  spec: Spec,
-  { ports, avoided, freesFirstPort }: Required<PortWishes> & { readonly ports: PortNeeds },
+  { spec, ports, avoided = [], freesFirstPort }: TemporaryRequest,
   operation: OperationContext,
   secrets: Secrets,
   options: CreationOptions,

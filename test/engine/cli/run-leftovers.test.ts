@@ -44,7 +44,7 @@ async function stateOf(id: string): Promise<TemporaryState | undefined> {
 }
 
 async function startRun() {
-  const temporary = await createTemporary(app, await single(), {}, work());
+  const temporary = await createTemporary(app, { spec: await single(), ports: {} }, work());
   onTestFinished(async () => removeByLabel(await fixture.engine(), temporary.id));
   return temporary;
 }

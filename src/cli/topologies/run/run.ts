@@ -268,12 +268,11 @@ async function run(
     const { canForwardPort } = await loadObservers();
     freesFirstPort = await canForwardPort(app, spec);
   }
-  const loading = seed && { ...seed, onLoaded: onNote };
-  const request = { spec, password, ports, freesFirstPort, seed: loading };
+  const request = { spec, password, ports, freesFirstPort, seed: seed && { ...seed, onLoaded: onNote } };
   if (drill !== undefined) out.phase(text('Preparing the topology'));
   const topology = options.reuse
     ? await reuseOrCreate(app, { ...request, anyName: !options.set?.name, onNote }, operation)
-    : await createTemporary(app, spec, ports, operation, password, loading, { freesFirstPort });
+    : await createTemporary(app, request, operation);
   let code = 0;
   let opened: OpenEndpoint | undefined;
   let forwarded: ForwardedNodes | undefined;

@@ -86,7 +86,11 @@ test('a temporary topology outlives an interruption of its owner’s connection,
     applicationOn(monitor, 'a job', '1.1.0'),
   );
   if (!own || !others) throw new Error('no applications');
-  const temporary = await createTemporary(own, await fixture.spec('replication', 'redis:8.0'), {}, work());
+  const temporary = await createTemporary(
+    own,
+    { spec: await fixture.spec('replication', 'redis:8.0'), ports: {} },
+    work(),
+  );
   const looksAbandoned = async () =>
     (await readPins(await fixture.engine())).get(temporary.id)?.state === 'disconnected';
   relay.shut();
@@ -95,7 +99,11 @@ test('a temporary topology outlives an interruption of its owner’s connection,
   await expect.poll(looksAbandoned, { timeout: 30_000 }).toBe(false);
 
   const before = await fixture.leftovers(temporary.id);
-  const next = await createTemporary(others, await fixture.spec('replication', 'redis:8.0'), {}, work());
+  const next = await createTemporary(
+    others,
+    { spec: await fixture.spec('replication', 'redis:8.0'), ports: {} },
+    work(),
+  );
   await next.remove(work());
   expect((await fixture.leftovers(temporary.id)).sort()).toEqual(before.sort());
   await temporary.remove(work());

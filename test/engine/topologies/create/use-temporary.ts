@@ -9,8 +9,7 @@ async function main(): Promise<void> {
   const app = createApplication({}, silentLog);
   const temporary = await createTemporary(
     app,
-    JSON.parse(process.argv[2] ?? ''),
-    { firstPort: 'required' },
+    { spec: JSON.parse(process.argv[2] ?? ''), ports: { firstPort: 'required' } },
     work(),
   );
   const { access, needsAddressMap } = temporary;

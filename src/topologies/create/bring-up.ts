@@ -8,14 +8,15 @@ import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { ofName } from '../../core/monitor/known-topologies';
 import { refuseWhileRestoring } from '../backup/lockout/admit-clients';
-import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
+import { prepareSeed, withImageForSeed } from '../backup/seed';
 import { createAgain } from '../rebuild/create-again';
 import { runOperation } from '../run-operation';
 import { createOrStart, finishCreation, waitUntilVerified } from '../start-stop/bring-up';
 import { tiltRemarks } from '../verify/tilted-sentinels';
 import { secretsFor } from './new-secrets';
+import type { UpRequest } from './propose-creation';
 import { settlePorts, waitForPorts } from './published-ports';
-import { assertFreePorts, type PortNeeds } from './wanted-ports';
+import { assertFreePorts, portNeeds } from './wanted-ports';
 
 /** How long restarted servers may take to load their data and connect to each other, ms. */
 const READY_MS = 60_000;
@@ -41,43 +42,31 @@ const withRemarks = ({ notify }: Application, operation: OperationContext): Oper
   onRemark: operation.onRemark ?? notify,
 });
 
-interface BringUpOptions {
-  /** Identifies the topology file that requests the topology. */
-  readonly file?: string;
-  /** The one that applications log in with; generated if omitted. */
-  readonly password?: string | undefined;
-  /** Only for a new topology; for an existing one, its files are not even read. */
-  readonly seed?: Seed | undefined;
-  /** False if the user gave only a name: an interrupted creation then begins again with its own spec. */
-  readonly isDescribed?: boolean | undefined;
-  /** For an interrupted creation that begins again. */
-  readonly ports?: PortNeeds;
-}
-
 /**
  * Makes sure that the topology described by a spec is running and ready: creates it, or starts its
- * stopped nodes if it exists.
+ * stopped nodes if it exists. The files of a seed are not even read for an existing topology.
  * @throws Failure, Cancelled
  */
 export async function bringUp(
   app: Application,
-  asked: Spec,
+  given: Spec,
   operation: OperationContext,
-  { file = '', password, seed, isDescribed = true, ports = {} }: BringUpOptions = {},
+  { asked, mark: file = '', password, seed }: Omit<UpRequest, 'spec'> = {},
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const { monitor } = app;
   await monitor.relist();
-  const there = ofName(monitor, asked.name);
-  const spec = there && there.state !== 'partial' ? asked : await withImageForSeed(asked, seed);
+  const there = ofName(monitor, given.name);
+  const spec = there && there.state !== 'partial' ? given : await withImageForSeed(given, seed);
   const loadData = there ? undefined : await prepareSeed(app, seed);
   const act = async (own: OperationContext) => {
-    const wanted = isDescribed || !there?.spec ? spec : undefined;
+    // If the user gave only a name, an interrupted creation begins again with its own spec.
+    const isDescribed = file !== '' || asked === undefined || Object.keys(asked).length > 0;
     const attempt = {
-      spec: wanted,
+      spec: isDescribed || !there?.spec ? spec : undefined,
       file,
       password,
       prepareSeed: () => prepareSeed(app, seed),
-      assertPorts: () => assertFreePorts(app, spec, ports),
+      assertPorts: () => assertFreePorts(app, spec, portNeeds(asked ?? {})),
     };
     if (there && (await createAgain(monitor, there, withRemarks(app, own), attempt)))
       return { id: there.id, made: true };

@@ -18,19 +18,20 @@ export const highestPort = (shape: Shape): number => (shape === 'cluster' ? 55_5
 export async function choosePorts(engine: Engine, spec: Spec): Promise<Spec> {
   const taken = await takenPorts(engine);
   const highest = highestPort(spec.shape);
-  const firstPort = await freeRun(engine, taken, spec.firstPort, dataNodeCount(spec), highest);
+  const firstPort = await firstFreePort(engine, spec.firstPort, dataNodeCount(spec), highest, taken);
   if (spec.shape !== 'sentinel') return { ...spec, firstPort };
   const used = new Set([...taken, ...Array.from({ length: dataNodeCount(spec) }, (_, i) => firstPort + i)]);
   return {
     ...spec,
     firstPort,
-    firstSentinelPort: await freeRun(engine, used, spec.firstSentinelPort, spec.sentinels, 65_535),
+    firstSentinelPort: await firstFreePort(engine, spec.firstSentinelPort, spec.sentinels, 65_535, used),
   };
 }
 
 /**
  * Finds `count` consecutive ports, starting at `from`, that are free on the engine and on this host.
  * @param highest the last port that may be used
+ * @param known the ports that are taken, if the caller has asked the engine already
  * @returns the first of them
  * @throws Failure when there is no such range
  */
@@ -39,8 +40,22 @@ export async function firstFreePort(
   from: number,
   count: number,
   highest: number,
+  known?: ReadonlySet<number>,
 ): Promise<number> {
-  return freeRun(engine, await takenPorts(engine), from, count, highest);
+  const taken = known ?? (await takenPorts(engine));
+  let first = from;
+  for (let port = from; port <= highest; port++) {
+    const busy = taken.has(port) || (engine.local && !(await isHostPortFree(port)));
+    if (busy) first = port + 1;
+    else if (port - first + 1 >= count) return first;
+  }
+  throw new Failure(
+    text('There is no range of {0} consecutive free ports at or above port {1}.', count, from),
+    {
+      next: text('Choose another first port.'),
+      remedies: ['choosePorts'],
+    },
+  );
 }
 
 /**
@@ -56,7 +71,7 @@ export async function freePortsFor(
   const taken = await takenPorts(engine);
   const found = new Map<number, number>();
   for (const port of [...ports].sort((a, b) => a - b)) {
-    const free = await freeRun(engine, taken, port, 1, highest);
+    const free = await firstFreePort(engine, port, 1, highest, taken);
     taken.add(free);
     found.set(port, free);
   }
@@ -74,35 +89,13 @@ export async function sharedPorts(
       .filter(({ role }) => (role === 'sentinel') === (kind === 'sentinels'))
       .map(({ port }) => port);
     for (let i = 0; i < SPARE_PORTS[kind] && ports.length > 0; i++) {
-      const port = await freeRun(engine, taken, Math.max(...ports), 1, 65_535);
+      const port = await firstFreePort(engine, Math.max(...ports), 1, 65_535, taken);
       taken.add(port);
       ports.push(port);
     }
     return ports;
   };
   return { data: await withSpare('data'), sentinels: await withSpare('sentinels') };
-}
-
-async function freeRun(
-  engine: Engine,
-  taken: ReadonlySet<number>,
-  from: number,
-  count: number,
-  highest: number,
-): Promise<number> {
-  let first = from;
-  for (let port = from; port <= highest; port++) {
-    const busy = taken.has(port) || (engine.local && !(await isHostPortFree(port)));
-    if (busy) first = port + 1;
-    else if (port - first + 1 >= count) return first;
-  }
-  throw new Failure(
-    text('There is no range of {0} consecutive free ports at or above port {1}.', count, from),
-    {
-      next: text('Choose another first port.'),
-      remedies: ['choosePorts'],
-    },
-  );
 }
 
 /** Lima looks at its ports every three seconds. ms */

@@ -4,9 +4,8 @@ import { removeUnusedRecords } from '../../core/docker/records/image-records';
 import { formatDuration } from '../../core/model/format';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { containerCount, type Spec, sharesNetwork } from '../../core/model/spec';
+import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import type { Seed } from '../backup/seed';
 import { warnOf } from '../nodes/node-handle';
 import { PartlyRemoved, removeTopology } from '../removal/remove-topology';
 import { runOperation } from '../run-operation';
@@ -14,7 +13,6 @@ import { choosePorts } from './choose-ports';
 import { type CreationOptions, createTopology } from './create-topology';
 import { secretsFor } from './new-secrets';
 import { settlePorts } from './published-ports';
-import { describeSize, sizeOf, specWarnings, summaryParts } from './spec-summary';
 
 /**
  * The same spec with its first ports moved up until all its ports are free. @throws Failure if there is no such range
@@ -62,45 +60,6 @@ export async function setUpTopology(
     nodes: (monitor.store.get(id)?.nodes ?? []).map((node) => node.id),
   });
   return id;
-}
-
-/**
- * Describes what a spec written by someone else would create, for the user to read before agreeing.
- * @param publishOn the address on which ports are published
- */
-export function creationSummary(
-  spec: Spec,
-  publishOn: string,
-  seed?: Seed,
-): { remarks: readonly Text[]; lines: readonly Text[] } {
-  return {
-    remarks: [
-      containerCount(spec) === 1
-        ? text('Creates 1 container: {0}.', describeSize(sizeOf(spec)))
-        : text('Creates {0} containers: {1}.', containerCount(spec), describeSize(sizeOf(spec))),
-      ...(seed ? [text('It starts with the data in {0}.', seed.paths.join(', '))] : []),
-      ...specWarnings(spec, publishOn),
-    ],
-    // Lines for the configuration files are shown verbatim.
-    lines: [...summaryParts(spec), ...spec.extraConfig.map((line) => text('{0}', line))],
-  };
-}
-
-/** What removing a topology deletes, line by line. */
-export function removalSummary({ nodes, spec, missing }: TopologySnapshot): Text[] {
-  const hasHolder = sharesNetwork(spec) && nodes.length > 0 && !missing?.holder;
-  const volumes = new Set([
-    ...nodes.flatMap(({ container }) => container?.volumeName ?? []),
-    ...(missing?.nodes ?? []).map(({ remains }) => remains.volumeName),
-  ]);
-  const networks = [...new Set(nodes.flatMap(({ container }) => container?.networkName ?? []))];
-  return [
-    text('Containers: {0}', nodes.length + (hasHolder ? 1 : 0)),
-    text('Volumes and their data: {0}', volumes.size),
-    text('Network: {0}', networks.length === 0 ? text('none') : networks.join(', ')),
-    text(''),
-    text('This cannot be undone.'),
-  ];
 }
 
 /**

@@ -2,16 +2,16 @@ import type { Application } from '../../core/application';
 import { Failure } from '../../core/model/failure';
 import { passwordProblem } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { Spec } from '../../core/model/spec';
+import { containerCount, type Spec, sharesNetwork } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { withReachableClients } from '../../core/monitor/reachability';
 import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
 import type { Proposal } from '../proposal';
 import { assertRemovable } from '../removal/remove-topology';
 import { normalizeFields, type TopologyFields } from '../topology-file/topology-fields';
-import { creationSummary, removalSummary, setUpTopology, tearDownTopology, withFreePorts } from './create';
+import { setUpTopology, tearDownTopology, withFreePorts } from './create';
 import { isEncrypted, machineWarnings } from './placement';
-import { exposureWarnings } from './spec-summary';
+import { describeSize, exposureWarnings, sizeOf, specWarnings, summaryParts } from './spec-summary';
 import { movedPortNotes, type PortNeeds } from './wanted-ports';
 
 /** Makes fields require the password that the user chose. @throws Failure if they rule out a password */
@@ -40,7 +40,15 @@ export async function proposeCreation(
   const spec = await withReachableClients(app.monitor, await withImageForSeed(wanted, seed));
   return {
     title: text('Create {0}?', spec.name),
-    ...creationSummary(spec, app.monitor.containerSettings().publishOn, seed),
+    remarks: [
+      containerCount(spec) === 1
+        ? text('Creates 1 container: {0}.', describeSize(sizeOf(spec)))
+        : text('Creates {0} containers: {1}.', containerCount(spec), describeSize(sizeOf(spec))),
+      ...(seed ? [text('It starts with the data in {0}.', seed.paths.join(', '))] : []),
+      ...specWarnings(spec, app.monitor.containerSettings().publishOn),
+    ],
+    // Lines for the configuration files are shown verbatim.
+    lines: [...summaryParts(spec), ...spec.extraConfig.map((line) => text('{0}', line))],
     async run(operation) {
       const loadData = await prepareSeed(app, seed);
       const withPorts = placed ? spec : await withFreePorts(app, spec);
@@ -55,6 +63,7 @@ export interface UpRequest {
   readonly asked?: TopologyFields;
   /** Identifies the topology file that describes it. */
   readonly mark?: string | undefined;
+  /** The one that applications log in with; generated if omitted. */
   readonly password?: string | undefined;
   readonly seed?: Seed | undefined;
 }
@@ -96,4 +105,21 @@ export function proposeRemoval(app: Application, topology: TopologySnapshot): Pr
       await tearDownTopology(app, topology, operation);
     },
   };
+}
+
+/** What removing a topology deletes, line by line. */
+function removalSummary({ nodes, spec, missing }: TopologySnapshot): Text[] {
+  const hasHolder = sharesNetwork(spec) && nodes.length > 0 && !missing?.holder;
+  const volumes = new Set([
+    ...nodes.flatMap(({ container }) => container?.volumeName ?? []),
+    ...(missing?.nodes ?? []).map(({ remains }) => remains.volumeName),
+  ]);
+  const networks = [...new Set(nodes.flatMap(({ container }) => container?.networkName ?? []))];
+  return [
+    text('Containers: {0}', nodes.length + (hasHolder ? 1 : 0)),
+    text('Volumes and their data: {0}', volumes.size),
+    text('Network: {0}', networks.length === 0 ? text('none') : networks.join(', ')),
+    text(''),
+    text('This cannot be undone.'),
+  ];
 }

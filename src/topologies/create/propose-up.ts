@@ -6,7 +6,6 @@ import { projectOf } from '../../core/model/compose-labels';
 import { warningFor } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
 import { describeMissing } from '../../core/model/health/describe-missing';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
@@ -31,22 +30,18 @@ export async function proposeUp(
   request: UpRequest,
   onNote: (note: Text) => void,
 ): Promise<Proposal<string>> {
-  const { spec, asked, mark = '', password, seed } = request;
-  const isDescribed = mark !== '' || asked === undefined || Object.keys(asked).length > 0;
-  const ports = portNeeds(asked ?? {});
-  const bring = (operation: OperationContext) =>
-    bringUp(app, spec, operation, { file: mark, password, seed, isDescribed, ports });
+  const { spec, asked, password, seed } = request;
   await app.monitor.relist();
   const present = ofName(app.monitor, spec.name);
   if (!present) {
     // A dry run reports a missing file, too.
     await prepareSeed(app, seed);
-    await assertFreePorts(app, spec, ports);
+    await assertFreePorts(app, spec, portNeeds(asked ?? {}));
     for (const warning of await swarmWarnings(app, spec)) onNote(warning);
     return {
       ...(await proposeCreation(app, spec, password, seed)),
       async run(operation) {
-        const { id } = await bring(operation);
+        const { id } = await bringUp(app, spec, operation, request);
         if (await hasNamesake(app, spec.name))
           onNote(
             text(
@@ -74,7 +69,7 @@ export async function proposeUp(
     async run(operation) {
       for (const note of await app.features.undoInterruptedDrills(app, present.id, operation)) onNote(note);
       if (isIncomplete) await finishTopology(app, present, operation);
-      const { id, made } = await bring(operation);
+      const { id, made } = await bringUp(app, spec, operation, request);
       const warning = warningFor(await app.monitor.query(id), 'bringUp');
       if (warning) onNote(warning);
       if (app.monitor.store.get(id)?.temporary === 'inUse')

@@ -9,10 +9,16 @@ import { DATA_DIR } from '../../core/model/config/node-paths';
 import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { configString } from '../../core/model/quoting';
 import { type Login, passwordForSentinels, type Secrets } from '../../core/model/secrets';
-import { type Shape, type Spec, USUAL_RIGHTS, type UserPasswords } from '../../core/model/spec';
+import {
+  type Persistence,
+  type Shape,
+  type Spec,
+  USUAL_RIGHTS,
+  type UserPasswords,
+} from '../../core/model/spec';
 import { withBusSetting } from './cluster-bus';
 import { formingLines } from './cluster-config';
-import { tlsLines } from './tls';
+import { listening } from './tls';
 
 /**
  * The redis.conf of a data node. It has no `replicaof`: a replica that starts before its master waits a second before
@@ -28,7 +34,7 @@ export function redisConf(
   nodeTimeoutMs?: number,
 ): string {
   const lines = [
-    ...listening(spec, port, spec.shape === 'cluster' ? 'cluster' : 'data'),
+    ...listening(spec, port, spec.shape === 'cluster'),
     // Access is controlled by where ports are published and by users or a password. Nodes must be able to reach each
     // other.
     'protected-mode no',
@@ -39,7 +45,7 @@ export function redisConf(
     'repl-diskless-sync no',
     // The replica loads the received data at once, not at its next tick.
     'repl-diskless-load on-empty-db',
-    ...persistenceLines(spec),
+    ...PERSISTENCE_LINES[spec.persistence],
   ];
   if (atLeast(server, 7, 0)) lines.push('enable-debug-command local');
   if (spec.maxmemoryMb !== undefined) lines.push(`maxmemory ${spec.maxmemoryMb}mb`);
@@ -67,29 +73,17 @@ export function serverCommand(
   return [`${product}-${isSentinel ? 'sentinel' : 'server'}`, `${folder}/${confName(isSentinel)}`];
 }
 
-/** Configuration lines for the port and for TLS, between nodes too. */
-export const listening = (
-  { tls }: { readonly tls?: boolean },
-  port: number,
-  kind: Parameters<typeof tlsLines>[1],
-): string[] => (tls ? tlsLines(port, kind) : [`port ${port}`]);
-
-function persistenceLines(spec: Spec): string[] {
-  switch (spec.persistence) {
-    case 'none':
-      return ['save ""', 'appendonly no'];
-    case 'aof':
-      return ['save ""', 'appendonly yes', 'appendfsync everysec'];
-    case 'rdb':
-      // Redis 6.2 ignores several pairs on one line, and then never saves.
-      return ['save 900 1', 'save 300 10', 'save 60 1000', 'appendonly no'];
-  }
-}
+const PERSISTENCE_LINES: Readonly<Record<Persistence, readonly string[]>> = {
+  none: ['save ""', 'appendonly no'],
+  aof: ['save ""', 'appendonly yes', 'appendfsync everysec'],
+  // Redis 6.2 ignores several pairs on one line, and then never saves.
+  rdb: ['save 900 1', 'save 300 10', 'save 60 1000', 'appendonly no'],
+};
 
 /** The sentinel.conf a sentinel starts with. Once replication links are up, it is told by command what to monitor. */
 export function sentinelConf(spec: Spec, port: number, secrets: Secrets, server: ServerVersion): string {
   const auth = sentinelAuthLines(spec, secrets, server);
-  return [...listening(spec, port, 'sentinel'), 'protected-mode no', 'dir /data', ...auth, ''].join('\n');
+  return [...listening(spec, port), 'protected-mode no', 'dir /data', ...auth, ''].join('\n');
 }
 
 /** The options of a monitored master, by the field of a spec. */

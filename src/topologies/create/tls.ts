@@ -47,10 +47,11 @@ export function tlsFiles(
 }
 
 /**
- * Configuration lines that make a server accept only TLS and use it towards other nodes too. `tls-replication` covers a
- * replica's link and all connections a sentinel opens, `tls-cluster` the bus and MIGRATE.
+ * Configuration lines for the port. With TLS, a server accepts nothing else, and uses it towards other nodes too:
+ * `tls-replication` covers a replica's link and all connections a sentinel opens, `tls-cluster` the bus and MIGRATE.
  */
-export function tlsLines(port: number, kind: 'data' | 'cluster' | 'sentinel'): string[] {
+export function listening({ tls }: { readonly tls?: boolean }, port: number, isCluster = false): string[] {
+  if (!tls) return [`port ${port}`];
   return [
     'port 0',
     `tls-port ${port}`,
@@ -61,6 +62,6 @@ export function tlsLines(port: number, kind: 'data' | 'cluster' | 'sentinel'): s
     // nodes both sides must present one regardless.
     'tls-auth-clients optional',
     'tls-replication yes',
-    ...(kind === 'cluster' ? ['tls-cluster yes'] : []),
+    ...(isCluster ? ['tls-cluster yes'] : []),
   ];
 }

@@ -17,7 +17,8 @@ import {
 import { containerOf, dataNodes, ownSlots, topologyStructure } from '../../core/model/topology';
 import { freeName } from '../../core/model/validate-spec';
 import { allotSlots, type NodesConfLine, nodesConfText } from '../create/cluster-config';
-import { listening, redisConf, SENTINEL_TIMINGS } from '../create/server-config';
+import { redisConf, SENTINEL_TIMINGS } from '../create/server-config';
+import { listening } from '../create/tls';
 import { isConnected, specToRepeat } from './current-spec';
 
 /** A node to create elsewhere. */
@@ -226,7 +227,7 @@ export function sentinelConf(blueprint: Blueprint, node: BlueprintNode): string 
   const masterName = configWord(sentinel.masterName);
   const master = blueprintMaster(blueprint);
   return [
-    ...listening(blueprint, node.port, 'sentinel'),
+    ...listening(blueprint, node.port),
     'protected-mode no',
     'dir /data',
     `sentinel monitor ${masterName} ${master?.address} ${master?.port} ${sentinel.quorum}`,

@@ -1,4 +1,4 @@
-import { createHash, type KeyObject, randomBytes, sign } from 'node:crypto';
+import { createHash, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 
 /** The content of a certificate. */
@@ -46,7 +46,7 @@ export function certificate(what: Certified, signingKey: KeyObject): string {
     explicit(3, sequence(...extensions(what))),
   );
   const der = sequence(toBeSigned, ECDSA_WITH_SHA256, bits(sign('sha256', toBeSigned, signingKey)));
-  return pem(der);
+  return new X509Certificate(der).toString();
 }
 
 /** A positive random number of 127 bits. */
@@ -97,11 +97,6 @@ function extensions({ publicKey, issuerKey, server }: Certified): Buffer[] {
 function ipv4(address: string): Buffer {
   if (!isIPv4(address)) throw new RangeError(`no IPv4 address: ${address}`);
   return Buffer.from(address.split('.').map(Number));
-}
-
-function pem(der: Buffer): string {
-  const lines = der.toString('base64').match(/.{1,64}/g) ?? [];
-  return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n');
 }
 
 /** One byte below 128; otherwise the number of length bytes, followed by these. */

@@ -3,8 +3,7 @@ import {
   CA_VARIABLE,
   connectionInfo,
   environmentOf,
-  NAT_MAP_VARIABLE,
-  natMapOf,
+  natMapVariable,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { failureSentence } from '../../core/model/failure';
@@ -12,8 +11,7 @@ import { shellWord } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Translate } from '../../core/model/text';
 import { type UserAction, userAction } from '../../core/model/user-actions';
-import { CLIENTS_BY_ID } from '../../topologies/connection-code/clients';
-import { connectionCode } from '../../topologies/connection-code/connection-code';
+import { CLIENTS_BY_ID, connectionCode } from '../../topologies/connection-code/clients';
 import { assertConnectable, NoWayIn } from '../../topologies/connection-code/program-access';
 
 /** How a program on this machine connects, as Markdown. The password is in none of it. @throws Failure */
@@ -35,11 +33,7 @@ export async function connectionLines(
     return [...heading, failureSentence(error, translate), ''];
   }
   const { code } = await connectionCode(app, topology, client, 'host');
-  const map = natMapOf(info);
-  const variables = {
-    ...environmentOf(info),
-    ...(Object.keys(map).length > 0 && { [NAT_MAP_VARIABLE]: JSON.stringify(map) }),
-  };
+  const variables = { ...environmentOf(info), ...natMapVariable(info) };
   const named = (action: UserAction): string => render(userAction(action), translate);
   return [
     ...heading,

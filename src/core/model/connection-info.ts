@@ -74,6 +74,10 @@ export const NAT_MAP_VARIABLE = 'REDIS_NAT_MAP';
 export const natMapOf = (info: ConnectionInfo): Record<string, Address> =>
   Object.fromEntries(allMapped(info).map(({ inside, outside }) => [hostPort(inside), outside]));
 
+/** {@link NAT_MAP_VARIABLE}, unless there is nothing to map. */
+export const natMapVariable = (info: ConnectionInfo): Record<string, string> =>
+  allMapped(info).length > 0 ? { [NAT_MAP_VARIABLE]: JSON.stringify(natMapOf(info)) } : {};
+
 /** Every address that servers announce but the client cannot reach. */
 export const allMapped = ({ natMap, sentinelMap }: ConnectionInfo): readonly AddressMapping[] => [
   ...natMap,
@@ -213,10 +217,3 @@ export function environmentOf(info: ConnectionInfo, password?: string): Record<s
 /** `host:port`, with brackets around an IPv6 address. */
 export const hostPort = ({ host, port }: Address): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;
-
-/** Indents lines, skipping absent ones. */
-export const indented = (spaces: number, lines: readonly (string | undefined | false)[]): string[] =>
-  lines.filter((line): line is string => typeof line === 'string').map((line) => ' '.repeat(spaces) + line);
-
-export const joined = (...lines: readonly (string | undefined | false)[]): string =>
-  `${lines.filter((line): line is string => typeof line === 'string').join('\n')}\n`;

@@ -3,6 +3,13 @@
 import { type Address, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
 import type { ClientLibrary } from './libraries/client-library';
 
+/** Indents lines, skipping absent ones. */
+export const indented = (spaces: number, lines: readonly (string | undefined | false)[]): string[] =>
+  lines.filter((line): line is string => typeof line === 'string').map((line) => ' '.repeat(spaces) + line);
+
+export const joined = (...lines: readonly (string | undefined | false)[]): string =>
+  `${lines.filter((line): line is string => typeof line === 'string').join('\n')}\n`;
+
 /** The master, or where a cluster client begins. */
 export const firstNode = ({ nodes }: ConnectionInfo): Address =>
   nodes[0] ?? { host: '127.0.0.1', port: 6379 };

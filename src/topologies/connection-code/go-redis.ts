@@ -4,12 +4,10 @@ import {
   CLIENT_NAME,
   type ConnectionInfo,
   hostPort,
-  indented,
-  joined,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, hasFailover } from './common';
+import { firstNode, hasFailover, indented, joined } from './common';
 import { GO_REDIS } from './libraries/go-library';
 
 /**

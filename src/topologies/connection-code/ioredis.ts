@@ -1,6 +1,6 @@
-import { type ConnectionInfo, indented, joined } from '../../core/model/connection-info';
+import type { ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { failoverLines, firstNode } from './common';
+import { failoverLines, firstNode, indented, joined } from './common';
 import { AUTHORITY, addressMap, clientOptions, FROM_ENV, list, preamble } from './javascript';
 import { IOREDIS, IOREDIS_REOPEN } from './libraries/client-libraries';
 

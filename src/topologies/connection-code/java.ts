@@ -2,9 +2,9 @@ import {
   type Address,
   CA_VARIABLE,
   type ConnectionInfo,
-  indented,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
+import { indented } from './common';
 
 /** Lines as the arguments of a call, which in Java may not end with a comma. */
 export const separated = (lines: readonly string[]): string[] =>

@@ -3,11 +3,9 @@ import {
   CA_VARIABLE,
   CLIENT_NAME,
   type ConnectionInfo,
-  indented,
-  joined,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, handlerComment, hasFailover } from './common';
+import { firstNode, handlerComment, hasFailover, indented, joined } from './common';
 import { addressMap, PASSWORD, separated } from './java';
 import { JEDIS } from './libraries/java-libraries';
 

@@ -1,12 +1,14 @@
+import { type Address, CLIENT_NAME, type ConnectionInfo } from '../../core/model/connection-info';
+import { doubleQuoted } from '../../core/model/quoting';
 import {
-  type Address,
-  CLIENT_NAME,
-  type ConnectionInfo,
+  failoverComments,
+  failoverOptions,
+  firstNode,
+  handlerComment,
+  hasFailover,
   indented,
   joined,
-} from '../../core/model/connection-info';
-import { doubleQuoted } from '../../core/model/quoting';
-import { failoverComments, failoverOptions, firstNode, handlerComment, hasFailover } from './common';
+} from './common';
 import { addressMap, CA_FILE, PASSWORD, separated } from './java';
 import { LETTUCE, LETTUCE_ERRORS, lettuceReconnect } from './libraries/java-libraries';
 

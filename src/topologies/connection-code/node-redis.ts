@@ -1,6 +1,6 @@
-import { type ConnectionInfo, indented, joined } from '../../core/model/connection-info';
+import type { ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { failoverComments, firstNode, urlOf } from './common';
+import { failoverComments, firstNode, indented, joined, urlOf } from './common';
 import { AUTHORITY, accessOptions, addressMap, clientOptions, list, preamble } from './javascript';
 import { NODE_REDIS } from './libraries/client-libraries';
 import { CLUSTER_WATCHDOG, pingOptions, pingWatchdog } from './libraries/node-redis-watchdogs';

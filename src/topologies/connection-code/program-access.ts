@@ -7,8 +7,7 @@ import {
   type ConnectionInfo,
   connectionInfo,
   environmentOf,
-  NAT_MAP_VARIABLE,
-  natMapOf,
+  natMapVariable,
 } from '../../core/model/connection-info';
 import { errorMessage, existing, Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -115,16 +114,16 @@ export async function accessForPrograms(
   const topology = await monitor.query(topologyId);
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
   const info = connectionInfo(topology, 'host', password !== undefined);
-  // By its name, programs can have the topology failed over, or a node killed.
-  const variables = { REDIS_TOPOLOGY: topology.name, ...environmentOf(info, password) };
   await assertConnectable(monitor, topology, info);
-  const map = natMapOf(info);
   const trusted = await trustedFile(monitor, topology.id, folder);
-  const more = {
-    ...(Object.keys(map).length > 0 && { [NAT_MAP_VARIABLE]: JSON.stringify(map) }),
+  const variables = {
+    // By its name, programs can have the topology failed over, or a node killed.
+    REDIS_TOPOLOGY: topology.name,
+    ...environmentOf(info, password),
+    ...natMapVariable(info),
     ...(trusted !== undefined && { [CA_VARIABLE]: trusted }),
   };
-  return { info, password, variables: { ...variables, ...more } };
+  return { info, password, variables };
 }
 
 /**

@@ -3,11 +3,10 @@ import {
   CA_VARIABLE,
   type ConnectionInfo,
   hostPort,
-  joined,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { powerShellString, shellWord } from '../../core/model/quoting';
-import { firstNode } from './common';
+import { firstNode, joined } from './common';
 
 const hostOptions = ({ host, port }: Address): string => `-h ${shellWord(host)} -p ${port}`;
 

@@ -2,12 +2,10 @@ import {
   CA_VARIABLE,
   CLIENT_NAME,
   type ConnectionInfo,
-  indented,
-  joined,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { failoverLines, failoverOptions, firstNode } from './common';
+import { failoverLines, failoverOptions, firstNode, indented, joined } from './common';
 import { REDIS_PY } from './libraries/client-libraries';
 
 const FROM_ENV = `os.environ['${PASSWORD_VARIABLE}']`;

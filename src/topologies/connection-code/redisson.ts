@@ -4,11 +4,9 @@ import {
   CLIENT_NAME,
   type ConnectionInfo,
   hostPort,
-  indented,
-  joined,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, urlOf } from './common';
+import { firstNode, indented, joined, urlOf } from './common';
 import { CA_FILE, PASSWORD, separated } from './java';
 import { REDISSON } from './libraries/java-libraries';
 

@@ -3,10 +3,9 @@ import {
   CLIENT_NAME,
   type ConnectionInfo,
   hostPort,
-  joined,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
-import { failoverComments, failoverOptions, firstNode } from './common';
+import { failoverComments, failoverOptions, firstNode, joined } from './common';
 import { LETTUCE } from './libraries/java-libraries';
 import { SPRING_WATCHDOG, springProperties } from './libraries/spring-boot-settings';
 

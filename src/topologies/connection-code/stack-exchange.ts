@@ -6,12 +6,10 @@ import {
   CLIENT_NAME,
   type ConnectionInfo,
   hostPort,
-  indented,
-  joined,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { failoverLines } from './common';
+import { failoverLines, indented, joined } from './common';
 import { STACK_EXCHANGE } from './libraries/client-libraries';
 
 /**

@@ -29,7 +29,7 @@ import {
 } from './apply-plan';
 import { effectiveDifferences, interruption, overrideRemarks, planLines, planRemarks } from './describe-plan';
 import { differencesFrom, goalOf, portDifferences } from './differences';
-import { concernedDirectives, editedDirectives, planApply } from './plan-apply';
+import { concernedDirectives, differs, editedDirectives, planApply } from './plan-apply';
 import { prepareApply } from './prepare-apply';
 import { readRunning, trySettings } from './read-settings';
 import { checkRestart } from './rolling-restart/check-restart';
@@ -205,49 +205,36 @@ export async function proposeApply(
   };
 }
 
-/** How a topology differs from a request, also where that cannot be applied. Needs no lock. @throws Failure */
-export const readDifferences = async (
-  { monitor }: Application,
-  topology: TopologySnapshot,
-  request: ApplyRequest,
-): Promise<Difference[]> => [
-  ...(await compareWithServers(monitor, topology.id, request)),
-  ...portDifferences(topology, request),
-];
-
 /**
- * The differences that a plan would have, including those that cannot be applied. Nodes that do not respond are judged by
- * the topology's spec.
+ * The differences that a plan for a request would have, including those that cannot be applied. Nodes that do not respond
+ * are judged by the topology's spec. Needs no lock.
  * @throws Failure, Cancelled
  */
-async function compareWithServers(
-  monitor: NodeControl,
-  topologyId: string,
+export async function readDifferences(
+  { monitor }: Application,
+  listed: TopologySnapshot,
   request: ApplyRequest,
-): Promise<readonly Difference[]> {
-  const topology = await monitor.query(topologyId, { retry: true });
+): Promise<Difference[]> {
+  const topology = await monitor.query(listed.id, { retry: true });
   const goal = goalOf(topology, request);
+  const ports = portDifferences(listed, request);
   const [facts] = topology.nodes.flatMap(({ answer }) => (answer.kind === 'data' ? [answer.server] : []));
   const server = facts && versionOf(facts);
   if (!server || topology.spec?.shape !== goal.wanted.shape || topology.state !== 'complete')
-    return differencesFrom(topology, goal);
+    return [...differencesFrom(topology, goal), ...ports];
   // A directive that the user has edited is a difference already,
   // so it is not tried on a server: the present image may not even know it.
   const edited = editedDirectives(topology, goal);
   const directives = concernedDirectives(topology, goal).filter((name) => !edited.includes(name));
   const lines = settingLines(goal.current, server, directives);
-  const literal = directives.map((name) => literalSetting(name, lines));
-  const running = await readRunning(monitor, topology, literal);
+  let settings = directives.map((name) => literalSetting(name, lines));
+  let running = await readRunning(monitor, topology, settings);
   // Starting a server takes a second, so that is only done if a value may just be spelled differently.
-  if (
-    literal.every((setting) =>
-      running.data.every((values) => values.get(setting.name) === wantedValue(setting)),
-    )
-  )
-    return planApply(running, goal, literal).differences;
-  const operation = { signal: NEVER, step: () => {} };
-  const settings = await trySettings(monitor, topology, goal.current, directives, operation);
-  return planApply(await readRunning(monitor, topology, settings), goal, settings).differences;
+  if (settings.some((setting) => differs(running.data, setting.name, wantedValue(setting)))) {
+    settings = await trySettings(monitor, topology, goal.current, directives, { signal: NEVER, step() {} });
+    running = await readRunning(monitor, topology, settings);
+  }
+  return [...planApply(running, goal, settings).differences, ...ports];
 }
 
 /** Nodes that are added show no symptoms until they have joined, which is an activity of its own. */

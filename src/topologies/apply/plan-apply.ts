@@ -187,7 +187,7 @@ function lateSettings({ data }: Running, wanted: Values, size: readonly SizeStep
   ];
 }
 
-const differs = (nodes: readonly Values[], name: string, value: string): boolean =>
+export const differs = (nodes: readonly Values[], name: string, value: string): boolean =>
   nodes.some((values) => values.get(name) !== value);
 
 const valuesOf = (nodes: readonly Values[], name: string): string =>

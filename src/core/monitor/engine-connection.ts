@@ -4,20 +4,13 @@ import { engineFailure } from '../docker/engine-errors';
 import { type EngineEvent, watchEvents } from '../docker/events';
 import { Cancelled, errorMessage, Failure } from '../model/failure';
 import { formatDuration } from '../model/format';
-import type { Log } from '../model/log';
 import { text } from '../model/text';
 import { startTimeout, timeLimits } from '../time-limits';
-import type { Store } from './store';
+import type { MonitorContext } from './monitor-context';
 
-interface EngineLinkOptions {
+interface EngineLinkOptions extends MonitorContext {
   /** Returns the engine to use. Called again for each reconnect. */
   readonly endpoint: () => Promise<Endpoint>;
-  readonly store: Store;
-  readonly log: Log;
-  /** Whether to report events of containers that this extension did not create. */
-  readonly foreign: () => boolean;
-  /** Whether anything is being viewed. Only then is an unreachable engine retried. */
-  readonly isLookedAt: () => boolean;
   /** Called when an engine has connected and is now in use; undefined when there is none. */
   readonly use: (engine: Engine | undefined) => void;
   /** Lists everything on the engine before the connection is considered complete. */
@@ -83,7 +76,7 @@ export class EngineConnection {
   watch(): void {
     const engine = this.#engine;
     if (!engine) return;
-    const { foreign, onEvent, onLease } = this.options;
+    const { discovery, onEvent, onLease } = this.options;
     this.#events?.dispose();
     const handlers = {
       onEvent,
@@ -91,7 +84,7 @@ export class EngineConnection {
       onConnected: () => this.#onBack(engine),
       onTrouble: (error: unknown) => this.#onTrouble(engine, error),
     };
-    this.#events = watchEvents(engine, handlers, { foreign: foreign() });
+    this.#events = watchEvents(engine, handlers, { foreign: discovery.enabled });
   }
 
   close(): void {
@@ -196,7 +189,7 @@ export class EngineConnection {
 
   #retryLater(): void {
     clearTimeout(this.#retry);
-    if (this.#disposed || !this.options.isLookedAt()) return;
+    if (this.#disposed || !this.options.viewers.areAny) return;
     this.#retry = setTimeout(() => {
       if (!this.#connecting)
         this.connect().catch((error: unknown) => this.options.log.debug(`engine: ${errorMessage(error)}`));

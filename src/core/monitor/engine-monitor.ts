@@ -63,15 +63,6 @@ export class EngineMonitor implements Provisioner {
     this.log = options.log;
     this.now = options.now ?? Date.now;
     this.containerSettings = options.containers ?? (() => USUAL_CONTAINERS);
-    this.#polling = new Polling({
-      store: this.store,
-      viewers: this.#viewers,
-      connectionTo: (nodeId) => this.#connection(nodeId),
-      now: this.now,
-      intervalMs: options.intervalMs ?? (() => 1000),
-      onFoundAnswer: (node, answer) => this.discovery.took(node, answer),
-      onSilence: (node) => this.#onSilence(node),
-    });
     this.discovery = features.createDiscoverer({
       connections: this.#connections,
       secrets: options.secrets ?? NO_SECRETS,
@@ -81,12 +72,16 @@ export class EngineMonitor implements Provisioner {
       onChange: () => this.#listing.soon(),
     });
     this.credentials = new Credentials(this);
+    const { store, log, now, discovery } = this;
+    const context = { store, log, now, discovery, viewers: this.#viewers };
+    this.#polling = new Polling({
+      ...context,
+      connectionTo: (nodeId) => this.#connection(nodeId),
+      intervalMs: options.intervalMs ?? (() => 1000),
+      onSilence: (node) => this.#onSilence(node),
+    });
     this.#listing = new Listing({
-      store: this.store,
-      log: this.log,
-      now: this.now,
-      discovery: this.discovery,
-      isLookedAt: () => this.#viewers.areAny,
+      ...context,
       onListed: () => {
         const up = new Set(this.store.topologies.flatMap((t) => t.nodes.filter(isUp).map(connectionKey)));
         this.#connections.keepOnly((key) => up.has(key) || this.discovery.isUsing(key));
@@ -94,8 +89,7 @@ export class EngineMonitor implements Provisioner {
       },
     });
     this.#others = new OtherOperations({
-      store: this.store,
-      log: this.log,
+      ...context,
       engine: () => (this.#viewers.areAny ? this.#link.engine : undefined),
       refresh: async (topologyId) => {
         // What its nodes have discarded is judged next, so the backups that it has made must be known.
@@ -105,11 +99,8 @@ export class EngineMonitor implements Provisioner {
       },
     });
     this.#link = new EngineConnection({
+      ...context,
       endpoint: options.endpoint,
-      store: this.store,
-      log: this.log,
-      foreign: () => this.discovery.enabled,
-      isLookedAt: () => this.#viewers.areAny,
       use: (engine) => this.#use(engine),
       list: () => this.#listing.everything(),
       onEvent: (event) => {

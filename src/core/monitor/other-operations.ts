@@ -4,13 +4,10 @@ import { readAnnouncement } from '../locks/announcement';
 import { LeaseWatch } from '../locks/lease-watch';
 import { isStopped } from '../model/capabilities';
 import { errorMessage } from '../model/failure';
-import type { Log } from '../model/log';
-import type { Store } from './store';
+import type { MonitorContext } from './monitor-context';
 import { Turns } from './turns';
 
-interface OtherOperationsOptions {
-  readonly store: Store;
-  readonly log: Log;
+interface OtherOperationsOptions extends MonitorContext {
   /** The engine, while it is connected and anything is being viewed. */
   readonly engine: () => Engine | undefined;
   /** Lists the containers and volumes, and queries a topology's nodes. */

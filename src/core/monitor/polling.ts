@@ -7,18 +7,12 @@ import { deepEqual } from '../model/util/deep-equal';
 import type { NodeConnection } from '../redis/connection';
 import { queryNode, type ServerKind } from '../redis/queries/query-node';
 import { timeLimits } from '../time-limits';
-import type { Store } from './store';
-import type { Viewers } from './viewers';
+import type { MonitorContext } from './monitor-context';
 
-interface PollingOptions {
-  readonly store: Store;
-  readonly viewers: Viewers;
+interface PollingOptions extends MonitorContext {
   readonly connectionTo: (nodeId: string) => NodeConnection | undefined;
-  readonly now: () => number;
   /** Time between rounds, ms. */
   readonly intervalMs: () => number;
-  /** Called for each answer of a discovered node. A sentinel's answer includes all of its masters. */
-  readonly onFoundAnswer?: (node: NodeSnapshot, answer: Answer) => void;
   /** Called when a node no longer answers, after the store has been updated. */
   readonly onSilence?: (node: NodeSnapshot) => void;
 }
@@ -100,7 +94,8 @@ export class Polling {
     if (answer.kind === 'data') this.#appendOnly.set(containerOf(node).id, answer.server.appendOnlyFile);
     const next = following(answer, node.answer);
     this.options.store.setNodes(topologyId, [{ ...node, answer: ownViews(next, node.monitors) }]);
-    if (origin === 'discovered') this.options.onFoundAnswer?.(node, next);
+    // Discovery needs all masters of a sentinel.
+    if (origin === 'discovered') this.options.discovery.took(node, next);
     if (next.kind === 'unreachable' && node.answer.kind !== 'unreachable') this.options.onSilence?.(node);
   }
 }

@@ -17,13 +17,11 @@ import {
   withLabel,
 } from '../../docker/volumes/volumes';
 import { errorMessage } from '../../model/failure';
-import type { Log } from '../../model/log';
 import type { AppliedRecord } from '../../model/observed/applied-record';
 import type { InterruptedDrill } from '../../model/observed/interrupted-drill';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { readDrillRecord } from '../../stored/drill-record';
-import type { Discoverer } from '../discoverer';
-import type { Store } from '../store';
+import type { MonitorContext } from '../monitor-context';
 import { Turns } from '../turns';
 import { CompletionMarks } from './completion-marks';
 import { ContainerExits } from './container-exits';
@@ -32,14 +30,7 @@ import { KnownRemains } from './known-remains';
 import { topologiesOf } from './topologies-from-labels';
 import { WorkInProgress } from './work-in-progress';
 
-interface ListingOptions {
-  readonly store: Store;
-  readonly log: Log;
-  readonly now: () => number;
-  /** Finds topologies that this extension did not create. */
-  readonly discovery: Discoverer;
-  /** Whether anything is being viewed. Only then are new containers examined. */
-  readonly isLookedAt: () => boolean;
+interface ListingOptions extends MonitorContext {
   /** Called each time the store has been updated with a new list. */
   readonly onListed: () => void;
 }
@@ -115,7 +106,7 @@ export class Listing {
   hear(event: EngineEvent): void {
     this.#exits.hear(event, Date.now());
     // A creation or removal causes dozens of events, and ends with a listing of its own.
-    if (this.options.isLookedAt() || !this.#isOfOwnWork(event)) this.soon();
+    if (this.options.viewers.areAny || !this.#isOfOwnWork(event)) this.soon();
     else this.#unwatchedTimer ??= setTimeout(() => this.soon(0), UNWATCHED_MS);
   }
 
@@ -199,7 +190,7 @@ export class Listing {
   async #once(): Promise<void> {
     const engine = this.#engine;
     if (!engine) return;
-    const { store, now, onListed, discovery, isLookedAt } = this.options;
+    const { store, now, onListed, discovery, viewers } = this.options;
     const askedAt = Date.now();
     this.#clearPending();
     const list = discovery.enabled ? listAllContainers : listTopologyContainers;
@@ -229,7 +220,8 @@ export class Listing {
     const partitions = await readPartitions(engine, this.#partitionVolumes, listed);
     if (this.#engine !== engine) return;
     const rows = this.#exits.correct(listed, askedAt);
-    discovery.look(discovery.enabled ? rows : [], this.#curious || isLookedAt());
+    // New containers are examined only if someone wants to know.
+    discovery.look(discovery.enabled ? rows : [], this.#curious || viewers.areAny);
     this.#curious = false;
     const previous = new Map(store.topologies.map((t) => [t.id, t]));
     const { absentMachines } = engine;
@@ -253,11 +245,7 @@ export class Listing {
     const all = [...topologies, ...discovery.topologies(rows, topologies, previous)];
     store.setTopologies(
       all.map((topology) => ({
-        ...withRestore(
-          withPartition(topology, partitions.get(topology.id)),
-          this.work.interruptedRestoreOf(topology),
-          this.work.hasLockout(topology.id),
-        ),
+        ...this.work.withRestores(withPartition(topology, partitions.get(topology.id))),
         ...(absentMachines.length > 0 && { absentMachines }),
       })),
       !discovery.busy,
@@ -268,7 +256,7 @@ export class Listing {
     if (this.#exits.pending) this.soon(BEHIND_MS);
     if (all.some((t) => this.#isElsewhere(t) || this.work.isPending(t))) this.soon(MAKING_MS);
     const isAway = rows.some(({ facts }) => facts.machineIsAway);
-    if (isLookedAt() && (isAway || temporary.size > 0)) this.soon(RECHECK_MS);
+    if (viewers.areAny && (isAway || temporary.size > 0)) this.soon(RECHECK_MS);
   }
 
   /** @returns those of topologies */
@@ -306,15 +294,6 @@ export class Listing {
     if (state === 'creating' && !this.marks.making.has(id)) return true;
     return joining?.some((n) => n.state === 'joining' && !this.marks.adding.has(n.addition)) ?? false;
   }
-}
-
-function withRestore(
-  topology: TopologySnapshot,
-  unfinishedRestore: RestoreRecord | undefined,
-  hasLockout: boolean,
-): TopologySnapshot {
-  const isAffected = unfinishedRestore || hasLockout || topology.unfinishedRestore || topology.hasLockout;
-  return isAffected ? { ...topology, unfinishedRestore, hasLockout } : topology;
 }
 
 /**

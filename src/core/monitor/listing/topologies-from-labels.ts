@@ -105,7 +105,7 @@ function topologyOf(id: string, family: readonly LabeledRow[], context: ListingC
     ...(record?.unfinished && { unfinishedChange: record.unfinished }),
     ...(context.isAtWork?.(record?.unfinished?.creator) && { isBeingChanged: true }),
     state,
-    nodes: members.map((row) => nodeOf(id, row, previous, context.now)),
+    nodes: members.map((row) => nodeOf(id, row, context)),
     ...(missing && { missing }),
     ...(isMissingSome && context.unseenMachines.length > 0 && { unseenMachines: context.unseenMachines }),
     ...(joining.length === 0 ? {} : { joining: joining.map((row) => joiningNode(id, row, context)) }),
@@ -170,14 +170,9 @@ function joiningNode(topology: string, row: LabeledRow, context: ListingContext)
   };
 }
 
-function nodeOf(
-  topology: string,
-  row: LabeledRow,
-  previous: TopologySnapshot | undefined,
-  now: number,
-): NodeSnapshot {
+function nodeOf(topology: string, row: LabeledRow, { previous, now }: ListingContext): NodeSnapshot {
   const place = placeOf(topology, row);
-  const before = previous?.nodes.find((n) => n.id === place.id);
+  const before = previous.get(topology)?.nodes.find((n) => n.id === place.id);
   const isSame = before?.container?.id === row.facts.id && before.container.state === 'running';
   const answer =
     unaskedAnswer(row.facts, before?.answer, now) ?? (isSame ? before.answer : { kind: 'pending' });

@@ -51,12 +51,18 @@ export class WorkInProgress {
     return creator === undefined || this.#leases.stateOf(creator) === 'gone';
   }
 
-  hasLockout(topologyId: string): boolean {
-    return this.#restores.some(({ topology, lockout }) => topology === topologyId && lockout !== undefined);
+  /** Adds what restores have left unfinished on a topology. */
+  withRestores(topology: TopologySnapshot): TopologySnapshot {
+    const unfinishedRestore = this.#interruptedRestoreOf(topology);
+    const hasLockout = this.#restores.some(
+      (one) => one.topology === topology.id && one.lockout !== undefined,
+    );
+    const isAffected = unfinishedRestore || hasLockout || topology.unfinishedRestore || topology.hasLockout;
+    return isAffected ? { ...topology, unfinishedRestore, hasLockout } : topology;
   }
 
   /** The first restore into a topology that is no longer running. Its backup has the data from before all of them. */
-  interruptedRestoreOf(topology: TopologySnapshot): RestoreRecord | undefined {
+  #interruptedRestoreOf(topology: TopologySnapshot): RestoreRecord | undefined {
     const ended = this.#restores.filter(
       (record) => record.topology === topology.id && this.hasEnded(record.creator),
     );

@@ -13,7 +13,7 @@ beforeEach(() => {
 function delayAfter(events: { action: string; topology?: string }[], isLookedAt: boolean): number {
   const store = new Store();
   store.activities.begin('old', text('Removing {0}', 'old'), { removesAll: true });
-  const listing = new Listing({ store, log: silentLog, isLookedAt: () => isLookedAt } as never);
+  const listing = new Listing({ store, log: silentLog, viewers: { areAny: isLookedAt } } as never);
   const listed = vi.spyOn(listing, 'containers').mockResolvedValue();
   const start = Date.now();
   listing.marks.making.add('new');

@@ -5,11 +5,8 @@
 
 import { posix } from 'node:path';
 import { isPodman } from '../connection/podman';
-import { inspectContainer } from '../containers/containers';
-import { runOnce } from '../containers/helper-container';
 import { type Engine, request } from '../engine';
-import { LABEL } from '../labels';
-import { putFiles, readHeader, unreadable } from './files';
+import { probePath, putFiles, readHeader, type Source, unreadable } from './files';
 import type { Owner, UnpackedFile } from './tar';
 
 /** The owner of a folder in a container, or undefined if there is no such folder. @throws Failure, Cancelled */
@@ -19,11 +16,10 @@ export async function ownerOfFolder(
   path: string,
   signal?: AbortSignal,
 ): Promise<Owner | undefined> {
-  const stated = await readHeader(engine, containerId, path, signal);
+  const source = { engine, containerId, path, signal };
+  const stated = await readHeader(source);
   if (!stated) return undefined;
-  return (
-    (await ownerOnPodman(engine, containerId, path, signal)) ?? { uid: stated.uid ?? 0, gid: stated.gid ?? 0 }
-  );
+  return (await ownerOnPodman(source)) ?? { uid: stated.uid ?? 0, gid: stated.gid ?? 0 };
 }
 
 /** Gives a file that was read from a container new content, and keeps its owner and mode. @throws Failure, Cancelled */
@@ -35,7 +31,7 @@ export async function replaceFile(
   content: Buffer,
   signal?: AbortSignal,
 ): Promise<void> {
-  const owner = await ownerOnPodman(engine, containerId, path, signal);
+  const owner = await ownerOnPodman({ engine, containerId, path, signal });
   const changed = { ...file, ...owner, path: posix.basename(path), content };
   await putFiles(engine, containerId, posix.dirname(path), [changed], { signal });
 }
@@ -43,25 +39,12 @@ export async function replaceFile(
 /** A file that is neither in a volume nor in the image was probably written by the owner of its folder. */
 const STAT = 'stat -c %u:%g "$1" 2>/dev/null || stat -c %u:%g "$(dirname "$1")"';
 
-/**
- * Asks a container with the same image and volumes, because the container itself need not be running.
- * @returns undefined on other engines, and if the image has no `stat`
- */
-async function ownerOnPodman(
-  engine: Engine,
-  containerId: string,
-  path: string,
-  signal: AbortSignal | undefined,
-): Promise<Owner | undefined> {
+/** Undefined on other engines, and if the image has no `stat`. */
+async function ownerOnPodman(source: Source): Promise<Owner | undefined> {
+  const { engine, containerId, path, signal } = source;
   const what = unreadable(path, containerId);
   if (!(await request(engine, what, (abortSignal) => isPodman(engine, abortSignal), { signal })))
     return undefined;
-  const { Image } = await inspectContainer(engine, containerId, signal);
-  const program = {
-    entrypoint: ['sh', '-c', STAT, 'sh', path],
-    labels: { [LABEL.probe]: 'owner' },
-    volumesFrom: containerId,
-  };
-  const [, uid, gid] = /^(\d+):(\d+)$/m.exec((await runOnce(engine, Image, program, signal)).output) ?? [];
+  const [, uid, gid] = /^(\d+):(\d+)$/m.exec((await probePath(source, 'owner', STAT)).output) ?? [];
   return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) };
 }

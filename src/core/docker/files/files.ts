@@ -22,7 +22,7 @@ import {
 const MAX_BYTES = 64 * 1024 * 1024;
 
 /** A path in a container, and what cancels reading it. */
-interface Source {
+export interface Source {
   readonly engine: Engine;
   readonly containerId: string;
   readonly path: string;
@@ -78,20 +78,12 @@ export async function readPlainFile(
 }
 
 /** What is at a path, without following a link there; undefined if it does not exist. @throws Failure, Cancelled */
-export const readHeader = (
-  engine: Engine,
-  containerId: string,
-  path: string,
-  signal?: AbortSignal,
-): Promise<TarHeader | undefined> =>
-  readArchive({ engine, containerId, path, signal }, BEGINNING_BYTES, firstHeader);
+export const readHeader = (source: Source): Promise<TarHeader | undefined> =>
+  readArchive(source, BEGINNING_BYTES, firstHeader);
 
 /** When a file was last written, in ms since 1970 but to the second; undefined if it does not exist. @throws Failure */
-export const modifiedAt = async (
-  engine: Engine,
-  containerId: string,
-  path: string,
-): Promise<number | undefined> => (await readHeader(engine, containerId, path))?.mtime?.setUTCMilliseconds(0);
+export const modifiedAt = (engine: Engine, containerId: string, path: string): Promise<number | undefined> =>
+  readHeader({ engine, containerId, path }).then((header) => header?.mtime?.setUTCMilliseconds(0));
 
 /**
  * A file as the container's image has it; undefined if the container may have changed it. The engine lists changes only
@@ -111,7 +103,8 @@ export async function readImageFile(
   if (changes?.some(({ Path }) => Path === path)) return undefined;
   const file = await readPlainFile(engine, containerId, path);
   for (let end = path.indexOf('/', 1); file && end > 0; end = path.indexOf('/', end + 1))
-    if ((await readHeader(engine, containerId, path.slice(0, end)))?.type !== 'directory') return undefined;
+    if ((await readHeader({ engine, containerId, path: path.slice(0, end) }))?.type !== 'directory')
+      return undefined;
   return file;
 }
 
@@ -246,25 +239,28 @@ const MOUNT_IS_NO_FOLDER = /intended-new-root directory .* not a directory/;
  * @param error why its archive could not be read
  * @throws that error, if it has another cause or this way fails too; Failure, Cancelled
  */
-async function readMountedFile(
-  { engine, containerId, path, signal }: Source,
-  error: unknown,
-): Promise<UnpackedFile> {
+async function readMountedFile(source: Source, error: unknown): Promise<UnpackedFile> {
   if (!MOUNT_IS_NO_FOLDER.test(errorMessage(error))) throw error;
-  const { Image } = await inspectContainer(engine, containerId, signal);
-  const program = {
-    entrypoint: ['sh', '-c', 'stat -c %a:%u:%g "$1" && base64 "$1"', 'sh', path],
-    labels: { [LABEL.probe]: 'file' },
-    volumesFrom: containerId,
-  };
-  const { exitCode, output } = await runOnce(engine, Image, program, signal);
+  const { exitCode, output } = await probePath(source, 'file', 'stat -c %a:%u:%g "$1" && base64 "$1"');
   const [, mode = '', uid, gid, content] = /^(\d+):(\d+):(\d+)\n(.*)$/s.exec(output) ?? [];
   if (exitCode !== 0 || content === undefined) throw error;
   return {
-    path: posix.basename(path),
+    path: posix.basename(source.path),
     content: Buffer.from(content, 'base64'),
     mode: Number.parseInt(mode, 8),
     uid: Number(uid),
     gid: Number(gid),
   };
+}
+
+/** Runs a script on a path, in a container with the same image and volumes: the container itself need not be running. */
+export async function probePath(
+  { engine, containerId, path, signal }: Source,
+  probe: string,
+  script: string,
+) {
+  const { Image } = await inspectContainer(engine, containerId, signal);
+  const entrypoint = ['sh', '-c', script, 'sh', path];
+  const labels = { [LABEL.probe]: probe };
+  return runOnce(engine, Image, { entrypoint, labels, volumesFrom: containerId }, signal);
 }

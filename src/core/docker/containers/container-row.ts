@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import type Dockerode from 'dockerode';
 import { HOST_NAME } from '../../model/addresses/addresses';
+import type { ContainerPlace } from '../../model/addresses/node-address';
 import { serviceOf } from '../../model/compose-labels';
 import { shortContainerId } from '../../model/format';
 import type { ContainerFacts, ContainerState } from '../../model/snapshot';
@@ -19,41 +20,16 @@ export interface ListedContainer extends Dockerode.ContainerInfo {
 }
 
 /** A container from the engine's list. */
-export interface ContainerRow {
-  readonly facts: ContainerFacts;
+export interface ContainerRow extends ContainerPlace {
   readonly imageId?: string | undefined;
   /** Undefined if it is not a node of ours, or if its labels are invalid. */
   readonly labels: NodeLabels | undefined;
-  readonly rawLabels: Readonly<Record<string, string>>;
-  /** Its address in each of its networks. Empty if it is not running or uses the host's network. */
-  readonly addresses: readonly ContainerAddress[];
-  /** The networks it is connected to, or will be when it runs. */
-  readonly networks: readonly string[];
-  /** TCP ports that it publishes or that its image exposes. */
-  readonly ports: readonly ContainerPort[];
-  /** Has no network of its own: its ports are those of the engine's host. */
-  readonly hostNetwork: boolean;
-  /** The id of the container whose network it shares, if any. */
-  readonly joins?: string | undefined;
   /** The names of its volumes, and the paths on the engine's host that it mounts. */
   readonly mountSources?: readonly string[];
   /** Its command as one line. May contain secrets: inspect it, but never show or store it. */
   readonly command: string;
   /** ms since 1970. */
   readonly createdAt: number;
-}
-
-interface ContainerAddress {
-  readonly network: string;
-  readonly ip: string;
-  /** The engine host's address in that network. */
-  readonly gateway: string | undefined;
-}
-
-interface ContainerPort {
-  readonly inside: number;
-  /** The port on the engine's host; undefined if not published. */
-  readonly outside: number | undefined;
 }
 
 const STATES: readonly ContainerState[] = [
@@ -194,13 +170,13 @@ function cutOffFrom({ State, HostConfig, NetworkSettings }: Dockerode.ContainerI
   return mode === 'default' ? 'bridge' : mode;
 }
 
-function addresses(info: Dockerode.ContainerInfo): ContainerAddress[] {
+function addresses(info: Dockerode.ContainerInfo): ContainerRow['addresses'] {
   return Object.entries(info.NetworkSettings?.Networks ?? {}).flatMap(([network, { IPAddress, Gateway }]) =>
     IPAddress ? [{ network, ip: IPAddress, gateway: Gateway || undefined }] : [],
   );
 }
 
-function ports(info: Dockerode.ContainerInfo): ContainerPort[] {
+function ports(info: Dockerode.ContainerInfo): ContainerRow['ports'] {
   return (info.Ports ?? [])
     .filter((port) => port.Type === 'tcp')
     .map((port) => ({ inside: port.PrivatePort, outside: port.PublicPort || undefined }));

@@ -1,4 +1,4 @@
-import type { NodeSnapshot } from '../snapshot';
+import type { ContainerFacts, NodeSnapshot } from '../snapshot';
 
 /** The host at which other nodes reach it; undefined if its container has no address now. */
 export const hostOf = ({ container, host }: Pick<NodeSnapshot, 'container' | 'host'>): string | undefined =>
@@ -18,4 +18,33 @@ export interface OwnAddress {
   /** An address of its own network interface; undefined if no connection shows one. */
   readonly host: string | undefined;
   readonly port: number;
+}
+
+/** Where a container is in the networks of its engine. */
+export interface ContainerPlace {
+  readonly facts: ContainerFacts;
+  readonly rawLabels: Readonly<Record<string, string>>;
+  /** Its address in each of its networks. Empty if it is not running or uses the host's network. */
+  readonly addresses: readonly ContainerAddress[];
+  /** The networks it is connected to, or will be when it runs. */
+  readonly networks: readonly string[];
+  /** TCP ports that it publishes or that its image exposes. */
+  readonly ports: readonly ContainerPort[];
+  /** Has no network of its own: its ports are those of the engine's host. */
+  readonly hostNetwork: boolean;
+  /** The id of the container whose network it shares, if any. */
+  readonly joins?: string | undefined;
+}
+
+interface ContainerAddress {
+  readonly network: string;
+  readonly ip: string;
+  /** The engine host's address in that network. */
+  readonly gateway: string | undefined;
+}
+
+interface ContainerPort {
+  readonly inside: number;
+  /** The port on the engine's host; undefined if not published. */
+  readonly outside: number | undefined;
 }

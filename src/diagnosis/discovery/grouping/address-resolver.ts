@@ -1,7 +1,7 @@
 import { isAddress, isHostAlias, isLocalhost } from '../../../core/model/addresses/addresses';
 import type { Place } from '../../../core/model/addresses/server-url';
 import { projectOf, serviceOf } from '../../../core/model/compose-labels';
-import { inOneProject } from './compose';
+import { inOneProject, shareNetwork } from './compose';
 import {
   type AddressRecord,
   historyOf,
@@ -95,8 +95,7 @@ export const hasAddress = ({ row, asleep, hadAddresses }: ServerRecord, ip: stri
 
 /** Whether another server can reach this one by a name. Names are valid only within a shared network. */
 function isCalled(server: ServerRecord, name: string, from: ServerRecord): boolean {
-  const { hostNetwork, networks } = server.row;
-  if (hostNetwork || !networks.some((network) => from.row.networks.includes(network))) return false;
+  if (server.row.hostNetwork || !shareNetwork(server.row, from.row)) return false;
   return hostnamesOf(server, from).includes(name);
 }
 

@@ -1,5 +1,6 @@
+import type { ContainerPlace } from '../../../core/model/addresses/node-address';
 import { projectOf } from '../../../core/model/compose-labels';
-import { type ContainerPlace, namespaceOf } from './sighting';
+import { namespaceOf } from './sighting';
 
 export const inOneProject = (a: ContainerPlace, b: ContainerPlace): boolean =>
   projectOf(a) !== undefined && projectOf(a) === projectOf(b);

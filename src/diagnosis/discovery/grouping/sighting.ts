@@ -1,8 +1,8 @@
-import type { OwnAddress } from '../../../core/model/addresses/node-address';
+import type { ContainerPlace, OwnAddress } from '../../../core/model/addresses/node-address';
 import type { Place } from '../../../core/model/addresses/server-url';
 import type { PeerReport } from '../../../core/model/answers/peer-reports';
 import type { PodFacts } from '../../../core/model/observed/pod-facts';
-import type { Answer, ContainerFacts } from '../../../core/model/snapshot';
+import type { Answer } from '../../../core/model/snapshot';
 import type { ContainerAlias, Monitored } from '../../../core/startup/container';
 
 /** The answer of a node that is able to report on itself and others. */
@@ -30,18 +30,6 @@ interface SightingFacts {
   readonly ours?: boolean;
   /** It has never let us in, so its kind is only a guess. */
   readonly locked?: boolean;
-}
-
-/** What grouping needs to know of a container. */
-export interface ContainerPlace {
-  readonly facts: ContainerFacts;
-  readonly rawLabels: Readonly<Record<string, string>>;
-  readonly addresses: readonly { readonly ip: string; readonly gateway: string | undefined }[];
-  readonly networks: readonly string[];
-  readonly ports: readonly { readonly inside: number; readonly outside: number | undefined }[];
-  readonly hostNetwork: boolean;
-  /** The id of the container whose network it shares, if any. */
-  readonly joins?: string | undefined;
 }
 
 /** A port of a container. */

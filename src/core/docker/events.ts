@@ -51,7 +51,10 @@ export function watchEvents(
 ): { dispose(): void } {
   const ended = new AbortController();
   const away = new Set<Engine>();
+  const watched = new Set<Engine>();
   const watchMember = (member: Engine): void => {
+    if (watched.has(member)) return;
+    watched.add(member);
     const onConnected = (): void => {
       away.delete(member);
       handlers.onConnected();
@@ -66,16 +69,9 @@ export function watchEvents(
     void watchForSilence(member, options.pings ?? PINGS, ended.signal);
     void followEvents(member, { ...handlers, onConnected, onTrouble }, options, ended.signal);
   };
-  const watched = new Set<Engine>();
-  const watchMembers = (): void => {
-    for (const member of engine.members) {
-      if (!watched.has(member)) watchMember(member);
-      watched.add(member);
-    }
-  };
-  watchMembers();
+  engine.members.forEach(watchMember);
   const unsubscribe = engine.onMachinesChange(() => {
-    watchMembers();
+    engine.members.forEach(watchMember);
     handlers.onConnected();
   });
   return {

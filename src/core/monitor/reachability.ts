@@ -3,11 +3,12 @@
  * Linux, they do not with a rootless engine, with Docker Desktop, or with a forwarded socket. A probe container would slow down
  * every creation, so this is first tried without one, and then on the new nodes, which may have to be created again.
  */
-import { createServer } from 'node:net';
+
 import type { Engine } from '../docker/engine';
 import { ignoreNotFound } from '../docker/engine-errors';
 import { networkAddresses } from '../docker/networks/networks';
 import { runsInContainerOf } from '../docker/networks/own-container';
+import { whyNoListener } from '../docker/networks/ports';
 import type { Place } from '../model/addresses/server-url';
 import type { Spec } from '../model/spec';
 import { dialTcp, isNear } from '../redis/dial';
@@ -52,15 +53,7 @@ export const publishesOnLoopback = (monitor: Surroundings, engine: Engine): bool
 async function mayBeInNetworksOf(engine: Engine): Promise<boolean> {
   const bridge = await networkAddresses(engine, 'bridge').catch(ignoreNotFound);
   // An engine without a default network offers nothing to try.
-  return !bridge || canListenOn(bridge.gateway);
-}
-
-function canListenOn(host: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer((socket) => socket.destroy());
-    server.once('error', () => resolve(false));
-    server.listen({ host, port: 0, exclusive: true }, () => server.close(() => resolve(true)));
-  });
+  return !bridge || (await whyNoListener(0, bridge.gateway)) === undefined;
 }
 
 /** Whether a running topology accepts a connection from here at a container's address. */

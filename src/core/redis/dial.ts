@@ -36,27 +36,17 @@ export class NoRoute extends Error {
 }
 
 /** Opens a TCP stream, or rejects with the cause within `timeoutMs`. */
-export function dialTcp(host: string, port: number, timeoutMs = timeLimits.connect): Promise<Duplex> {
-  return new Promise((resolve, reject) => {
-    const socket = connect({ host, port, noDelay: true });
-    const stopTimeout = startTimeout(timeoutMs, () => {
-      socket.destroy();
-      reject(
-        Object.assign(new Error(`no connection to ${host}:${port} within ${timeoutMs} ms`), {
-          code: 'ETIMEDOUT',
-        }),
-      );
-    });
-    socket.once('connect', () => {
-      stopTimeout();
-      socket.removeListener('error', reject);
-      resolve(socket);
-    });
-    socket.once('error', (error) => {
-      stopTimeout();
-      reject(error);
-    });
+export async function dialTcp(host: string, port: number, timeoutMs = timeLimits.connect): Promise<Duplex> {
+  const socket = connect({ host, port, noDelay: true });
+  const stopTimeout = startTimeout(timeoutMs, () => {
+    const error = new Error(`no connection to ${host}:${port} within ${timeoutMs} ms`);
+    socket.destroy(Object.assign(error, { code: 'ETIMEDOUT' }));
   });
+  // The listener for errors stays, because an unhandled one would end the process.
+  await new Promise((resolve, reject) => socket.once('connect', resolve).once('error', reject)).finally(
+    stopTimeout,
+  );
+  return socket;
 }
 
 /**

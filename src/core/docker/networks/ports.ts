@@ -65,22 +65,22 @@ function acceptsConnections(port: number, host: string): Promise<boolean> {
   });
 }
 
-function canBind(port: number, host: string): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', (error) => {
-      const code = 'code' in error ? error.code : undefined;
-      if (code === 'EADDRINUSE') resolve(false);
-      // Systems that lack or forbid IPv6 have many ways to say so, and do so for every port.
-      else if (isIPv6(host)) resolve(true);
-      // The engine has the right to bind ports below 1024. A higher one is reserved by Windows, for the engine too.
-      else if (code === 'EACCES') resolve(port < 1024);
-      else if (code === 'EADDRNOTAVAIL') resolve(true);
-      else reject(error);
-    });
-    server.listen({ port, host, exclusive: true }, () => server.close(() => resolve(true)));
-  });
+async function canBind(port: number, host: string): Promise<boolean> {
+  const error = await whyNoListener(port, host);
+  if (error?.code === 'EADDRINUSE') return false;
+  // Systems that lack or forbid IPv6 have many ways to say so, and do so for every port.
+  if (!error || isIPv6(host) || error.code === 'EADDRNOTAVAIL') return true;
+  // The engine has the right to bind ports below 1024. A higher one is reserved by Windows, for the engine too.
+  if (error.code === 'EACCES') return port < 1024;
+  throw error;
 }
+
+/** Listens for a moment. @returns undefined if that is possible */
+export const whyNoListener = (port: number, host: string): Promise<NodeJS.ErrnoException | undefined> =>
+  new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy()).once('error', resolve);
+    server.listen({ port, host, exclusive: true }, () => server.close(() => resolve(undefined)));
+  });
 
 /** Lists the sockets in the container's network, and those held by its own processes. */
 const SCRIPT = 'cat /proc/net/tcp /proc/net/tcp6 2>/dev/null; ls -l /proc/[0-9]*/fd 2>/dev/null; true';

@@ -15,10 +15,10 @@ import { parseInfo } from '../../core/model/parse/info';
 import { nothingChanged } from '../../core/model/partly-done';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { EngineAccess, NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { compareReplica } from '../compare-data/compare-replica';
-import { connectNodes, type FailoverNode, failWith } from '../nodes/node-handle';
+import { connectNodes, type FailoverNode, failWith, type Task } from '../nodes/node-handle';
 import { memoryAfterEviction } from '../nodes/read-memory';
 import { readSettings } from '../nodes/server-settings';
 import { lossOfStrandedKeys } from '../nodes/stranded-keys';
@@ -62,12 +62,11 @@ export interface Readiness {
  * @throws Failure if a planned failover would break replication; LossRefused; Cancelled, and connection errors
  */
 export async function checkReadiness(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  task: Task,
   { master, to, others, isForStart }: Roles,
-  operation: OperationContext,
   willBe: (replica: Participant) => Participant = (replica) => replica,
 ): Promise<Readiness> {
+  const { monitor, topology, operation } = task;
   await assertAllSentinels(monitor, topology);
   const unasked = master ? [] : unaskedInPromotion(topology, to.place.id);
   const next = willBe(await examine(to));
@@ -79,7 +78,7 @@ export async function checkReadiness(
       const problem =
         followProblem(facts, next, to.place) ??
         (await permissionProblem(facts, to)) ??
-        (mustProbe ? await connectionProblem(monitor, node, to, operation.signal) : undefined);
+        (mustProbe ? await connectionProblem(task, node, to) : undefined);
       return { node, facts, problem };
     }),
   );
@@ -97,7 +96,8 @@ export async function checkReadiness(
     ...writeLosses(next, isForStart ? Number.POSITIVE_INFINITY : replicas),
   ];
   const isWritable = !tooFull && writeLosses(next, replicas).length === 0 && !mayStayFull(next);
-  const skipped = master ? await skippedWrites(monitor, master, to, next, operation) : [];
+  const hasRejected = Number(next.info.get('unexpected_error_replies')) > 0;
+  const skipped = master && hasRejected ? await skippedWrites(task, master, to) : [];
   const present = master && nodeByRef(topology, master.place);
   const stranded = present ? await lossOfStrandedKeys(monitor, present, 'failover') : [];
   refuseLoss(
@@ -142,7 +142,7 @@ export async function checkFailover(
 ): Promise<void> {
   const handle = await connectNodes(monitor, topology, operation);
   const roles = { ...(master && { master: handle(master) }), to: handle(to), others: others.map(handle) };
-  await checkReadiness(monitor, topology, roles, operation, willBe).catch(
+  await checkReadiness({ monitor, topology, operation }, roles, willBe).catch(
     failWith(text('{0} could not be checked', topology.name)),
   );
 }
@@ -176,21 +176,15 @@ const UNREACHABLE =
   /no response$|timed out|no route|unreachable|bad address|not known|name resolution|Invalid argument$/i;
 
 async function connectionProblem(
-  monitor: EngineAccess,
+  { monitor, operation }: Task,
   follower: FailoverNode,
   to: FailoverNode,
-  signal: AbortSignal,
 ): Promise<Text | undefined> {
   const refusal = await replicaOfRefusal(follower);
   if (refusal)
     return text('{0} refuses REPLICAOF ({1}). Allow that command on it.', follower.name, refusal.message);
-  const why = await probePort(
-    await monitor.connect(),
-    follower.containerId,
-    to.place.ip,
-    to.place.port,
-    signal,
-  );
+  const { ip, port } = to.place;
+  const why = await probePort(await monitor.connect(), follower.containerId, ip, port, operation.signal);
   return why === undefined || !UNREACHABLE.test(why)
     ? undefined
     : text(
@@ -232,15 +226,8 @@ export async function readConsequences(
  * synchronization since may have made up for them, so their data decides.
  * @throws Failure, Cancelled, and connection errors
  */
-async function skippedWrites(
-  monitor: ServerAccess,
-  master: FailoverNode,
-  to: FailoverNode,
-  { info }: Participant,
-  operation: OperationContext,
-): Promise<Text[]> {
-  if (!(Number(info.get('unexpected_error_replies')) > 0)) return [];
-  const comparison = await compareReplica(monitor, master.place, to.place, operation);
+async function skippedWrites(task: Task, master: FailoverNode, to: FailoverNode): Promise<Text[]> {
+  const comparison = await compareReplica(task.monitor, master.place, to.place, task.operation);
   return comparison.kind === 'different'
     ? [
         text(

@@ -11,7 +11,7 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { backUpNode } from '../backup/create-backup';
 import { countOwnKeys, reading } from '../compare-data/compare-contents';
-import { explained } from '../nodes/node-handle';
+import { explained, type Task } from '../nodes/node-handle';
 import { ShardReader } from '../start-stop/newest-copy/shard-reader';
 
 /**
@@ -34,7 +34,7 @@ export async function keepOverwritten(
     try {
       if (await reader.mayOverwrite(by.id, node.id)) continue;
       differing.add(node);
-      if (overwrite.needsConsent) losses.push(...(await lossOf(monitor, node, by, operation.signal)));
+      if (overwrite.needsConsent) losses.push(...(await lossOf(reader, node, by)));
     } catch (error) {
       throw explained(text('{0} could not be checked', node.name), error);
     } finally {
@@ -50,20 +50,15 @@ export async function keepOverwritten(
   );
   const remarks: Text[] = [];
   for (const node of differing)
-    remarks.push(await backUp(monitor, topology, node, losses.length > 0, operation));
+    remarks.push(await backUp({ monitor, topology, operation }, node, losses.length > 0));
   return remarks;
 }
 
 /** None if the other node has all of its keys. Whether its further keys were deleted here, only the backup can show. */
-async function lossOf(
-  monitor: NodeControl,
-  node: NodeSnapshot,
-  by: NodeSnapshot,
-  signal: AbortSignal,
-): Promise<Text[]> {
+async function lossOf({ monitor, operation }: Task, node: NodeSnapshot, by: NodeSnapshot): Promise<Text[]> {
   try {
     const count = await reading(monitor, node, (own) =>
-      reading(monitor, by, (other) => countOwnKeys(own, other, signal)),
+      reading(monitor, by, (other) => countOwnKeys(own, other, operation.signal)),
     );
     const loss = text(
       '{0} would discard data that {1} does not have (keys: {2}).',
@@ -87,13 +82,8 @@ async function lossOf(
 }
 
 /** @param isPromised whether the user has accepted the loss because there would be a backup */
-async function backUp(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-  isPromised: boolean,
-  operation: OperationContext,
-): Promise<Text> {
+async function backUp(task: Task, node: NodeSnapshot, isPromised: boolean): Promise<Text> {
+  const { monitor, topology, operation } = task;
   try {
     const { name } = await backUpNode(monitor, topology, node, operation);
     return text('The previous data of {0} is in the backup “{1}”.', node.name, name);

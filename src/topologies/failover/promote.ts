@@ -11,7 +11,14 @@ import { text } from '../../core/model/text';
 import { containerOf, masterOf, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
-import { connectNodes, explained, type FailoverNode, failWith, roleOf } from '../nodes/node-handle';
+import {
+  connectNodes,
+  explained,
+  type FailoverNode,
+  failWith,
+  roleOf,
+  type Task,
+} from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { recordConsent } from '../start-stop/newest-copy/record-stop';
 import { releaseHolds } from '../start-stop/release-holds';
@@ -59,9 +66,10 @@ export async function promote(
   // Before the plan is final, because the master may return or be replaced during the wait.
   if (
     method === 'force' &&
-    (await untilElectable(monitor, topology, planned(topology, nodeId, method), operation, true))
+    (await untilElectable({ monitor, topology, operation }, planned(topology, nodeId, method), true))
   )
     topology = await monitor.query(topologyId);
+  const task = { monitor, topology, operation };
   const promotion = {
     ...planned(topology, nodeId, method),
     ...(isCompared && { overwrites: [] }),
@@ -69,7 +77,7 @@ export async function promote(
     ...(isForStart && { fenced: undefined }),
   };
   try {
-    const outcome = await carryOut(monitor, topology, promotion, operation, isForStart);
+    const outcome = await carryOut(task, promotion, isForStart);
     // Whoever promotes a replica has been told what it lacks.
     const replaced = promotion.absent.map(({ id }) => id);
     // Without a file that names its successor, only this record makes a master that we have just killed start as a replica.
@@ -78,7 +86,7 @@ export async function promote(
     const stopped = topology.nodes
       .map((node) => (isKilledUntold && monitor.store.findNode(node.id)?.node) || node)
       .filter(({ id, container }) => replaced.includes(id) && container?.state === 'exited');
-    if (!isForStart) for (const node of stopped) await recordConsent(monitor, topology, node);
+    if (!isForStart) for (const node of stopped) await recordConsent(task, node);
     await releaseHolds(monitor, topologyId, operation, { replaced });
     return outcome;
   } finally {
@@ -86,19 +94,14 @@ export async function promote(
   }
 }
 
-async function carryOut(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  promotion: Promotion,
-  operation: OperationContext,
-  isForStart: boolean,
-): Promise<FailoverOutcome> {
+async function carryOut(task: Task, promotion: Promotion, isForStart: boolean): Promise<FailoverOutcome> {
+  const { monitor, topology, operation } = task;
   const { method } = promotion;
   const actor = await connectNodes(monitor, topology, operation);
   const steps = new StepLog(operation, monitor.log);
   const to = actor(promotion.to);
   const others = promotion.others.map(actor);
-  const readiness = await checkReadiness(monitor, topology, { to, others, isForStart }, operation).catch(
+  const readiness = await checkReadiness(task, { to, others, isForStart }).catch(
     failWith(text('{0} was not promoted', to.name)),
   );
   steps.remarks.push(...(await keepOverwritten(monitor, topology, promotion.overwrites, operation)));
@@ -120,7 +123,7 @@ async function carryOut(
     await killContainer(engine, containerOf(fenced).id, 'SIGKILL');
   }
   // Done before there is a new master: if this process dies now, none of the old ones comes back as a second master.
-  const rejoining = method === 'promote' ? await rejoin(monitor, topology, promotion, steps) : undefined;
+  const rejoining = method === 'promote' ? await rejoin(task, promotion, steps) : undefined;
   steps.note(text('Promoting {0}', to.name));
   const promoting = {
     to,
@@ -134,7 +137,7 @@ async function carryOut(
   try {
     checks =
       method === 'promote'
-        ? await promoteReplica(monitor, topology, promoting, promotion.sentinels.map(actor))
+        ? await promoteReplica(task, promoting, promotion.sentinels.map(actor))
         : await electReplica(promoting, answering(topology).map(actor), method);
   } catch (error) {
     if (error instanceof LockLost) throw error;
@@ -194,12 +197,7 @@ async function assertPermission(replica: FailoverNode): Promise<void> {
  * Reconfigures stopped old masters to follow the new one.
  * @returns functions that restart the killed master as a replica, or undo the reconfiguration
  */
-async function rejoin(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  { absent, to, fenced }: Promotion,
-  steps: StepLog,
-) {
+async function rejoin({ monitor, topology }: Task, { absent, to, fenced }: Promotion, steps: StepLog) {
   await monitor.relist();
   const now = monitor.store.get(topology.id) ?? topology;
   const { untold, undo } = await rejoinAsReplicas(monitor, now, absent, to, steps);
@@ -247,17 +245,16 @@ interface Promoting extends Pick<FailoverContext, 'to' | 'others' | 'steps' | 's
  * @throws Failure
  */
 async function promoteReplica(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  task: Task,
   { to, others, steps, saveRoles, isWritable, isEveryReplica }: Promoting,
   sentinels: readonly FailoverNode[],
 ): Promise<Check[]> {
   // Without a majority the sentinels cannot be informed. That must not prevent the promotion, and is reported below.
-  const warn = (error: unknown): undefined => void monitor.log.warn(errorMessage(error));
+  const warn = (error: unknown): undefined => void steps.log.warn(errorMessage(error));
   const update =
     sentinels.length === 0
       ? undefined
-      : await readDeployment(monitor, topology, sentinels)
+      : await readDeployment(task, sentinels)
           .then((deployment) => prepareSentinels(deployment, steps))
           .catch(warn);
   await makeMaster(to);
@@ -270,7 +267,7 @@ async function promoteReplica(
     steps.remarks.push(...(await saveRoles(to, others)));
   }
   if (sentinels.length > 0) {
-    const name = monitoredName(topology);
+    const name = monitoredName(task.topology);
     const { what, outcome, evidence } = await proveSentinelsReport(to, { sentinels, name });
     if (outcome === 'passed') steps.note(what);
     else

@@ -73,10 +73,11 @@ export async function execute(
   operation: OperationContext,
   options: FailoverOptions = {},
 ): Promise<FailoverOutcome> {
+  const task = { monitor, topology, operation };
   const actor = await connectNodes(monitor, topology, operation);
   const steps = new StepLog(operation, monitor.log);
   const roles = { master: actor(plan.master), to: actor(plan.to), others: plan.others.map(actor) };
-  const readiness = await checkReadiness(monitor, topology, roles, operation).catch(
+  const readiness = await checkReadiness(task, roles).catch(
     failWith(text('{0} could not be failed over', plan.master.name)),
   );
   let isPromoted = false;
@@ -135,9 +136,9 @@ export async function execute(
         return failOverReplication(context);
       case 'announce':
       case 'monitor':
-        return failOverSentinel(context, await readDeployment(monitor, topology, sentinels));
+        return failOverSentinel(context, await readDeployment(task, sentinels));
       case 'clusterFailover': {
-        await untilElectable(monitor, topology, plan, operation);
+        await untilElectable(task, plan);
         const there = topology.nodes.filter((n) => n.answer.kind === 'data');
         const voters = votingMasters(topology).map(nodeRef).map(actor);
         return failOverCluster(context, there.map(nodeRef).map(actor), voters);

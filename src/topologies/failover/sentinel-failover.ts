@@ -12,7 +12,7 @@ import { text } from '../../core/model/text';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { monitorCommands } from '../create/configure-sentinels';
-import { type FailoverNode, isAt } from '../nodes/node-handle';
+import { type FailoverNode, isAt, type Task } from '../nodes/node-handle';
 import { readSettings, savedMonitorOptions } from '../nodes/server-settings';
 import { checkEach, checkUntil } from '../verify/checks';
 import { announceMaster, helloSenders, requestEpoch, type Watching } from './sentinel-election';
@@ -36,11 +36,8 @@ interface Deployment extends Watching {
 }
 
 /** Reads what informing the sentinels takes, so that writers do not wait for that. @throws Failure, and connection errors */
-export async function readDeployment(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  sentinels: readonly FailoverNode[],
-): Promise<Deployment> {
+export async function readDeployment(task: Task, sentinels: readonly FailoverNode[]): Promise<Deployment> {
+  const { monitor, topology } = task;
   const name = monitoredName(topology);
   const lone = new Map<FailoverNode, string[][]>();
   if (sentinelViews(topology).every(({ view }) => view.otherSentinels.length === 0))
@@ -161,7 +158,7 @@ export async function tellSentinels(
   master: FailoverNode,
   operation: OperationContext,
 ): Promise<Check> {
-  const deployment = await readDeployment(monitor, topology, sentinels);
+  const deployment = await readDeployment({ monitor, topology, operation }, sentinels);
   const update = await prepareSentinels(deployment, new StepLog(operation, monitor.log));
   await update.master(master);
   await update.settings();

@@ -3,16 +3,14 @@ import { RUN_START } from '../../core/logs/last-run';
 import { parseLog } from '../../core/logs/parse-log';
 import { errorMessage } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
-import type { NodeSnapshot, ServerFacts, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot, ServerFacts } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, nodeAt, votingMasters } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { rest } from '../../core/wait';
 import { settingOf } from '../compare-data/keyspace';
-import { failWith, isFailure, isServerTrouble, warnOf } from '../nodes/node-handle';
+import { failWith, isFailure, isServerTrouble, type Task, warnOf } from '../nodes/node-handle';
 
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
 const LOG_LINES = 1000;
@@ -29,12 +27,12 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
  * @throws Failure, Cancelled
  */
 export async function untilElectable(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  task: Task,
   { to, others }: { readonly to: NodeRef; readonly others: readonly NodeRef[] },
-  { signal, step }: OperationContext,
   isForced = false,
 ): Promise<boolean> {
+  const { monitor, topology } = task;
+  const { signal, step } = task.operation;
   const replicas = [to, ...others].flatMap(({ id }) => topology.nodes.filter((node) => node.id === id));
   const some = (nodes: readonly NodeSnapshot[], has: (server: ServerFacts) => boolean): boolean =>
     nodes.some(({ answer }) => answer.kind === 'data' && has(answer.server));
@@ -46,7 +44,7 @@ export async function untilElectable(
   const [setting, ...elections] = await Promise.all([
     readSetting(),
     ...replicas.map((node) =>
-      readElections(monitor, node, signal).catch((error: unknown): Election[] => {
+      readElections(task, node).catch((error: unknown): Election[] => {
         if (node.id === to.id || !isServerTrouble(error)) throw error;
         // A broken bystander must not prevent a failover.
         monitor.log.warn(`the elections of ${node.name} are unknown: ${errorMessage(error)}`);
@@ -73,14 +71,10 @@ export async function untilElectable(
   return true;
 }
 
-async function readElections(
-  monitor: NodeControl,
-  node: NodeSnapshot,
-  signal: AbortSignal,
-): Promise<Election[]> {
+async function readElections({ monitor, operation }: Task, node: NodeSnapshot): Promise<Election[]> {
   const engine = await monitor.connect();
   const unread = warnOf(monitor.log, `the elections of ${node.name}`, isFailure);
-  const tail = readLogTail(engine, containerOf(node).id, LOG_LINES, signal, { timestamps: true });
+  const tail = readLogTail(engine, containerOf(node).id, LOG_LINES, operation.signal, { timestamps: true });
   const log = (await tail.catch(unread)) ?? '';
   const [server, cluster, link] = await (await monitor.connectionTo(node.id)).batch(
     [

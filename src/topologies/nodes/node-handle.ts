@@ -12,10 +12,23 @@ import type {
 } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, hostOf, observedRole } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { NoRoute, type Target } from '../../core/redis/dial';
 import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
+
+/** An operation at work on one topology. Steps that need more than the snapshot has ask the nodes again. */
+export interface Task {
+  readonly monitor: NodeControl;
+  readonly topology: TopologySnapshot;
+  readonly operation: OperationContext;
+}
+
+/** A node as it replied a moment ago. */
+export interface Server {
+  readonly node: NodeSnapshot;
+  readonly topology: TopologySnapshot;
+}
 
 /** A node as operations use it: its identity, the address its peers reach it at, and a connection to its server. */
 export interface NodeHandle {

@@ -1,12 +1,13 @@
 import { errorMessage } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import { fieldsOf } from '../../core/model/parse/sentinel';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Persistence } from '../../core/model/spec';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { timeLimits } from '../../core/time-limits';
 import { failsToAppend } from '../start-stop/master-data';
+import type { Server } from './node-handle';
 
 /** What a server writes to disk while it runs. */
 interface Written {
@@ -21,10 +22,7 @@ interface Written {
  * changed since, so that only counts where they do not tell, and without it the answer is `none`.
  * @throws Failure, Cancelled
  */
-export async function persistenceOf(
-  monitor: NodeControl,
-  { node, topology }: { readonly node: NodeSnapshot; readonly topology: TopologySnapshot },
-): Promise<Persistence> {
+export async function persistenceOf(monitor: NodeControl, { node, topology }: Server): Promise<Persistence> {
   const created = topology.spec?.persistence;
   if (!node.container) return created ?? 'none';
   const { persistence, dataFolder } = await readStartup(await monitor.connect(), node.container.id);

@@ -1,13 +1,11 @@
 import { presentRun, readPauseRecords, writePauseRecord } from '../../core/docker/records/partition-records';
 import { existing } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
 import { pauseCommands, RELEASE } from '../failover/failover-plan';
-import { failWith, ownConnection } from '../nodes/node-handle';
+import { failWith, ownConnection, type Task } from '../nodes/node-handle';
 
 /** A pause that lapsed while this process stands still, or is gone, would let a doomed master accept writes. In ms. */
 const UNTIL_RESUMED_MS = 365 * 24 * 3600 * 1000;
@@ -17,15 +15,11 @@ export class PausedMasters {
   /** By node id. */
   readonly #connections = new Map<string, NodeConnection>();
 
-  constructor(
-    private readonly monitor: NodeControl,
-    private readonly topology: TopologySnapshot,
-    private readonly operation: OperationContext,
-  ) {}
+  constructor(private readonly task: Task) {}
 
   /** Also takes over those of an interrupted heal, which may be replicas by now. @throws Failure */
   async pause(masters: readonly NodeSnapshot[]): Promise<void> {
-    const { monitor, topology } = this;
+    const { monitor, topology } = this.task;
     const engine = await monitor.connect();
     const recorded = await readPauseRecords(engine, topology.id);
     for (const node of topology.nodes.filter(({ id }) => recorded.includes(id)))
@@ -64,7 +58,7 @@ export class PausedMasters {
   ): Promise<boolean> {
     const connection = this.connectionTo(node);
     await connection.connect(timeLimits.slowReply);
-    await this.operation.proveLock?.();
+    await this.task.operation.proveLock?.();
     if (performance.now() >= until) return false;
     await connection.run(command, timeLimits.slowReply);
     return true;

@@ -72,7 +72,7 @@ export async function runHeal(
   const plan = planHeal(topology);
   refuseUnseenLoss(plan, operation);
   const masters = plan.stakes.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
-  using paused = new PausedMasters(monitor, topology, operation);
+  using paused = new PausedMasters({ monitor, topology, operation });
   try {
     const rest = await new Healing(monitor, topology, paused, operation).run(masters);
     const nodes = topology.nodes.filter(({ id }) => partition.nodes.includes(id)).map(({ name }) => name);

@@ -1,23 +1,16 @@
 import { errorMessage, Failure } from '../../core/model/failure';
 import { refuseLoss } from '../../core/model/loss';
 import type { OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isServerTrouble, type Server } from '../nodes/node-handle';
 import { persistenceOf } from '../nodes/persistence';
 import { lossOfStrandedKeys } from '../nodes/stranded-keys';
 import { settleAll } from '../nodes/wait';
 import { saveUnpaused } from './quiet-server';
-
-/** A node as it replied a moment ago. */
-export interface Server {
-  readonly node: NodeSnapshot;
-  readonly topology: TopologySnapshot;
-}
 
 /**
  * Refuses what no precaution can make safe, before the first of several servers is stopped.

@@ -12,8 +12,7 @@ import { pauseCommands, RELEASE } from '../failover/failover-plan';
 import { isServerTrouble, warnOf } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { endIsolation, isolate } from './isolation';
-import { freezeOf } from './newest-copy/read-member';
-import { startupOf } from './roles-at-start';
+import { freezeOf, startupOf } from './newest-copy/read-member';
 
 /** A cluster node hears of its successor with the first message from any other node. In ms. */
 const INFORMED_MS = 15_000;

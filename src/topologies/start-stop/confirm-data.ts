@@ -1,13 +1,11 @@
 import { errorMessage, Failure } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { Info } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
 import { shardFor } from '../failover/plan-failover';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isServerTrouble, type Task } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { LOADED_MS } from '../servers/temporary-server';
@@ -33,17 +31,16 @@ export class DataNotLoaded extends Failure {}
  * @throws DataNotLoaded, Failure, Cancelled
  */
 export async function confirmData(
-  monitor: NodeControl,
-  topologyId: string,
+  task: Task,
   node: NodeSnapshot,
   last: LastState,
-  operation: OperationContext,
 ): Promise<Text | undefined> {
+  const { monitor } = task;
   const unchecked = (why: string): Text =>
     text('{0} has restarted, but whether it has all of its data was not checked: {1}', node.name, why);
   try {
-    const own = await loadedInfo(monitor, node, operation);
-    const topology = await monitor.query(topologyId);
+    const own = await loadedInfo(task, node);
+    const topology = await monitor.query(task.topology.id);
     const family = shardFor(topology, node.id);
     const before = last.complete.map(({ id }) => id);
     const successor =
@@ -71,21 +68,13 @@ export async function confirmData(
   }
 }
 
-function loadedInfo(
-  monitor: NodeControl,
-  node: NodeSnapshot,
-  { signal, step }: OperationContext,
-): Promise<Info> {
+function loadedInfo({ monitor, operation: { signal, step } }: Task, node: NodeSnapshot): Promise<Info> {
   const look = async (): Promise<Info | NotYet> => {
     const info = await readInfo(monitor, node, 'all');
     return info.get('loading') === '1' ? new NotYet('loading:1') : info;
   };
-  return waitUntil(text('{0} is loading its data', node.name), look, {
-    signal,
-    step,
-    timeoutMs: LOADED_MS,
-    everyMs: 200,
-  });
+  const options = { signal, step, timeoutMs: LOADED_MS, everyMs: 200 };
+  return waitUntil(text('{0} is loading its data', node.name), look, options);
 }
 
 /** @param wasComplete a replica that was compared key by key has all data, although its offset is lower */

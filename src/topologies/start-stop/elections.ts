@@ -2,7 +2,6 @@
 
 import { sentinelViews } from '../../core/model/health/node-health';
 import { HELD } from '../../core/model/observed/hold';
-import type { OperationContext } from '../../core/model/operation-context';
 import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -16,10 +15,10 @@ import {
   sentinelsMaster,
   votingMasters,
 } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
 import { waitWhile } from '../../core/wait';
 import { failingOver } from '../failover/plan-failover';
 import { isBeforePromotion } from '../failover/sentinel-reset';
+import type { Task } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 
 /** By then sentinels have completed or abandoned a failover that is in progress. In ms. */
@@ -53,15 +52,11 @@ const doubtingSentinel = (now: TopologySnapshot, master: NodeSnapshot): string |
  * @param onChosen is awaited when they first have a master that responds
  * @throws Failure, Cancelled
  */
-export function afterFailover(
-  monitor: NodeControl,
-  topologyId: string,
-  { signal, step }: OperationContext,
-  onChosen?: () => Promise<unknown>,
-): Promise<TopologySnapshot> {
+export function afterFailover(task: Task, onChosen?: () => Promise<unknown>): Promise<TopologySnapshot> {
+  const { signal, step } = task.operation;
   let chosenAt: number | undefined;
   const look = async (): Promise<TopologySnapshot | NotYet> => {
-    const now = await monitor.query(topologyId);
+    const now = await task.monitor.query(task.topology.id);
     const master = sentinelsMaster(now);
     if (master && chosenAt === undefined) await onChosen?.();
     chosenAt = master && (chosenAt ?? performance.now());
@@ -88,18 +83,14 @@ const ELECTED_MS = 4000;
  * master rejects writes for two seconds after its start (cluster.c, CLUSTER_WRITABLE_DELAY), which outlasts an election.
  * @throws Failure, Cancelled
  */
-export async function afterClusterElection(
-  monitor: NodeControl,
-  topologyId: string,
-  nodeIds: readonly string[],
-  { signal, step }: OperationContext,
-): Promise<void> {
+export async function afterClusterElection(task: Task, nodeIds: readonly string[]): Promise<void> {
+  const { monitor, topology, operation } = task;
   const isElecting = (now: TopologySnapshot): boolean =>
     now.nodes.some((node) => nodeIds.includes(masterOf(node, now)?.id ?? '') && isCandidate(node, now));
-  if (!isElecting(await monitor.query(topologyId))) return;
-  step(text('Waiting for a replica to take over'));
-  const pace = { timeoutMs: ELECTED_MS, everyMs: 100, signal };
-  await waitWhile(async () => isElecting(await monitor.query(topologyId)), pace);
+  if (!isElecting(await monitor.query(topology.id))) return;
+  operation.step(text('Waiting for a replica to take over'));
+  const pace = { timeoutMs: ELECTED_MS, everyMs: 100, signal: operation.signal };
+  await waitWhile(async () => isElecting(await monitor.query(topology.id)), pace);
 }
 
 /** The running replicas of those of these cluster nodes that are paused or cut off. Such a master is writable at once. */

@@ -1,9 +1,8 @@
 /** Makes a node that comes back a replica of the present master. As a second master, it would accept writes and discard them. */
 
 import { hasRunNoWrite, isUnchanged, versionOf } from '../../core/model/copies/running-copy';
-import type { OperationContext } from '../../core/model/operation-context';
 import { type Info, parseInfo } from '../../core/model/parse/info';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { isAbsent, masterOf, rootMaster } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
@@ -19,17 +18,17 @@ import {
 } from '../failover/failover-plan';
 import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
 import { StepLog } from '../failover/switch-roles';
-import { explained } from '../nodes/node-handle';
+import { explained, type Task } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { readSettings } from '../nodes/server-settings';
-import type { Server } from './assert-stoppable';
 import { examine, hasBeenMaster, withReply } from './newest-copy/read-member';
 import { placeOf } from './roles-at-start';
 
 /** What to send to a node as soon as it responds. It is repeated while the node loads its data, and may return a warning. */
 export type AfterStart = readonly [nodeId: string, act: () => Promise<Text | undefined>];
 
-interface Follower extends Server {
+interface Follower extends Task {
+  readonly node: NodeSnapshot;
   /** For a node that is paused or cut off: the reply by which its data was judged. */
   readonly judged?: Info | undefined;
   /** Its data has to be backed up, which is possible only once it runs. */
@@ -37,12 +36,8 @@ interface Follower extends Server {
 }
 
 /** @returns nothing if its configuration file now says so @throws Failure */
-export async function follow(
-  monitor: NodeControl,
-  { node, topology, judged, needsBackup = false }: Follower,
-  master: NodeSnapshot,
-  operation: OperationContext,
-): Promise<AfterStart[]> {
+export async function follow(follower: Follower, master: NodeSnapshot): Promise<AfterStart[]> {
+  const { monitor, topology, operation, node, judged, needsBackup = false } = follower;
   // The files of discovered topologies are the user's.
   const savesRole = topology.origin === 'created';
   if (savesRole && !isAbsent(node)) {
@@ -61,7 +56,7 @@ export async function follow(
       ? versionOf(info) !== versionOf(judged)
       : !(typeof reply === 'string' && (isUnchanged(info) || hasRunNoWrite(info)));
     const isAtRisk = needsBackup || (info.get('role') === 'master' && hasNewWrites);
-    const said = isAtRisk ? await keepData(monitor, { node, topology }, master, operation) : undefined;
+    const said = isAtRisk ? await keepData(follower, master) : undefined;
     await lendLogin(monitor, master, node);
     await connection.run(replicaOfCommand(place));
     await connection.batch([DROP_CLIENTS, RELEASE, ...(savesRole ? [REWRITE] : [])]);
@@ -71,28 +66,19 @@ export async function follow(
 }
 
 /** For a replica that is paused, and may obey an outdated order to become master when it wakes up. */
-export function followIfPromoted(
-  monitor: NodeControl,
-  follower: Follower,
-  master: NodeSnapshot,
-  operation: OperationContext,
-): AfterStart {
-  const { node } = follower;
+export function followIfPromoted(follower: Follower, master: NodeSnapshot): AfterStart {
+  const { monitor, node } = follower;
   const demote = async (): Promise<Text | undefined> => {
     if ((await readInfo(monitor, node, 'replication')).get('role') !== 'master') return undefined;
-    const [act] = await follow(monitor, follower, master, operation);
+    const [act] = await follow(follower, master);
     return act?.[1]();
   };
   return [node.id, demote];
 }
 
 /** A pause of writes could expire during the backup, so the node is a replica of nobody meanwhile. */
-async function keepData(
-  monitor: NodeControl,
-  { node, topology }: Server,
-  master: NodeSnapshot,
-  operation: OperationContext,
-): Promise<Text> {
+async function keepData(follower: Follower, master: NodeSnapshot): Promise<Text> {
+  const { monitor, topology, operation, node } = follower;
   const connection = await monitor.connectionTo(node.id);
   await connection.run(FOLLOW_NOBODY);
   await connection.batch([DROP_CLIENTS, RELEASE]);
@@ -119,21 +105,17 @@ async function lendLogin(monitor: NodeControl, from: NodeSnapshot, to: NodeSnaps
 }
 
 /** A replica that was absent during a failover still follows the old master, which is a replica itself now. @throws Failure */
-export async function leaveOldMaster(
-  monitor: NodeControl,
-  now: TopologySnapshot,
-  node: NodeSnapshot,
-  operation: OperationContext,
-): Promise<void> {
-  const source = masterOf(node, now);
-  const master = rootMaster(node, now);
-  if (!source || !master || source === master || !hasBeenMaster(await examine(monitor, now, source))) return;
+export async function leaveOldMaster({ monitor, topology, operation, node }: Follower): Promise<void> {
+  const source = masterOf(node, topology);
+  const master = rootMaster(node, topology);
+  if (!source || !master || source === master) return;
+  if (!hasBeenMaster(await examine(monitor, { node: source, topology }))) return;
   operation.step(text('{0} follows {1}', node.name, master.name));
   try {
     await lendLogin(monitor, master, node);
     const connection = await monitor.connectionTo(node.id);
-    await connection.run(replicaOfCommand(placeOf(now, master)));
-    if (now.origin === 'created') await connection.run(REWRITE);
+    await connection.run(replicaOfCommand(placeOf(topology, master)));
+    if (topology.origin === 'created') await connection.run(REWRITE);
   } catch (error) {
     throw explained(text('{0} was started, but its role could not be set', node.name), error);
   }

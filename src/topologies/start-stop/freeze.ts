@@ -17,8 +17,7 @@ import { areWritesPaused } from '../../core/redis/queries/query-access';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { pauseCommands, RELEASE } from '../failover/failover-plan';
-import { isForeseen, warnOf } from '../nodes/node-handle';
-import type { Server } from './assert-stoppable';
+import { isForeseen, type Server, warnOf } from '../nodes/node-handle';
 import { failsOverByItself } from './holds';
 import { shardsOf } from './newest-copy/find-shards';
 

@@ -19,7 +19,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { containerOf, observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
-import { isServerTrouble, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Task, warnOf } from '../nodes/node-handle';
 import { presentValue } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';
 
@@ -100,11 +100,7 @@ async function hold(
  * replicas can only be held once they run.
  * @throws Failure
  */
-export async function holdAtStart(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-): Promise<void> {
+export async function holdAtStart({ monitor, topology }: Task, node: NodeSnapshot): Promise<void> {
   if (topology.origin !== 'created' || observedRole(node)) return;
   const engine = await monitor.connect();
   const { id } = containerOf(node);

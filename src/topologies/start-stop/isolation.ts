@@ -5,7 +5,7 @@ import type { Engine } from '../../core/docker/engine';
 import { attachedNetworks, disconnectNetworks, reconnectNetworks } from '../../core/docker/networks/networks';
 import { readAbsences, removeAbsence, writeAbsence } from '../../core/docker/records/absence-records';
 import { containerOf } from '../../core/model/topology';
-import type { Server } from './assert-stoppable';
+import type { Server } from '../nodes/node-handle';
 
 /**
  * The networks are recorded first, so that a later start or repair gives them back if this process dies.

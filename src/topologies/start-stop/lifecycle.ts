@@ -30,11 +30,12 @@ import {
 import { userAction } from '../../core/model/user-actions';
 import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
 import { discardSyncSnapshots } from '../backup/snapshots/sync-snapshot';
+import type { Server } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmStarted } from '../verify/node-states';
-import { assertStoppable, type Server } from './assert-stoppable';
+import { assertStoppable } from './assert-stoppable';
 import { replicaWaits, restartOrder } from './await-replicas';
 import { bringBack, readReturns, runReturns, type Start } from './bring-back';
 import { freeze } from './freeze';
@@ -275,8 +276,8 @@ export async function stopNodes(
       .filter((node) => alsoDown.includes(node.id))
       .map((node) => ({ node, topology }));
     await assertStoppable(monitor, servers, operation);
-    remarks.push(...(await beforeStop(monitor, topology, alsoDown, mayLoseData, operation)));
-    remarks.push(...(await finishOpenSlots(monitor, topology, alsoDown, operation)));
+    remarks.push(...(await beforeStop({ monitor, topology, operation }, alsoDown, mayLoseData)));
+    remarks.push(...(await finishOpenSlots({ monitor, topology, operation }, alsoDown)));
   }
   const turnOf = ({ container }: NodeSnapshot): number => {
     const roles = nodesOf(monitor, alsoDown).flatMap((n) =>

@@ -23,10 +23,10 @@ import { failsOverByItself, holdReplica, NOTICED_MS, postponeFailover } from './
 import { failsToAppend, keysIn, positionIn } from './master-data';
 import { type Plan, stepsOf } from './newest-copy/decision';
 import { shardsOf } from './newest-copy/find-shards';
+import { startupOf } from './newest-copy/read-member';
 import { recordConsent } from './newest-copy/record-stop';
 import { ShardReader } from './newest-copy/shard-reader';
 import { QuietServer } from './quiet-server';
-import { startupOf } from './roles-at-start';
 import { detectionMs, knowsOpenSlots } from './succession';
 
 /** How long replicas may take to catch up while clients write, in ms: if the master comes back, and if one has to replace it. */
@@ -257,7 +257,7 @@ export class MasterGuard {
   async #record(info: Info): Promise<void> {
     const { monitor, topology, node, operation } = this;
     const givenUp = this.#nodesTo('giveUp');
-    for (const one of givenUp) await recordConsent(monitor, topology, one);
+    for (const one of givenUp) await recordConsent({ monitor, topology, operation }, one);
     const isUnsaved = failsToAppend(info);
     const complete = this.#nodesTo('trust').filter((one) => this.#knowsSlots(one));
     const canKeepWrites =

@@ -24,6 +24,7 @@ import {
   masterOf,
   nodeAt,
   observedRole,
+  onlyMaster,
   serversBeside,
   viewsOf,
 } from '../../core/model/topology';
@@ -33,7 +34,7 @@ import { DROP_CLIENTS, nodeRef, replicaOfCommand } from '../failover/failover-pl
 import { keepOverwritten } from '../failover/keep-overwritten';
 import { newMasterRef } from '../failover/master-address';
 import { tellSentinels } from '../failover/sentinel-failover';
-import { connectNodes, explained, isForeseen } from '../nodes/node-handle';
+import { connectNodes, explained, isForeseen, type Task } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
@@ -135,12 +136,8 @@ async function returnedMasters(
 }
 
 /** @returns a remark if some sentinels still name another master @throws Cancelled, LockLost */
-export async function informSentinels(
-  monitor: NodeControl,
-  topologyId: string,
-  master: NodeSnapshot,
-  operation: OperationContext,
-): Promise<Text | undefined> {
+export async function informSentinels(task: Task, master: NodeSnapshot): Promise<Text | undefined> {
+  const { monitor, operation } = task;
   const remark = (why: string): Text =>
     text(
       'Not every sentinel sends clients to {0} ({1}). Use {2} to correct that.',
@@ -149,7 +146,7 @@ export async function informSentinels(
       userAction('repair'),
     );
   const look = async (): Promise<TopologySnapshot | NotYet> => {
-    const now = await monitor.query(topologyId, { relist: true, retry: true });
+    const now = await monitor.query(task.topology.id, { relist: true, retry: true });
     const silent = runningSentinels(now).find(({ answer }) => answer.kind !== 'sentinel');
     return silent ? new NotYet(`${silent.name} does not answer`) : now;
   };
@@ -182,22 +179,18 @@ export async function resumeSentinels(
   operation: OperationContext,
   wanted: readonly string[] = [],
 ): Promise<Remark[]> {
-  const known = monitor.store.get(topologyId);
+  const topology = monitor.store.get(topologyId);
+  if (!topology) return [];
   const remarks: Remark[] = [];
-  for (const pause of known ? await readSentinelPauses(await monitor.connect(), known) : [])
-    remarks.push(...(await resume(monitor, topologyId, pause, operation, wanted)));
+  for (const pause of await readSentinelPauses(await monitor.connect(), topology))
+    remarks.push(...(await resume({ monitor, topology, operation }, pause, wanted)));
   return remarks;
 }
 
-async function resume(
-  monitor: NodeControl,
-  topologyId: string,
-  pause: SentinelPause,
-  operation: OperationContext,
-  wanted: readonly string[],
-): Promise<Remark[]> {
+async function resume(task: Task, pause: SentinelPause, wanted: readonly string[]): Promise<Remark[]> {
+  const { monitor, operation } = task;
   const engine = await monitor.connect();
-  const topology = await monitor.query(topologyId, { relist: true, retry: true });
+  const topology = await monitor.query(task.topology.id, { relist: true, retry: true });
   const paused = topology.nodes.filter(
     ({ container }) => container?.state === 'paused' && pause.sentinels.includes(container.id),
   );
@@ -212,7 +205,7 @@ async function resume(
   const rivals = (await returnedMasters(engine, topology, pause)).filter(({ id }) => id !== followed?.id);
   const said: Text[] = [];
   if (rivals.length > 0 && master && (await mayDemote(monitor, master, rivals, pause)))
-    said.push(...(await demote(monitor, topology, rivals, master, operation)));
+    said.push(...(await demote({ ...task, topology }, rivals, master)));
   else if (rivals.length > 0) {
     const loss = text(
       '{0} may take {1} for the master, and would then make the other nodes copy its older data.',
@@ -230,9 +223,8 @@ async function resume(
     await unpauseContainer(engine, containerOf(sentinel).id);
   }
   await removeSentinelPause(engine, pause);
-  const { nodes } = await monitor.query(topologyId, { relist: true, retry: true });
-  const [only, ...others] = nodes.filter((node) => observedRole(node) === 'master');
-  const misled = only && others.length === 0 && (await informSentinels(monitor, topologyId, only, operation));
+  const only = onlyMaster(await monitor.query(topology.id, { relist: true, retry: true }));
+  const misled = only && (await informSentinels(task, only));
   const resumed = text('Unpaused {0}, which an interrupted operation had left paused.', someNames(paused));
   return [
     { node: first.id, what: resumed },
@@ -254,13 +246,8 @@ async function mayDemote(
 }
 
 /** They may have accepted writes since they started. @returns a remark about each backup */
-async function demote(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  rivals: readonly NodeSnapshot[],
-  master: NodeSnapshot,
-  operation: OperationContext,
-): Promise<Text[]> {
+async function demote(task: Task, rivals: readonly NodeSnapshot[], master: NodeSnapshot): Promise<Text[]> {
+  const { monitor, topology, operation } = task;
   const overwrites = rivals.map(({ id }) => ({ node: id, by: master.id, needsConsent: false }));
   const remarks = await keepOverwritten(monitor, topology, overwrites, operation);
   for (const { id, name } of rivals) {

@@ -7,6 +7,7 @@ import { afterChanges } from '../../core/model/partly-done';
 import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
+import type { Server } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { runOperation } from '../run-operation';
 import {
@@ -17,7 +18,6 @@ import {
   confirmStopped,
   confirmUnpaused,
 } from '../verify/node-states';
-import type { Server } from './assert-stoppable';
 import { resumeLeftSentinels } from './left-behind';
 import {
   killNodes,

@@ -21,7 +21,7 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { rest } from '../../core/wait';
 import { REWRITE } from '../failover/failover-plan';
-import { isServerTrouble, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Task, warnOf } from '../nodes/node-handle';
 import { presentValue, provesToHave } from '../nodes/node-state';
 import type { Remark } from '../nodes/remark';
 import { reportingWait, settleAll } from '../nodes/wait';
@@ -55,6 +55,7 @@ export async function releaseHolds(
     const records = await readTakeDownRecords(engine, topologyId, containers);
     if (records.length === 0) return [];
     const topology = await monitor.query(topologyId, { relist: true });
+    const task = { monitor, topology, operation };
     const stops = stoppedMastersIn(records);
     await operation.proveLock?.();
     const left = await settleAll(
@@ -62,9 +63,8 @@ export async function releaseHolds(
         const node = topology.nodes.find(({ id }) => id === hold.node);
         if (node ? !isUp(node) : topology.missing?.nodes.some(({ id }) => id === hold.node)) return [];
         const stop = stops.find(({ lagging }) => lagging.includes(hold.node));
-        const isSafe = async (one: NodeSnapshot): Promise<boolean> =>
-          complete.includes(one.id) || mayBePromoted(monitor, topology, one, stop);
-        const remark = node && (await release(monitor, topology, node, hold, isSafe, operation));
+        const isComplete = complete.includes(hold.node);
+        const remark = node && (await release({ ...task, node, hold, stop, isComplete }));
         if (!remark) await removeTakeDownRecord(engine, hold);
         return remark ? [remark] : [];
       }),
@@ -101,18 +101,19 @@ function isOver({ node: id, complete }: StoppedMaster, topology: TopologySnapsho
   return topology.nodes.some((one) => complete.includes(one.id) && observedRole(one) === 'master');
 }
 
-/**
- * @param isSafe tells whether a replica may be promoted again
- * @returns a remark if the node stays held
- */
-async function release(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-  hold: Hold,
-  isSafe: (replica: NodeSnapshot) => Promise<boolean>,
-  operation: OperationContext,
-): Promise<Remark | undefined> {
+/** A node that is up, with its hold. */
+interface Held extends Task {
+  readonly node: NodeSnapshot;
+  readonly hold: Hold;
+  /** The stop of a master whose writes it may lack. */
+  readonly stop: StoppedMaster | undefined;
+  /** It was held only for the moment of a start. */
+  readonly isComplete: boolean;
+}
+
+/** @returns a remark if the node stays held */
+async function release(held: Held): Promise<Remark | undefined> {
+  const { monitor, topology, operation, node, hold } = held;
   const setting = `${hold.setting} ${HELD[hold.setting]}`;
   try {
     const connection = await monitor.connectionTo(node.id);
@@ -121,9 +122,10 @@ async function release(
       // With its own timeout, a sentinel that has not yet heard from a master that is back would take it for down at once.
       if (sentinelsMaster(topology) && !hasPromoted(node))
         await awaitReconnection(monitor, node, hold.masterName, operation);
-    } else if (!(await isSafe(node))) return { node: node.id, what: staysHeld(node, setting, topology) };
+    } else if (!(await mayBePromoted(held)))
+      return { node: node.id, what: staysHeld(node, setting, topology) };
     await connection.run(setCommand(hold, hold.value));
-    if (hold.masterName === undefined && (await isInFile(monitor, node, hold))) await connection.run(REWRITE);
+    if (hold.masterName === undefined && (await isInFile(held))) await connection.run(REWRITE);
     return undefined;
   } catch (error) {
     if (!isServerTrouble(error)) throw error;
@@ -153,13 +155,8 @@ function staysHeld(replica: NodeSnapshot, setting: string, topology: TopologySna
   );
 }
 
-async function mayBePromoted(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  replica: NodeSnapshot,
-  stop: StoppedMaster | undefined,
-): Promise<boolean> {
-  if (trustedMasterOf(replica, topology)) return true;
+async function mayBePromoted({ monitor, topology, node: replica, stop, isComplete }: Held): Promise<boolean> {
+  if (isComplete || trustedMasterOf(replica, topology)) return true;
   const container = topology.nodes.find(({ id }) => id === stop?.node)?.container;
   if (!stop || stop.hasOpenSlots || !container) return false;
   // If Docker has started that master since, it may have accepted further writes.
@@ -168,11 +165,7 @@ async function mayBePromoted(
 }
 
 /** Sentinels that give a replica another master make it rewrite its file, which then has our value. */
-async function isInFile(
-  monitor: NodeControl,
-  { container }: NodeSnapshot,
-  { setting }: Hold,
-): Promise<boolean> {
+async function isInFile({ monitor, node: { container }, hold: { setting } }: Held): Promise<boolean> {
   const startup = container && (await readStartup(await monitor.connect(), container.id));
   return startup?.configFile !== undefined && lastOf(setting, startup.directives)?.[0] === HELD[setting];
 }

@@ -3,46 +3,30 @@
 import { errorMessage } from '../../core/model/failure';
 import { sentinelViews } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LockLost } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import {
-  containerOf,
-  findNodeByName,
-  nodeAt,
-  peersOf,
-  selfPeer,
-  sentinelsMaster,
-} from '../../core/model/topology';
+import { findNodeByName, nodeAt, peersOf, selfPeer, sentinelsMaster } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
-import { readStartup, type Startup } from '../../core/startup/read-startup';
 import { nodeRef, type Promotion, replicaOfCommand } from '../failover/failover-plan';
 import { newMasterRef } from '../failover/master-address';
 import { failingOver, promotions, shardFor } from '../failover/plan-failover';
 import { promote } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
-import { isForeseen } from '../nodes/node-handle';
+import { isForeseen, type Task } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { FAILED_OVER_MS } from './elections';
 import { namedBySentinels } from './succession';
-
-export const startupOf = async (monitor: NodeControl, node: NodeSnapshot): Promise<Startup> =>
-  readStartup(await monitor.connect(), containerOf(node).id);
 
 /**
  * Promotes a node that has more data than the stopped master.
  * @returns the new master, which is another node if that was elected meanwhile
  * @throws LossRefused, Failure, Cancelled
  */
-export async function takeOver(
-  monitor: NodeControl,
-  topologyId: string,
-  { id, name }: NodeSnapshot,
-  old: NodeSnapshot,
-  operation: OperationContext,
-): Promise<NodeSnapshot> {
+export async function takeOver(task: Task, heir: NodeSnapshot, old: NodeSnapshot): Promise<NodeSnapshot> {
+  const { monitor, topology, operation } = task;
+  const { id, name } = heir;
   operation.step(
     text(
       '{0} has lost data that its replicas still have, so {1} is promoted to master first',
@@ -51,7 +35,7 @@ export async function takeOver(
     ),
   );
   const look = async (): Promise<NodeSnapshot | Promotion | NotYet> => {
-    const now = await monitor.query(topologyId, { retry: true });
+    const now = await monitor.query(topology.id, { retry: true });
     const node = findNodeByName(now, id);
     const shard = shardFor(now, id);
     const busy = failingOver(now);
@@ -78,8 +62,8 @@ export async function takeOver(
     everyMs: 200,
   });
   if (!('method' in found)) return found;
-  await promote(monitor, topologyId, id, found.method, operation, { isForStart: true, isCompared: true });
-  return findNodeByName(await monitor.query(topologyId), id);
+  await promote(monitor, topology.id, id, found.method, operation, { isForStart: true, isCompared: true });
+  return findNodeByName(await monitor.query(topology.id), id);
 }
 
 /** Whether other cluster nodes know a master without its slots. */
@@ -90,13 +74,8 @@ function isContested(master: NodeSnapshot, { nodes }: TopologySnapshot): boolean
 }
 
 /** Gives a master its role back once it has copied the data. @returns what became of it @throws Cancelled, LockLost */
-export async function handBack(
-  monitor: NodeControl,
-  topologyId: string,
-  from: NodeSnapshot,
-  to: NodeSnapshot,
-  operation: OperationContext,
-): Promise<Text> {
+export async function handBack(task: Task, from: NodeSnapshot, to: NodeSnapshot): Promise<Text> {
+  const { monitor, topology, operation } = task;
   const copying = text('{0} synchronizes with {1}', to.name, from.name);
   const isLinked = async (): Promise<true | NotYet> =>
     (await readInfo(monitor, to, 'replication')).get('master_link_status') === 'up' ||
@@ -104,7 +83,7 @@ export async function handBack(
   try {
     operation.step(copying);
     await waitUntil(copying, isLinked, { signal: operation.signal, timeoutMs: FAILED_OVER_MS, everyMs: 200 });
-    await runFailover(monitor, topologyId, to.id, operation);
+    await runFailover(monitor, topology.id, to.id, operation);
     return text(
       '{0} had lost data, and got it back from {1} before it became master again',
       to.name,

@@ -1,12 +1,10 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, dataNodes, isPresent, isUp, observedRole, viewsOf } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
 import { rest } from '../../core/wait';
 import { isNeverElected } from '../failover/plan-failover';
-import { isServerTrouble, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Task, warnOf } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { afterFailover, outlastsHold } from './elections';
 import { holdReplica, NOTICED_MS, postponeFailover } from './holds';
@@ -31,11 +29,10 @@ export class SentinelGuard {
 
   /** @param nodeIds the nodes that start; none if the sentinels are to be left alone */
   constructor(
-    private readonly monitor: NodeControl,
-    private readonly topology: TopologySnapshot,
+    private readonly task: Task,
     nodeIds: readonly string[],
-    private readonly operation: OperationContext,
   ) {
+    const { topology } = task;
     this.isWatched =
       nodeIds.length > 0 && topology.nodes.some((node) => node.intended === 'sentinel' && isUp(node));
     this.#starting = dataNodes(topology).filter(
@@ -50,25 +47,25 @@ export class SentinelGuard {
 
   /** The starting node that the sentinels still take for their master, if a running node could replace it. @throws Failure */
   async awaited(): Promise<NodeSnapshot | undefined> {
-    if (this.#starting.length === 0 || !dataNodes(this.topology).some(isPresent)) return undefined;
-    return this.#namedIn(await this.monitor.query(this.topology.id));
+    const { monitor, topology } = this.task;
+    if (this.#starting.length === 0 || !dataNodes(topology).some(isPresent)) return undefined;
+    return this.#namedIn(await monitor.query(topology.id));
   }
 
   /** Prevents a failover, or lets it finish. Without the lock, it can only do the latter. @throws Failure, Cancelled */
   async beforePlan(): Promise<void> {
-    const { monitor, operation } = this;
-    const { id } = this.topology;
-    if (this.#starting.length === 0 || !dataNodes(this.topology).some(isPresent)) return;
-    const before = await monitor.query(id);
+    const { monitor, topology, operation } = this.task;
+    if (this.#starting.length === 0 || !dataNodes(topology).some(isPresent)) return;
+    const before = await monitor.query(topology.id);
     const master = this.#namedIn(before);
     if (master && operation.withLock) await this.#untilNoticed(master, before);
-    if (!master || operation.withLock) return void (await afterFailover(monitor, id, operation));
+    if (!master || operation.withLock) return void (await afterFailover(this.task));
     await operation.proveLock?.();
     this.hasHolds = true;
     const isPostponed = await postponeFailover(monitor, before);
     // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
-    const resume = () => releaseHolds(monitor, id, operation, { complete: this.heldReplicas });
-    const now = await afterFailover(monitor, id, operation, resume);
+    const resume = () => releaseHolds(monitor, topology.id, operation, { complete: this.heldReplicas });
+    const now = await afterFailover(this.task, resume);
     if (!this.#namedIn(now) || (isPostponed && !outlastsHold(before))) return;
     const replicas = now.nodes.filter((node) => observedRole(node) === 'replica' && !isNeverElected(node));
     if (replicas.length === 0) return;
@@ -76,7 +73,7 @@ export class SentinelGuard {
     await operation.proveLock?.();
     await settleAll(replicas.map((node) => holdReplica(monitor, now, node)));
     await rest(NOTICED_MS, operation.signal);
-    await afterFailover(monitor, id, operation, resume);
+    await afterFailover(this.task, resume);
   }
 
   /**
@@ -85,9 +82,9 @@ export class SentinelGuard {
    * @throws Failure
    */
   async afterStart(nodeIds: readonly string[]): Promise<void> {
-    const { monitor } = this;
-    if (dataNodes(this.topology).length < 2 || this.startingAmong(nodeIds).length === 0) return;
-    const now = await monitor.query(this.topology.id);
+    const { monitor, topology, operation } = this.task;
+    if (dataNodes(topology).length < 2 || this.startingAmong(nodeIds).length === 0) return;
+    const now = await monitor.query(topology.id);
     const master = this.#namedIn(now);
     if (!master || !nodeIds.includes(master.id) || (await monitor.postMortem(master)) !== undefined) return;
     await settleAll(
@@ -95,19 +92,20 @@ export class SentinelGuard {
         const [view] = viewsOf(node);
         if (!view) return;
         const unasked = warnOf(monitor.log, node.name, isServerTrouble);
-        await awaitReconnection(monitor, node, view.masterName, this.operation).catch(unasked);
+        await awaitReconnection(monitor, node, view.masterName, operation).catch(unasked);
       }),
     );
   }
 
   /** If the sentinels are about to give up on their master, this waits until they have. */
   async #untilNoticed(master: NodeSnapshot, now: TopologySnapshot): Promise<void> {
-    const engine = await this.monitor.connect();
+    const { monitor, operation } = this.task;
+    const engine = await monitor.connect();
     const { State } = await inspectContainer(engine, containerOf(master).id);
     const leftMs = engine.onOurClock(Date.parse(State.FinishedAt)) + (detectionMs(now) ?? 0) - Date.now();
     if (leftMs > START_MS || leftMs < -AGREED_MS) return;
-    this.operation.step(text('Waiting for the sentinels to finish their failover'));
-    await rest(leftMs + AGREED_MS, this.operation.signal);
+    operation.step(text('Waiting for the sentinels to finish their failover'));
+    await rest(leftMs + AGREED_MS, operation.signal);
   }
 
   #namedIn(now: TopologySnapshot): NodeSnapshot | undefined {

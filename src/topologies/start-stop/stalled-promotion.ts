@@ -10,9 +10,8 @@ import { LockLost, type OperationContext } from '../../core/model/operation-cont
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { dataNodes, isAt, isPresent, nodeAt, sentinelsMaster, viewsOf } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
 import { isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
-import { explained, isForeseen } from '../nodes/node-handle';
+import { explained, isForeseen, type Task } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 
 /** Whether a sentinel is in a failover that can go on only when a node comes back. */
@@ -31,12 +30,8 @@ function isStalled({ failoverState, replicas }: SentinelView, now: TopologySnaps
  * @returns a remark for each
  * @throws Failure
  */
-export async function cancelStalledPromotions(
-  monitor: NodeControl,
-  now: TopologySnapshot,
-  operation: OperationContext,
-  returning?: NodeSnapshot,
-): Promise<Remark[]> {
+export async function cancelStalledPromotions(task: Task, returning?: NodeSnapshot): Promise<Remark[]> {
+  const { monitor, topology: now, operation } = task;
   const master = sentinelsMaster(now);
   const remarks: Remark[] = [];
   for (const sentinel of now.nodes) {

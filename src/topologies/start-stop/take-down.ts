@@ -3,10 +3,10 @@ import { LockLost, type OperationContext } from '../../core/model/operation-cont
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained, failWith, isServerTrouble } from '../nodes/node-handle';
+import { explained, failWith, isServerTrouble, type Server } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
-import { assertStoppable, type Server } from './assert-stoppable';
+import { assertStoppable } from './assert-stoppable';
 import { confirmData } from './confirm-data';
 import { MasterGuard, type Policy } from './master-guard';
 import { saveUnpaused } from './quiet-server';
@@ -72,7 +72,7 @@ export async function takeDown(
     }
     await steps.start();
     for (const { topology, node, last } of guards) {
-      const what = last && (await confirmData(monitor, topology.id, node, last, operation));
+      const what = last && (await confirmData({ monitor, topology, operation }, node, last));
       if (what) remarks.push({ node: node.id, what });
     }
   } catch (error) {

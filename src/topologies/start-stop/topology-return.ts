@@ -10,7 +10,7 @@ import { NoRoute } from '../../core/redis/dial';
 import { isLoading, ServerError } from '../../core/redis/reply';
 import { rest } from '../../core/wait';
 import { PROMOTE } from '../failover/failover-plan';
-import { explained, isServerTrouble } from '../nodes/node-handle';
+import { explained, isServerTrouble, type Task } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { ClientGate } from './client-gate';
@@ -37,7 +37,7 @@ export const BACK_MS = 15_000;
 const HARMLESS: readonly Step['kind'][] = ['startFirst', 'secondMaster', 'follow', 'backUp'];
 
 /** What bring-back.ts does in one topology. */
-export class Return {
+export class Return implements Task {
   readonly #afterStart: AfterStart[] = [];
   readonly #remarks: Remark[] = [];
   readonly #starting: readonly NodeSnapshot[];
@@ -55,17 +55,17 @@ export class Return {
   #promoted: NodeSnapshot | undefined;
 
   constructor(
-    private readonly monitor: NodeControl,
-    private readonly topology: TopologySnapshot,
+    readonly monitor: NodeControl,
+    readonly topology: TopologySnapshot,
     private readonly nodeIds: readonly string[],
     private readonly records: readonly TakeDownRecord[],
-    private readonly operation: OperationContext,
+    readonly operation: OperationContext,
     private readonly options: StartOptions,
   ) {
     this.#starting = topology.nodes.filter(({ id }) => nodeIds.includes(id));
     this.#hasRecords = records.length > 0;
     const isGuarded = topology.shape === 'sentinel' && !this.#isLesson;
-    this.#guard = new SentinelGuard(monitor, topology, isGuarded ? nodeIds : [], operation);
+    this.#guard = new SentinelGuard({ monitor, topology, operation }, isGuarded ? nodeIds : []);
     this.#gate = new ClientGate(monitor, topology, this.#starting);
   }
 
@@ -127,20 +127,18 @@ export class Return {
   /** @throws LossRefused, Failure, Cancelled */
   async plan(): Promise<void> {
     const { monitor, operation, options } = this;
-    const { id, shape } = this.topology;
     await this.#guard.beforePlan();
-    if (shape === 'cluster' && !this.#isLesson)
-      await afterClusterElection(monitor, id, this.nodeIds, operation);
+    if (this.topology.shape === 'cluster' && !this.#isLesson) await afterClusterElection(this, this.nodeIds);
     for (const replica of operation.withLock ? [] : await this.#electable()) {
       await operation.proveLock?.();
       this.#hasRecords = true;
       await holdReplica(monitor, this.topology, replica);
     }
-    for (const old of this.#isLesson ? [] : await replacedWhilePaused(monitor, id, this.nodeIds, operation)) {
-      this.#remarks.push(...(await endReplacedMaster(monitor, old, operation)));
+    for (const old of this.#isLesson ? [] : await replacedWhilePaused(this, this.nodeIds)) {
+      this.#remarks.push(...(await endReplacedMaster(old)));
       await monitor.relist();
     }
-    this.#plans = await planSafeStarts(monitor, id, this.nodeIds, operation, options);
+    this.#plans = await planSafeStarts(this, this.nodeIds, options);
     for (const { reader } of this.#plans)
       for (const node of reader.shard.nodes)
         if (this.#isCutOff(node) && reader.member(node.id).state === 'silent')
@@ -160,9 +158,9 @@ export class Return {
   async prepare(): Promise<void> {
     const { monitor, operation } = this;
     await this.#gate.prepare();
-    const now = monitor.store.get(this.topology.id) ?? this.topology;
+    const now = { monitor, topology: monitor.store.get(this.topology.id) ?? this.topology, operation };
     if (!this.#isLesson && !this.options.comesBack)
-      this.#remarks.push(...(await backUpStrandedKeys(monitor, now, this.#starting, operation)));
+      this.#remarks.push(...(await backUpStrandedKeys(now, this.#starting)));
     for (const { reader, steps } of this.options.isFault ? [] : this.#plans) {
       const { topology } = reader;
       // A master copies nobody before we tell it to, so it can wake up first.
@@ -175,14 +173,13 @@ export class Return {
       this.#backUpLater.push(...steps.filter(canWait).map(({ node }) => node));
       const atOnce = steps.filter((step) => !canWait(step));
       this.#remarks.push(...(await backUpDoubtful(reader, atOnce).finally(() => reader.close())));
-      for (const { node } of stepsOf(steps, 'giveUp'))
-        await recordConsent(monitor, topology, reader.node(node));
+      for (const { node } of stepsOf(steps, 'giveUp')) await recordConsent(reader, reader.node(node));
       for (const replica of stepsOf(steps, 'hold').map(({ node }) => reader.node(node))) {
         await operation.proveLock?.();
         this.#hasRecords = true;
         const hold = () => holdReplica(monitor, topology, replica);
         if (this.nodeIds.includes(replica.id)) {
-          if (!isUp(replica)) await holdAtStart(monitor, topology, replica);
+          if (!isUp(replica)) await holdAtStart(reader, replica);
           // It answers the questions that have waited for it before we can hold it back.
           else if (topology.shape === 'sentinel' && !this.#postponesElection) {
             this.#postponesElection = true;
@@ -211,7 +208,7 @@ export class Return {
   /** Runs when only the masters that come first have started. @throws LossRefused, Failure, Cancelled */
   async settleRoles(): Promise<void> {
     const { monitor, operation } = this;
-    const { id, exercise } = this.topology;
+    const { exercise } = this.topology;
     for (const { reader, steps } of this.#plans) {
       let elected: NodeSnapshot | undefined;
       for (const step of steps) {
@@ -221,7 +218,7 @@ export class Return {
           await (await monitor.connectionTo(node.id)).run(PROMOTE);
         } else if (step.kind === 'promote') {
           const old = reader.node(step.other);
-          elected = await takeOver(monitor, id, node, old, operation);
+          elected = await takeOver(this, node, old);
           if (this.topology.shape === 'sentinel') this.#promoted = elected;
           const names = [old.name, elected.name];
           const what = reader.wasCutShort
@@ -231,13 +228,9 @@ export class Return {
         } else if (step.kind === 'follow') {
           // An exercise is about what the servers do by themselves.
           if (exercise && !elected) continue;
-          const follower = {
-            node,
-            topology: reader.topology,
-            judged: reader.judged(node.id),
-            needsBackup: this.#backUpLater.includes(node.id),
-          };
-          const acts = await follow(monitor, follower, elected ?? reader.node(step.other), operation);
+          const data = { judged: reader.judged(node.id), needsBackup: this.#backUpLater.includes(node.id) };
+          const follower = { monitor, topology: reader.topology, operation, node, ...data };
+          const acts = await follow(follower, elected ?? reader.node(step.other));
           this.#afterStart.unshift(...acts);
           if (acts.length > 0) this.demoted.push(node.id);
         } else if (step.kind === 'secondMaster' && (!exercise || isUp(reader.node(step.other)))) {
@@ -265,17 +258,23 @@ export class Return {
       }
   }
 
-  async #cancelPromotions(returning: readonly NodeSnapshot[]): Promise<void> {
+  /** The same task, with the topology as its nodes reply now. @throws Failure */
+  async #askedAgain(options?: { retry: boolean }): Promise<Task> {
     const { monitor, operation } = this;
+    return { monitor, topology: await monitor.query(this.topology.id, options), operation };
+  }
+
+  async #cancelPromotions(returning: readonly NodeSnapshot[]): Promise<void> {
     const [first] = returning;
     if (!first) return;
-    const now = await monitor.query(this.topology.id);
-    this.#remarks.push(...(await cancelStalledPromotions(monitor, now, operation, first)));
-    const master = sentinelsMaster(now);
+    const now = await this.#askedAgain();
+    this.#remarks.push(...(await cancelStalledPromotions(now, first)));
+    const master = sentinelsMaster(now.topology);
+    if (!master) return;
     for (const node of returning.filter((one) => isPaused(one) && !this.demoted.includes(one.id))) {
-      const server = { node, topology: now };
-      if (master && mayWakeAsMaster(node, now) && !wasMaster(server, await examine(monitor, now, node)))
-        this.#afterStart.push(followIfPromoted(monitor, server, master, operation));
+      const server = { ...now, node };
+      if (mayWakeAsMaster(node, now.topology) && !wasMaster(server, await examine(now.monitor, server)))
+        this.#afterStart.push(followIfPromoted(server, master));
     }
   }
 
@@ -321,25 +320,23 @@ export class Return {
   async finishRoles(): Promise<void> {
     const { monitor, topology, nodeIds, operation } = this;
     const master = this.#promoted;
-    const misled = master && (await informSentinels(monitor, topology.id, master, operation));
+    const misled = master && (await informSentinels(this, master));
     if (misled) this.#remarks.push({ node: master.id, what: misled });
     for (const { reader, steps } of this.#plans)
       for (const { node, other } of stepsOf(steps, 'handOver')) {
-        const what = await handBack(monitor, topology.id, reader.node(node), reader.node(other), operation);
+        const what = await handBack(this, reader.node(node), reader.node(other));
         this.#remarks.push({ node: other, what });
       }
     const wasAbsent = dataNodes({ ...topology, nodes: this.#starting }).some(isAbsent);
     if (topology.shape !== 'cluster' && !this.#isLesson && wasAbsent) {
-      const now = await monitor.query(topology.id, { retry: true });
-      for (const node of now.nodes.filter(({ id }) => nodeIds.includes(id)))
-        await leaveOldMaster(monitor, now, node, operation);
+      const now = await this.#askedAgain({ retry: true });
+      for (const node of now.topology.nodes)
+        if (nodeIds.includes(node.id)) await leaveOldMaster({ ...now, node });
     }
     if (this.#postponesElection) await rest(NOTICED_MS);
     // Anybody may start the replica later, as with a restart policy.
-    if (this.#guard.isWatched) {
-      const now = await monitor.query(topology.id);
-      this.#remarks.push(...(await cancelStalledPromotions(monitor, now, operation)));
-    }
+    if (this.#guard.isWatched)
+      this.#remarks.push(...(await cancelStalledPromotions(await this.#askedAgain())));
     if (this.#underSentinels().length > 0)
       this.#remarks.push(...(await cancelSuspendedFailovers(monitor, topology, nodeIds, operation)));
   }

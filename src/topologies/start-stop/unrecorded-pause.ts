@@ -4,16 +4,15 @@ import { inspectContainer, killContainer, unpauseContainer } from '../../core/do
 import { runningCopy } from '../../core/model/copies/examined-copy';
 import { hasReached } from '../../core/model/copies/proofs';
 import { refuseLoss } from '../../core/model/loss';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NEVER } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, isAt, isPaused, observedRole, peersOf, serversBeside } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { failWith } from '../nodes/node-handle';
+import { failWith, type Server, type Task } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { settleAll } from '../nodes/wait';
 import { confirmKilled } from '../verify/node-states';
-import type { Server } from './assert-stoppable';
 import { failsOverByItself } from './holds';
 import { endIsolation, isolate } from './isolation';
 import { stopMasterFirst } from './newest-copy/describe-loss';
@@ -22,7 +21,7 @@ import { type Examined, examine, freezeOf, readFullInfo } from './newest-copy/re
 import { saveUnpaused } from './quiet-server';
 
 /** A paused node, and the running master of its shard. */
-export interface Sleeper extends Server {
+export interface Sleeper extends Task, Server {
   readonly master: NodeSnapshot;
   readonly examined: Examined;
 }
@@ -32,27 +31,24 @@ export interface Sleeper extends Server {
  * data. It changes nothing.
  * @throws LossRefused, Failure
  */
-export async function replacedWhilePaused(
-  monitor: NodeControl,
-  topologyId: string,
-  nodeIds: readonly string[],
-  operation: OperationContext,
-): Promise<Sleeper[]> {
+export async function replacedWhilePaused(task: Task, nodeIds: readonly string[]): Promise<Sleeper[]> {
+  const { monitor, operation } = task;
   const engine = await monitor.connect();
-  const paused = (monitor.store.get(topologyId)?.nodes ?? []).filter(
+  const paused = (monitor.store.get(task.topology.id)?.nodes ?? []).filter(
     (node) => nodeIds.includes(node.id) && node.intended !== 'sentinel' && isPaused(node),
   );
   const records = await settleAll(paused.map((node) => freezeOf(engine, node)));
   const unrecorded = paused.filter((_, i) => !records[i]).map(({ id }) => id);
   if (unrecorded.length === 0) return [];
-  const topology = await monitor.query(topologyId);
+  const topology = await monitor.query(task.topology.id);
   const replaced: Sleeper[] = [];
   for (const { nodes, named } of await findShards(monitor, topology)) {
     const master = nodes.find((one) => observedRole(one) === 'master' && (named ?? one.id) === one.id);
     for (const node of nodes.filter(({ id }) => unrecorded.includes(id))) {
       if (!master || serversBeside(node, topology.nodes).length > 0) continue;
-      const sleeper = { node, topology, master, examined: await examine(monitor, topology, node) };
-      if (!wasMaster(sleeper, sleeper.examined)) await refuseOverwrite(monitor, sleeper, operation);
+      const examined = await examine(monitor, { node, topology });
+      const sleeper = { monitor, topology, operation, node, master, examined };
+      if (!wasMaster(sleeper, examined)) await refuseOverwrite(sleeper);
       else if (failsOverByItself(topology) && named === master.id) replaced.push(sleeper);
     }
   }
@@ -66,11 +62,8 @@ export function wasMaster({ node, topology }: Server, { history, startup }: Exam
 }
 
 /** Say its master has restarted empty. A replica copies that within moments of waking up. @throws LossRefused, Failure */
-async function refuseOverwrite(
-  monitor: NodeControl,
-  { node, topology, master, examined }: Sleeper,
-  operation: OperationContext,
-): Promise<void> {
+async function refuseOverwrite(sleeper: Sleeper): Promise<void> {
+  const { monitor, topology, operation, node, master, examined } = sleeper;
   const engine = await monitor.connect();
   const startOf = async (one: NodeSnapshot): Promise<number> =>
     Date.parse((await inspectContainer(engine, containerOf(one).id)).State.StartedAt);
@@ -80,7 +73,8 @@ async function refuseOverwrite(
   const info = await readFullInfo(monitor, master).catch(
     failWith(text('{0} could not be checked', master.name)),
   );
-  const copy = runningCopy(info, { ...(await examine(monitor, topology, master)), stopRecord: undefined });
+  const evidence = await examine(monitor, { node: master, topology });
+  const copy = runningCopy(info, { ...evidence, stopRecord: undefined });
   const links = [...copy.links, ...(examined.history?.links ?? [])];
   const hasAllWrites = examined.history?.endsAt.some((end) => hasReached(copy, end, links));
   if (hasAllWrites || (info.get('aof_enabled') === '1' && copy.content === 'data')) return;
@@ -104,12 +98,8 @@ async function refuseOverwrite(
  * @returns no remark if it has to be unpaused after all, which the user has then accepted
  * @throws LossRefused, Failure, Cancelled
  */
-export async function endReplacedMaster(
-  monitor: NodeControl,
-  sleeper: Sleeper,
-  operation: OperationContext,
-): Promise<Remark[]> {
-  const { node, master, examined } = sleeper;
+export async function endReplacedMaster(sleeper: Sleeper): Promise<Remark[]> {
+  const { monitor, operation, node, master, examined } = sleeper;
   const engine = await monitor.connect();
   const { id } = containerOf(node);
   const replaced = text('{1} replaced {0} while it was paused.', node.name, master.name);

@@ -6,7 +6,7 @@ import { formatCount } from '../../../core/model/format';
 import { refuseLoss } from '../../../core/model/loss';
 import { namesOf } from '../../../core/model/node-names';
 import { LockLost, NEVER, type OperationContext } from '../../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { isUp, keysOf, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
@@ -14,6 +14,7 @@ import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
 import { assertNoOpenSlots, shardFor } from '../../failover/plan-failover';
 import { runFailover } from '../../failover/run-failover';
+import type { Task } from '../../nodes/node-handle';
 import type { Remark } from '../../nodes/remark';
 import { settleAll } from '../../nodes/wait';
 import { finishMigration } from '../../slots/close-migration';
@@ -106,11 +107,9 @@ function warningsAbout(byShard: readonly (readonly NodeSnapshot[])[]): Text[] {
  * @throws LossRefused, Failure, Cancelled
  */
 export async function beforeStop(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task,
   nodeIds: readonly string[],
   mayLoseData: readonly string[],
-  operation: OperationContext,
 ): Promise<Remark[]> {
   const readers = shardsOf(topology, nodeIds).map(
     (shard) => new ShardReader(monitor, topology, shard, operation),
@@ -140,7 +139,7 @@ const hasMaster = ({ nodes }: ShardNodes): boolean => nodes.some((node) => obser
 async function guardElection(reader: ShardReader, steps: Plan['steps']): Promise<void> {
   const { monitor, topology, operation } = reader;
   const holds = stepsOf(steps, 'hold');
-  for (const { node } of stepsOf(steps, 'giveUp')) await recordConsent(monitor, topology, reader.node(node));
+  for (const { node } of stepsOf(steps, 'giveUp')) await recordConsent(reader, reader.node(node));
   if (holds.length === 0) return;
   await operation.proveLock?.();
   await settleAll(holds.map(({ node }) => holdReplica(monitor, topology, reader.node(node))));
@@ -205,7 +204,7 @@ function refuseRestart(reader: ShardReader, node: NodeSnapshot, { losses: [loss]
     });
 }
 
-async function handOver({ monitor, topology, operation }: ShardReader, node: NodeSnapshot): Promise<Remark> {
+async function handOver({ monitor, topology, operation }: Task, node: NodeSnapshot): Promise<Remark> {
   assertNoOpenSlots(node, topology);
   operation.step(text('{0} keeps no data on disk, so a replica is promoted to master first', node.name));
   const { to } = await runFailover(monitor, topology.id, node.id, operation);
@@ -218,12 +217,8 @@ async function handOver({ monitor, topology, operation }: ShardReader, node: Nod
  * @param stopping ids of the nodes that are going to stop
  * @throws LockLost, Cancelled
  */
-export async function finishOpenSlots(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  stopping: readonly string[],
-  operation: OperationContext,
-): Promise<Remark[]> {
+export async function finishOpenSlots(task: Task, stopping: readonly string[]): Promise<Remark[]> {
+  const { monitor, topology, operation } = task;
   const master = topology.nodes.find(
     (node) =>
       stopping.includes(node.id) &&

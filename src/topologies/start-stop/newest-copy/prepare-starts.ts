@@ -7,6 +7,7 @@ import { isAbsent, isPresent } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
 import { failingOver } from '../../failover/plan-failover';
+import type { Task } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
 import { type Plan, stepsOf } from './decision';
 import { describeLoss } from './describe-loss';
@@ -61,14 +62,13 @@ export async function planStarts(
 
 /** Like {@link planStarts}, but waits for what the plan depends on, and refuses a loss. @throws LossRefused, Failure, Cancelled */
 export async function planSafeStarts(
-  monitor: NodeControl,
-  topologyId: string,
+  task: Task,
   nodeIds: readonly string[],
-  operation: OperationContext,
   options: StartOptions,
 ): Promise<ShardPlan[]> {
+  const { monitor, operation } = task;
   for (const end = performance.now() + SETTLED_MS; ; await rest(500, operation.signal)) {
-    const topology = await monitor.query(topologyId);
+    const topology = await monitor.query(task.topology.id);
     const plans = await planStarts(monitor, topology, nodeIds, operation, options);
     const losses = plans.flatMap(({ reader, losses }) =>
       losses.map((loss) => ({

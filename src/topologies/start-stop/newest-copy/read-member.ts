@@ -26,6 +26,7 @@ import { containerOf, isPaused, isUp, masterOf, nodeAt, serversBeside } from '..
 import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup, type Startup } from '../../../core/startup/read-startup';
 import { hasSyncSnapshot, LOG_LINES } from '../../backup/snapshots/sync-snapshot';
+import type { Server } from '../../nodes/node-handle';
 import { readInfo } from '../../nodes/node-state';
 import { keysIn } from '../master-data';
 import { findDataFiles, findSnapshot } from './data-files';
@@ -40,6 +41,9 @@ export interface Examined {
   /** Whether its configuration tells where its files would be. */
   readonly isLocated: boolean;
 }
+
+export const startupOf = async (monitor: NodeControl, node: NodeSnapshot): Promise<Startup> =>
+  readStartup(await monitor.connect(), containerOf(node).id);
 
 /** The id of the node at an address, or else that address. */
 export const idAt = (topology: TopologySnapshot, host: string, port: number): string =>
@@ -78,11 +82,7 @@ export function memberOf(topology: TopologySnapshot, node: NodeSnapshot, info: I
 }
 
 /** A log or a file that cannot be read is unknown, and keeps no node from starting. @throws Failure */
-export async function examine(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-): Promise<Examined> {
+export async function examine(monitor: NodeControl, { node, topology }: Server): Promise<Examined> {
   const engine = await monitor.connect();
   const { id } = containerOf(node);
   const startup = await readStartup(engine, id);
@@ -144,8 +144,7 @@ interface Recorded {
 /** @throws Failure */
 export async function stoppedMember(
   monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
+  { node, topology }: Server,
   { startup, files, listed, history, isLocated }: Examined,
   { records, stopRecord, isUnsaved, isNamed }: Recorded,
 ): Promise<Member> {
@@ -223,7 +222,7 @@ export async function stoppedAs(
   if (role === 'sentinel') return stopped.find(({ intended }) => intended === role);
   if (role !== 'master' && role !== 'replica') return undefined;
   for (const node of stopped.filter(({ intended }) => intended !== 'sentinel')) {
-    const { history, startup } = await examine(monitor, topology, node);
+    const { history, startup } = await examine(monitor, { node, topology });
     if ((history?.isMaster ?? startup.mayFollow === undefined) === (role === 'master')) return node;
   }
   return undefined;

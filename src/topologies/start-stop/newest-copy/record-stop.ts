@@ -4,13 +4,13 @@ import { writeTakeDownRecord } from '../../../core/docker/records/take-down-reco
 import { listFiles } from '../../../core/model/copies/examined-copy';
 import { recordAbout, recordOfStop } from '../../../core/model/copies/stop-record';
 import { type Info, parseInfo } from '../../../core/model/parse/info';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerOf, dataNodes, observedRole, serversBeside } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup } from '../../../core/startup/read-startup';
 import { timeLimits } from '../../../core/time-limits';
 import { pauseCommands } from '../../failover/failover-plan';
-import { isForeseen, warnOf } from '../../nodes/node-handle';
+import { isForeseen, type Server, type Task, warnOf } from '../../nodes/node-handle';
 import { findDataFiles } from './data-files';
 import { examine } from './read-member';
 
@@ -21,7 +21,7 @@ import { examine } from './read-member';
  */
 export async function withStopRecord(
   monitor: NodeControl,
-  { node, topology }: { readonly node: NodeSnapshot; readonly topology: TopologySnapshot },
+  { node, topology }: Server,
   how: 'stop' | 'kill',
   end: () => Promise<void>,
 ): Promise<void> {
@@ -33,7 +33,7 @@ export async function withStopRecord(
     serversBeside(node, topology.nodes).length === 0;
   const info = isOfUse ? await lastReply(monitor, node, how).catch(warnUnrecorded) : undefined;
   await end();
-  if (info) await recordStop(monitor, topology, node, info, how === 'kill').catch(warnUnrecorded);
+  if (info) await recordStop(monitor, { node, topology }, info, how === 'kill').catch(warnUnrecorded);
 }
 
 async function lastReply(
@@ -53,8 +53,7 @@ async function lastReply(
 
 async function recordStop(
   monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
+  { node, topology }: Server,
   info: Info,
   isKilled: boolean,
 ): Promise<void> {
@@ -75,11 +74,7 @@ async function recordStop(
 }
 
 /** Records that the user has given up what only this node has, so that its next start does not ask again. @throws Failure */
-export async function recordConsent(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-): Promise<void> {
+export async function recordConsent({ monitor, topology }: Task, node: NodeSnapshot): Promise<void> {
   const engine = await monitor.connect();
   const { State } = await inspectContainer(engine, containerOf(node).id);
   await writeTakeDownRecord(engine, topology, {
@@ -88,6 +83,6 @@ export async function recordConsent(
     node: node.id,
     container: containerOf(node).id,
     startedAt: State.StartedAt,
-    files: State.Running ? undefined : (await examine(monitor, topology, node)).listed,
+    files: State.Running ? undefined : (await examine(monitor, { node, topology })).listed,
   });
 }

@@ -4,17 +4,16 @@ import { Failure } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
 import { versionOf } from '../../../core/model/images/server-version';
 import { LossRefused, refuseLoss } from '../../../core/model/loss';
-import { LockLost, type OperationContext } from '../../../core/model/operation-context';
+import { LockLost } from '../../../core/model/operation-context';
 import { serverFacts } from '../../../core/model/parse/info';
 import { includesSlot } from '../../../core/model/slot-ranges';
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { containerOf, dataNodes, isPaused, isUp } from '../../../core/model/topology';
-import type { NodeControl } from '../../../core/monitor/roles';
 import { backUpNode } from '../../backup/create-backup';
 import { infoOf, scanKeys } from '../../compare-data/keyspace';
-import { explained } from '../../nodes/node-handle';
+import { explained, type Task } from '../../nodes/node-handle';
 import type { Remark } from '../../nodes/remark';
 import { DELETES_STRANDED_KEYS } from '../../nodes/stranded-keys';
 import { settleAll } from '../../nodes/wait';
@@ -78,12 +77,8 @@ export async function backUpDoubtful(reader: ShardReader, steps: readonly Step[]
  * open slot.
  * @throws Failure, Cancelled
  */
-export async function backUpStrandedKeys(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  starting: readonly NodeSnapshot[],
-  operation: OperationContext,
-): Promise<Remark[]> {
+export async function backUpStrandedKeys(task: Task, starting: readonly NodeSnapshot[]): Promise<Remark[]> {
+  const { monitor, topology, operation } = task;
   if (topology.shape !== 'cluster' || starting.every(isUp)) return [];
   const nodes = dataNodes(topology).filter(({ container }) => container);
   const views = await settleAll(nodes.map((node) => clusterViewOf(monitor, topology, node)));

@@ -14,7 +14,6 @@ import { text } from '../../../core/model/text';
 import { containerOf, isAbsent, isPaused, isUp, observedRole } from '../../../core/model/topology';
 import { getOrCreate } from '../../../core/model/util/cache';
 import type { NodeControl } from '../../../core/monitor/roles';
-import { readStartup } from '../../../core/startup/read-startup';
 import { rest } from '../../../core/wait';
 import { isServerTrouble, warnOf } from '../../nodes/node-handle';
 import { persistenceOf } from '../../nodes/persistence';
@@ -36,6 +35,7 @@ import {
   idOfAddress,
   memberOf,
   readFullInfo,
+  startupOf,
   stoppedMember,
 } from './read-member';
 import {
@@ -254,9 +254,7 @@ export class ShardReader {
     const ids = action.kind === 'stop' ? action.nodes : [action.node];
     const mayChangeRole = action.kind === 'restart' && !this.#facts().savesRoles;
     const read = async (node: NodeSnapshot): Promise<void> => {
-      const { mayFollow: at } = mayChangeRole
-        ? await readStartup(await monitor.connect(), containerOf(node).id)
-        : {};
+      const { mayFollow: at } = mayChangeRole ? await startupOf(monitor, node) : {};
       const follows = mayChangeRole ? at && idAt(topology, at.ip, at.port) : this.member(node.id).follows;
       this.#update(node.id, { afterStop: { keepsData: saves || (await this.keepsData(node)), follows } });
     };
@@ -323,7 +321,8 @@ export class ShardReader {
   }
 
   #examine(node: NodeSnapshot): Promise<Examined> {
-    return getOrCreate(this.#examined, node.id, () => examine(this.monitor, this.topology, node));
+    const { monitor, topology } = this;
+    return getOrCreate(this.#examined, node.id, () => examine(monitor, { node, topology }));
   }
 
   async #readDetails(node: NodeSnapshot, { unsaved = [], isUrgent }: ReadOptions): Promise<void> {
@@ -348,7 +347,7 @@ export class ShardReader {
     };
     const read = info
       ? { copy: runningCopy(info, { ...examined, stopRecord }) }
-      : await stoppedMember(monitor, topology, node, examined, recorded);
+      : await stoppedMember(monitor, { node, topology }, examined, recorded);
     const farewell = examined.history?.farewell;
     const infoAt = (address: string) => this.#infos.get(idOfAddress(topology, address));
     const links = [...read.copy.links, ...(farewell ? impliedByFarewell(farewell, infoAt) : [])];

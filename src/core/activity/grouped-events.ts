@@ -79,8 +79,12 @@ export function belongs(f: Failover, event: TimelineEvent, history: History): bo
     case 'promotion':
       return f.promoted === undefined || f.promoted.node === part.node;
     case 'follows':
+      // A promotion disconnects the node's own replicas. In a planned failover, the old master is one by then.
       if (event.state === 'again' && f.promoted)
-        return f.steps.some(({ note }) => note.about === event.about && note.state === 'lost');
+        return (
+          Math.abs(at - f.promoted.at) <= ROUND_MS ||
+          f.steps.some(({ note }) => note.about === event.about && note.state === 'lost')
+        );
       if (event.state === 'lost' && f.promoted && at - f.promoted.at > ROUND_MS) return false;
       // The return of a crashed master is a separate event. If the old master handed over, however, its becoming a
       // replica is the end of this failover.

@@ -103,6 +103,24 @@ test('a master that hands back follows its former master anew, although its link
   expect(w.round({ 1: replica(0) }).at(-1)).toMatch(/ n1 follows n0$/);
 });
 
+// In a planned failover, the old master follows the replica first, and the promotion disconnects it once more.
+test.each([
+  [100, 'is a step of the failover', '+100 n0 is connected to n1 again'],
+  [5000, 'is an entry of its own', 'role: n0 is connected to n1 again'],
+])('a reconnection %i ms after a promotion %s', (passed, _, line) => {
+  const w = watch();
+  const serving = (partial: number): Answer => {
+    const answer = master() as Extract<Answer, { kind: 'data' }>;
+    return {
+      ...answer,
+      server: { ...answer.server, syncs: { full: 0, partial, receivedBytes: 0 } },
+    } as Answer;
+  };
+  w.round({ 0: master(), 1: replica(0) });
+  w.round({ 1: serving(1), 0: replica(1) });
+  expect(w.round({ 1: serving(2), 0: replica(1) }, passed)).toContain(line);
+});
+
 test('a master that handed over and follows is the end of it; one that was dead is another story', () => {
   const handed = watch();
   handed.round({ 0: master(), 1: replica(0) });

@@ -24,8 +24,9 @@ export interface RuleRecord {
   /** The highest that it has. An error is only a warning where the files leave a doubt (`isUncertain`). */
   readonly severity: 'error' | 'warning';
   readonly needs: RuleNeeds;
-  /** A fix is only offered, with what it can cost, unless it is one of the safe edits in lint/fix-risk.ts. */
-  readonly fix: 'none' | { readonly cost: Text; readonly safeFor?: 'plainCreation' };
+  /** What its fix can cost. A fix is only offered, unless it is one of the safe edits in lint/fix-risk.ts. */
+  readonly fix: Text | 'none';
+  readonly safeFor?: 'plainCreation';
 }
 
 const REPLICATES = text(
@@ -51,86 +52,70 @@ const PLAIN_BUS = text('This fix allows a cluster bus without TLS, and an old im
 const FROZEN = text('The frozen copy gets no security updates, and the service gets a new container.');
 
 const TABLE = {
-  'master-address': { severity: 'error', needs: { addresses: true }, fix: { cost: REPLICATES } },
-  'missing-replicaof': { severity: 'error', needs: {}, fix: { cost: REPLICATES } },
-  'conflicting-master': { severity: 'error', needs: {}, fix: { cost: REPLICATES } },
-  'no-shared-network': { severity: 'error', needs: { set: ['networks'] }, fix: { cost: REPLICATES } },
-  'unstable-address': {
-    severity: 'error',
-    needs: { set: ['networks'], toFix: ['scale'] },
-    fix: { cost: ADDRESS },
-  },
+  'master-address': { severity: 'error', needs: { addresses: true }, fix: REPLICATES },
+  'missing-replicaof': { severity: 'error', needs: {}, fix: REPLICATES },
+  'conflicting-master': { severity: 'error', needs: {}, fix: REPLICATES },
+  'no-shared-network': { severity: 'error', needs: { set: ['networks'] }, fix: REPLICATES },
+  'unstable-address': { severity: 'error', needs: { set: ['networks'], toFix: ['scale'] }, fix: ADDRESS },
   'address-conflict': { severity: 'error', needs: {}, fix: 'none' },
-  'host-alias': { severity: 'warning', needs: { toFix: ['ports'] }, fix: { cost: REPLICATES } },
+  'host-alias': { severity: 'warning', needs: { toFix: ['ports'] }, fix: REPLICATES },
   'hostname-lookup': {
     severity: 'error',
     needs: { set: ['image'], toFix: ['networks', 'scale'] },
-    fix: { cost: ADDRESS },
+    fix: ADDRESS,
   },
-  'announce-address': { severity: 'error', needs: { set: ['ports'] }, fix: { cost: ADDRESS } },
-  bind: { severity: 'error', needs: { toFix: ['ports'], ofOneServer: true }, fix: { cost: OPENS } },
+  'announce-address': { severity: 'error', needs: { set: ['ports'] }, fix: ADDRESS },
+  bind: { severity: 'error', needs: { toFix: ['ports'], ofOneServer: true }, fix: OPENS },
   'protected-mode': {
     severity: 'error',
     needs: { set: ['image'], toFix: ['ports'], ofOneServer: true },
-    fix: { cost: OPENS },
+    fix: OPENS,
   },
-  'open-port': { severity: 'error', needs: {}, fix: { cost: ADDRESS } },
-  masterauth: { severity: 'error', needs: {}, fix: { cost: REPLICATES } },
+  'open-port': { severity: 'error', needs: {}, fix: ADDRESS },
+  masterauth: { severity: 'error', needs: {}, fix: REPLICATES },
   'different-passwords': { severity: 'error', needs: {}, fix: 'none' },
-  'sentinel-auth-pass': { severity: 'error', needs: {}, fix: { cost: WATCHES } },
-  'sentinel-quorum': {
-    severity: 'error',
-    needs: { set: ['scale'], toFix: ['ports'] },
-    fix: { cost: WATCHES },
-  },
+  'sentinel-auth-pass': { severity: 'error', needs: {}, fix: WATCHES },
+  'sentinel-quorum': { severity: 'error', needs: { set: ['scale'], toFix: ['ports'] }, fix: WATCHES },
   'sentinel-resolve-hostnames': {
     severity: 'error',
     needs: { set: ['image'], ofOneServer: true },
-    fix: { cost: WATCHES },
+    fix: WATCHES,
   },
-  'sentinel-master-name': { severity: 'error', needs: {}, fix: { cost: WATCHES } },
-  'sentinel-file': { severity: 'error', needs: {}, fix: { cost: WATCHES } },
-  'sentinel-myid': { severity: 'error', needs: {}, fix: { cost: WATCHES } },
-  'sentinel-known-nodes': { severity: 'warning', needs: { toFix: ['ports'] }, fix: { cost: WATCHES } },
-  'cluster-not-created': { severity: 'warning', needs: { set: ['scale'] }, fix: { cost: FORMS } },
-  'cluster-create-nodes': {
-    severity: 'error',
-    needs: { toFix: ['scale'], addresses: true },
-    fix: { cost: FORMS },
-  },
-  'cluster-create-prompt': { severity: 'error', needs: {}, fix: { cost: FORMS, safeFor: 'plainCreation' } },
-  'cluster-create-login': { severity: 'error', needs: {}, fix: { cost: FORMS, safeFor: 'plainCreation' } },
-  'cluster-create-early': { severity: 'warning', needs: {}, fix: { cost: FORMS } },
-  'cluster-create-again': { severity: 'error', needs: {}, fix: { cost: AS_ROOT } },
+  'sentinel-master-name': { severity: 'error', needs: {}, fix: WATCHES },
+  'sentinel-file': { severity: 'error', needs: {}, fix: WATCHES },
+  'sentinel-myid': { severity: 'error', needs: {}, fix: WATCHES },
+  'sentinel-known-nodes': { severity: 'warning', needs: { toFix: ['ports'] }, fix: WATCHES },
+  'cluster-not-created': { severity: 'warning', needs: { set: ['scale'] }, fix: FORMS },
+  'cluster-create-nodes': { severity: 'error', needs: { toFix: ['scale'], addresses: true }, fix: FORMS },
+  'cluster-create-prompt': { severity: 'error', needs: {}, fix: FORMS, safeFor: 'plainCreation' },
+  'cluster-create-login': { severity: 'error', needs: {}, fix: FORMS, safeFor: 'plainCreation' },
+  'cluster-create-early': { severity: 'warning', needs: {}, fix: FORMS },
+  'cluster-create-again': { severity: 'error', needs: {}, fix: AS_ROOT },
   'cluster-create-failed': { severity: 'warning', needs: {}, fix: 'none' },
   'cluster-state-lost': { severity: 'error', needs: {}, fix: 'none' },
   'cluster-bus-protection': {
     severity: 'error',
     needs: { set: ['image'], toFix: ['ports'], ofOneServer: true },
-    fix: { cost: PLAIN_BUS },
+    fix: PLAIN_BUS,
   },
-  'missing-file': { severity: 'error', needs: { toFix: ['depends_on'] }, fix: { cost: SETTINGS } },
-  'unused-config': { severity: 'error', needs: {}, fix: { cost: SETTINGS } },
+  'missing-file': { severity: 'error', needs: { toFix: ['depends_on'] }, fix: SETTINGS },
+  'unused-config': { severity: 'error', needs: {}, fix: SETTINGS },
   'missing-value': { severity: 'error', needs: {}, fix: 'none' },
-  'invalid-setting': { severity: 'error', needs: {}, fix: { cost: STARTS } },
+  'invalid-setting': { severity: 'error', needs: {}, fix: STARTS },
   'unknown-setting': { severity: 'warning', needs: {}, fix: 'none' },
-  'line-break': { severity: 'error', needs: {}, fix: { cost: RUNS_REST } },
-  'invisible-character': { severity: 'error', needs: {}, fix: { cost: SETTINGS } },
-  'missing-shell': { severity: 'error', needs: {}, fix: { cost: RUNS_REST } },
+  'line-break': { severity: 'error', needs: {}, fix: RUNS_REST },
+  'invisible-character': { severity: 'error', needs: {}, fix: SETTINGS },
+  'missing-shell': { severity: 'error', needs: {}, fix: RUNS_REST },
   'undefined-reference': { severity: 'warning', needs: {}, fix: 'none' },
-  'file-permissions': {
-    severity: 'warning',
-    needs: { toFix: ['image'], ofOneServer: true },
-    fix: { cost: AS_ROOT },
-  },
-  daemonize: { severity: 'error', needs: {}, fix: { cost: STARTS } },
-  'shared-data': { severity: 'error', needs: {}, fix: { cost: AS_ROOT } },
-  'duplicate-module': { severity: 'error', needs: {}, fix: { cost: STARTS } },
-  'withdrawn-image': { severity: 'warning', needs: {}, fix: { cost: FROZEN } },
+  'file-permissions': { severity: 'warning', needs: { toFix: ['image'], ofOneServer: true }, fix: AS_ROOT },
+  daemonize: { severity: 'error', needs: {}, fix: STARTS },
+  'shared-data': { severity: 'error', needs: {}, fix: AS_ROOT },
+  'duplicate-module': { severity: 'error', needs: {}, fix: STARTS },
+  'withdrawn-image': { severity: 'warning', needs: {}, fix: FROZEN },
   'dependency-cycle': { severity: 'error', needs: {}, fix: 'none' },
-  'data-loss': { severity: 'error', needs: {}, fix: { cost: REPLICATES } },
+  'data-loss': { severity: 'error', needs: {}, fix: REPLICATES },
   'stop-signal': { severity: 'error', needs: {}, fix: 'none' },
-  'runtime-change': { severity: 'error', needs: {}, fix: { cost: SETTINGS } },
+  'runtime-change': { severity: 'error', needs: {}, fix: SETTINGS },
 } as const satisfies Record<string, RuleRecord>;
 
 export type LintRule = keyof typeof TABLE;

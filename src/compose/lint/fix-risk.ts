@@ -72,9 +72,9 @@ const isPlainCreation = ({ member }: Problem): boolean =>
 /** What a problem's fix may cost, in a line. Undefined if it is safe. */
 export function riskOf(problem: Problem, groups: readonly Group[]): Text | undefined {
   const { rule, changes, isUncertain, risk } = problem;
-  const { fix } = RULES[rule];
+  const { fix, safeFor } = RULES[rule];
   if (fix === 'none') throw new Error(`the rule ${rule} has a fix, but its record names no cost`);
-  if (fix.safeFor && !isUncertain && isPlainCreation(problem)) return undefined;
+  if (safeFor && !isUncertain && isPlainCreation(problem)) return undefined;
   const endangered = endangeredBy(problem, groups);
   const addsKey = (key: string): boolean =>
     changes.some((one) => one.kind === 'key' && one.path.includes(key));
@@ -83,7 +83,7 @@ export function riskOf(problem: Problem, groups: readonly Group[]): Text | undef
   if (addsKey('ipv4_address')) return text('This fix assigns fixed addresses.');
   if (['services', 'deploy', 'scale'].some(addsKey)) return text('This fix starts more containers.');
   if (changes.some(({ kind }) => kind === 'copyFile')) return AS_ROOT;
-  const cost = rule === 'master-address' && isSentinel(problem.member) ? WATCHES : fix.cost;
+  const cost = rule === 'master-address' && isSentinel(problem.member) ? WATCHES : fix;
   return risk ? text('{0} {1}', cost, risk) : cost;
 }
 

@@ -20,8 +20,8 @@ const SAFE = {
 
 test('every rule with a safe fix is tried here', () => {
   const safe = LINT_RULES.filter((rule) => {
-    const { fix } = RULES[rule];
-    return fix !== 'none' && fix.safeFor;
+    const { fix, safeFor } = RULES[rule];
+    return fix !== 'none' && safeFor;
   });
   expect(safe).toEqual(Object.keys(SAFE));
 });

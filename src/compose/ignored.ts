@@ -1,15 +1,17 @@
 /** Problems that the user has accepted, by an option or by a comment such as `# topology-lab-ignore masterauth, bind`. */
 
+import type { PatchedFile } from '../core/model/observed/next-start';
 import { getOrCreate, oncePer } from '../core/model/util/cache';
+import { groupBy } from '../core/model/util/group-by';
 import type { Span } from '../core/startup/traced';
 import type { Problem } from './checks/check-context';
-import { lineEnd, lineStart } from './edit/text-edit';
+import { indentAt, lineBreakOf, lineEnd, lineStart, withEdits } from './edit/text-edit';
 import { allServices } from './read/compare-readings';
 import type { Service } from './read/model';
 import type { LintRule } from './rules';
 import type { Setup } from './setup';
 
-export const IGNORE_COMMENT = 'topology-lab-ignore';
+const IGNORE_COMMENT = 'topology-lab-ignore';
 
 const COMMENT = new RegExp(
   String.raw`#[ \t]*${IGNORE_COMMENT}:?[ \t]+([a-z-]+(?:[ \t]*,[ \t]*[a-z-]+)*)`,
@@ -45,11 +47,30 @@ function commentsIn(file: string, setup: Setup): Comment[] {
   });
 }
 
+/**
+ * The files with a comment that accepts a rule, above each of some services. On the problem's own line, a comment could
+ * become part of a command.
+ */
+export function withIgnoreComments(setup: Setup, rule: LintRule, services: readonly string[]): PatchedFile[] {
+  const own = setup.projects.flatMap(allServices).filter(({ name }) => services.includes(name));
+  return groupBy(own, ({ span }) => span.file).map((same) => {
+    const { file } = same[0].span;
+    const before = setup.contentOf(file);
+    const edits = same.map(({ span: { start } }) => ({
+      file,
+      start: lineStart(before, start),
+      end: lineStart(before, start),
+      text: `${indentAt(before, start)}# ${IGNORE_COMMENT} ${rule}${lineBreakOf(before)}`,
+    }));
+    return { path: file, name: setup.machine.nameOf(file), before, after: withEdits(before, edits) };
+  });
+}
+
 /** A comment counts in the project's Compose files, and in the file in which the problem is. */
 export function isIgnored(
   { rule, member, span }: Pick<Problem, 'rule' | 'member' | 'span'>,
   setup: Setup,
-  everywhere: readonly LintRule[] = [],
+  everywhere: readonly string[] = [],
 ): boolean {
   const files = setup.projects.flatMap(({ roots }) => roots.map((root) => root.span.file));
   const isAbout = ({ rules, service }: Comment): boolean =>

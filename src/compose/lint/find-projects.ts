@@ -52,7 +52,7 @@ const SEARCH = { depth: 32, entries: 500_000 };
 
 /** Starts no process. @throws Failure if a path does not exist */
 export function findProjects(selection: Selection, log: Log): Found {
-  const { paths, files = [], envFiles = [], profiles, shellFolder } = selection;
+  const { paths, files = [], envFiles = [], profiles: chosenProfiles, shellFolder } = selection;
   const machine = new ProjectFiles([], log);
   for (const path of [...paths, ...files, ...envFiles])
     if ((machine.kindOf(path) ?? 'absent') === 'absent')
@@ -84,7 +84,10 @@ export function findProjects(selection: Selection, log: Log): Found {
         throw new Failure(text('{0} is not a Compose file, because it defines no services', file));
       empty.push(file);
     } else if (!projects.get(key)?.matters)
-      projects.set(key, { choice: { ...choice, profiles }, matters: [file, ...choice.files].some(matters) });
+      projects.set(key, {
+        choice: { ...choice, chosenProfiles },
+        matters: [file, ...choice.files].some(matters),
+      });
   };
   const [first] = files;
   if (first) add({ folder: dirname(first), files, envFiles, shellFolder }, first);

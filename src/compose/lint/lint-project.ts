@@ -2,12 +2,13 @@
 
 import { basename, dirname, join } from 'node:path';
 import type { Log } from '../../core/model/log';
-import type { ServerAtStake } from '../../core/model/observed/next-start';
+import type { PatchedFile, ServerAtStake } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/group-by';
 import { isRedis } from '../checks/groups';
 import type { Draft } from '../edit/apply-changes';
 import { changedMembers } from '../edit/edit-effects';
+import { withIgnoreComments } from '../ignored';
 import type { Invocation } from '../next-step';
 import { passwordMask } from '../passwords';
 import { objectionTo } from '../projects/check-patch';
@@ -48,7 +49,7 @@ export interface ProjectAttempt extends FixAttempt {
   readonly refused?: { readonly fix: LintFix; readonly file: string } | undefined;
 }
 
-const contentsOf = ({ files }: LintFix): Map<string, string> =>
+const contentsOf = ({ files }: Pick<LintFix, 'files'>): Map<string, string> =>
   new Map(files.map(({ path, after }) => [path, after]));
 
 export class ProjectLint {
@@ -102,12 +103,23 @@ export class ProjectLint {
     return careful.fix ? careful : { ...careful, refused: { fix, file } };
   }
 
+  /** The files with the comments that accept a problem; undefined if those would not. Writes nothing. @throws Failure */
+  accepting({ id, rule, services }: LintProblem): PatchedFile[] | undefined {
+    const files = withIgnoreComments(this.#linter.setup, rule, services);
+    if (!files.every(({ path }) => this.#machine.mayWrite(path))) return undefined;
+    const { problems } = this.#with(contentsOf({ files })).result;
+    return problems.some((one) => one.id === id) ? undefined : files;
+  }
+
   /** The servers whose data a fix may cost, also those of other projects that read its files. */
   atStakeIn(fix: LintFix): ServerAtStake[] {
     const edited = contentsOf(fix);
     const ofOthers = (this.#neighbors ?? [])
       .filter(({ inputs }) => fix.files.some(({ path }) => inputs.includes(path)))
-      .flatMap((other) => serversAtStake(other.#linter.setup, (other.#with(edited) ?? other).#linter.setup));
+      .flatMap((other) => {
+        const after = readable(() => other.#with(edited)) ?? other;
+        return serversAtStake(other.#linter.setup, after.#linter.setup);
+      });
     return [...serversAtStake(this.#linter.setup, this.#linter.setupAfter(fix)), ...ofOthers];
   }
 
@@ -123,16 +135,16 @@ export class ProjectLint {
     const edit = { files, ownFiles: this.#linter.project.composeFiles, mustBeSafe: scope === 'safe' };
     const harmed = this.#neighbors.find((other) => {
       const isRead = files.some((file) => other.inputs.includes(file));
-      const after = isRead ? other.#with(edited) : other;
+      const after = isRead ? readable(() => other.#with(edited)) : other;
       return !after || isHarmed(other.#linter, after.#linter, edit);
     });
     return harmed?.choice.files.at(-1);
   }
 
-  /** This project with some edited files; undefined if it could no longer be read. */
-  #with(edited: ReadonlyMap<string, string>): ProjectLint | undefined {
+  /** This project with some edited files. @throws Failure */
+  #with(edited: ReadonlyMap<string, string>): ProjectLint {
     const unsaved = (file: string): string | undefined => edited.get(file) ?? this.options.unsaved?.(file);
-    return readable(() => new ProjectLint(this.choice, { ...this.options, unsaved }));
+    return new ProjectLint(this.choice, { ...this.options, unsaved });
   }
 
   /** Has Compose read the fixed files, in a copy. That starts a process, but needs no engine. @throws Failure */

@@ -8,13 +8,7 @@ import type { ProjectEngine } from '../projects/keep-data';
 import { writePatch } from '../projects/write-patch';
 import { isBeyondLimit } from '../read/limits';
 import { UnknownPath } from '../read/load';
-import {
-  type Found,
-  type FoundProject,
-  findProjects,
-  type Selection,
-  type Unreadable,
-} from './find-projects';
+import { type Found, findProjects, type Selection, type Unreadable } from './find-projects';
 import { type Confirmation, type LintOptions, type ProjectAttempt, ProjectLint } from './lint-project';
 import { type FixScope, type LintFix, type LintProblem, type LintResult, withReasons } from './lint-result';
 
@@ -30,11 +24,10 @@ export type FixOutcome =
     }
   | { readonly kind: 'failed'; readonly fix: LintFix; readonly failure: Failure };
 
-export interface JudgedProject extends FoundProject {
+export interface JudgedProject {
+  readonly lint: ProjectLint;
   /** Of the files as they are at the end of the run. */
   readonly result: LintResult;
-  readonly lint: ProjectLint;
-
   readonly outcome?: FixOutcome | undefined;
 }
 
@@ -54,7 +47,7 @@ export function lintProjects(selection: Selection, options: LintOptions): LintRu
   const projects = found.projects.flatMap(({ choice, matters }): JudgedProject[] => {
     try {
       const lint = new ProjectLint(choice, { ...options, others });
-      return [{ choice, matters, lint, result: lint.result }];
+      return [{ lint, result: lint.result }];
     } catch (failure) {
       if (!(failure instanceof Failure)) throw failure;
       unreadable.push({
@@ -101,11 +94,11 @@ function refusalIn({ refused }: ProjectAttempt, scope: RunScope): FixOutcome | u
 export function planFixes(selection: Selection, options: LintOptions, scope: RunScope = 'all'): LintRun {
   const run = lintProjects(selection, options);
   const patched = new Map<string, string>();
-  const others = run.projects.map(({ choice }) => choice);
+  const others = run.projects.map(({ lint }) => lint.choice);
   const onPatched: LintOptions = { ...options, others, unsaved: (file) => patched.get(file) };
   const projects = run.projects.map((project): JudgedProject => {
     if (!hasFix(project, scope)) return project;
-    const lint = new ProjectLint(project.choice, onPatched);
+    const lint = new ProjectLint(project.lint.choice, onPatched);
     const attempt = lint.attempt(scope);
     const { fix, withheld } = attempt;
     for (const { path, after } of fix?.files ?? []) patched.set(path, after);
@@ -131,11 +124,11 @@ export async function fixProjects(
   scope: RunScope = 'all',
 ): Promise<LintRun> {
   const run = lintProjects(selection, options);
-  const others = run.projects.map(({ choice }) => choice);
+  const others = run.projects.map(({ lint }) => lint.choice);
   const written: string[] = [];
-  const current = ({ lint, choice }: JudgedProject): ProjectLint =>
+  const current = ({ lint }: JudgedProject): ProjectLint =>
     written.some((path) => lint.inputs.includes(path))
-      ? new ProjectLint(choice, { ...options, others })
+      ? new ProjectLint(lint.choice, { ...options, others })
       : lint;
   const done = new Map<JudgedProject, Pick<ProjectAttempt, 'withheld'> & Pick<JudgedProject, 'outcome'>>();
   for (const project of run.projects.filter((one) => hasFix(one, scope))) {
@@ -151,7 +144,7 @@ export async function fixProjects(
   const projects = run.projects.map((project): JudgedProject => {
     const { outcome, withheld = new Map() } = done.get(project) ?? {};
     const lint = current(project);
-    return { ...project, lint, outcome, result: withReasons(lint.result, withheld) };
+    return { lint, outcome, result: withReasons(lint.result, withheld) };
   });
   return { ...run, projects };
 }

@@ -4,6 +4,7 @@ import { isAbsolute, relative, sep } from 'node:path';
 import { Failure, failureSentence } from '../../core/model/failure';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { distinctBy } from '../../core/model/util/group-by';
+import type { Place } from '../../core/startup/traced';
 import { UnreadableFile } from '../read/limits';
 import { costsOf, losesKeys } from './cautions';
 import type { Unreadable } from './find-projects';
@@ -11,13 +12,10 @@ import { isPartial, type LintFix, type LintProblem } from './lint-result';
 import type { FixOutcome, LintRun } from './lint-run';
 
 export interface PlainProblem
-  extends Pick<LintProblem, 'rule' | 'severity' | 'services' | 'mayBeFixed' | 'fixIsSafe'> {
+  extends Place,
+    Pick<LintProblem, 'rule' | 'severity' | 'services' | 'mayBeFixed' | 'fixIsSafe'> {
   readonly setting?: string | undefined;
   readonly message: string;
-  readonly file: string;
-  readonly line: number;
-  readonly column: number;
-  readonly endColumn: number;
   readonly cure: readonly string[];
   /** Why its fix was tried, but not made. */
   readonly withheld?: string | undefined;
@@ -94,10 +92,8 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
     setting: problem.setting,
     severity: problem.severity,
     message: say(problem.what),
+    ...place,
     file: pathOf(place.file),
-    line: place.line,
-    column: place.column,
-    endColumn: place.endColumn,
     services: problem.services,
     cure: problem.cure.map(say),
     mayBeFixed: problem.mayBeFixed,
@@ -125,14 +121,14 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
     const { line, column } = failure.place;
     return { file: pathOf(failure.place.file), line, column, message };
   };
-  const projects = run.projects.map(({ choice, lint, result, outcome }) => ({
-    folder: pathOf(choice.folder),
-    files: choice.files.map(pathOf),
+  const projects = run.projects.map(({ lint, result, outcome }) => ({
+    folder: pathOf(lint.choice.folder),
+    files: lint.choice.files.map(pathOf),
     services: result.services,
     problems: result.problems.map(problemOf),
     notChecked: result.notChecked.map(say),
     checkCommands: isPartial(result)
-      ? [lint.upCommand(base ?? choice.folder), 'redis-topology-lab status']
+      ? [lint.upCommand(base ?? lint.choice.folder), 'redis-topology-lab status']
       : undefined,
     ignored: result.ignored,
     fix: outcome && fixOf(outcome),

@@ -1,22 +1,14 @@
 import { basename, dirname } from 'node:path';
-import { textOf } from '../../core/startup/traced';
 import { filesFound, projectName } from '../projects/project-defaults';
 import { Loader } from '../read/load';
 import type { Machine, ProjectLabels } from '../read/model';
 import { readProject } from '../read/project';
 
-/** A project as Compose's options select it. All paths are absolute. */
-export interface ProjectChoice {
-  /** That of the first file. */
-  readonly folder: string;
-  readonly files: readonly string[];
-  /** Empty for the folder's `.env`. */
-  readonly envFiles: readonly string[];
-  /** Undefined for those of `COMPOSE_PROFILES`. */
-  readonly profiles?: readonly string[] | undefined;
-  /** Where Compose is run, which is the value of `PWD`. By default, in the folder. */
-  readonly shellFolder?: string | undefined;
-}
+/**
+ * A project as Compose's options select it. All paths are absolute, and the folder is that of the first file. Without env
+ * files, the folder's `.env` counts; without chosen profiles, those of `COMPOSE_PROFILES`.
+ */
+export type ProjectChoice = Omit<ProjectLabels, 'name' | 'existing' | 'isCheckout'>;
 
 /**
  * The project that a plain `docker compose up` would start in a folder; without files if there is none.
@@ -27,8 +19,7 @@ export function defaultProject(
   machine: Machine,
   envFiles: readonly string[] = [],
 ): ProjectChoice {
-  const { variables } = new Loader({ name: '', folder, files: [], envFiles }, machine).scope;
-  const variable = (name: string): string => textOf(variables(name) ?? []);
+  const { variable } = new Loader({ name: '', folder, files: [], envFiles }, machine);
   const files = filesFound({ folder, variable }, machine);
   const own = files[0] === undefined ? folder : dirname(files[0]);
   if (own === folder) return { folder, files, envFiles };
@@ -41,13 +32,8 @@ export function defaultProject(
 }
 
 /** With the name that Compose would give the project. @throws Failure */
-export function labelsOf({ profiles, ...choice }: ProjectChoice, machine: Machine): ProjectLabels {
-  const labels = {
-    ...choice,
-    name: projectName(basename(choice.folder)) || 'project',
-    chosenProfiles: profiles,
-    isCheckout: true,
-  };
+export function labelsOf(choice: ProjectChoice, machine: Machine): ProjectLabels {
+  const labels = { ...choice, name: projectName(basename(choice.folder)) || 'project', isCheckout: true };
   const mayBeNamed = [...choice.files, ...choice.envFiles, machine.resolve(choice.folder, '.env')].some(
     (file) => /^["']?name\b|COMPOSE_PROJECT_NAME/m.test(machine.read(file) ?? ''),
   );

@@ -62,6 +62,12 @@ export class Loader {
     };
   }
 
+  /** The value of a variable in the project's own files. */
+  readonly variable = (name: string): string | undefined => {
+    const chars = this.scope.variables(name);
+    return chars && textOf(chars);
+  };
+
   /** The merged files; undefined if they are empty. @throws Failure */
   load(files = this.labels.files, scope = this.scope, depth = 0): Value | undefined {
     let merged: Value | undefined;

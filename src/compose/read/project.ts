@@ -15,10 +15,7 @@ export function readProject(labels: ProjectLabels, machine: Machine): Project {
   const loader = new Loader(labels, machine);
   const model = loader.load();
   const projectContext: ProjectContext = { project: labels.name, model, machine };
-  const variable = (name: string): string | undefined => {
-    const chars = loader.scope.variables(name);
-    return chars && textOf(chars);
-  };
+  const { variable } = loader;
   const merged = [...fieldsOf(fieldAt(model, 'services'))].filter(([, value]) => kindOf(value) === 'map');
   const excess = labels.isCheckout ? merged[MAX_SERVICES]?.[1].whole : undefined;
   if (excess)

@@ -1,4 +1,3 @@
-import { acceptingComments } from '../../compose/lint/accept-problem';
 import { ProjectLint } from '../../compose/lint/lint-project';
 import type { FixAttempt, FixScope, LintProblem } from '../../compose/lint/lint-result';
 import type { ProjectChoice } from '../../compose/lint/project-choice';
@@ -29,7 +28,7 @@ export class CheckedProject {
 
   constructor(
     readonly file: string,
-    private readonly log: Log,
+    log: Log,
   ) {
     const machine = new ProjectFiles([], log, this.#unsavedText);
     try {
@@ -76,12 +75,7 @@ export class CheckedProject {
 
   /** The files with the comments that accept a problem; undefined if there is no place for them. */
   accepting(problem: LintProblem): readonly PatchedFile[] | undefined {
-    const options = { unsaved: this.#unsavedText, log: this.log };
-    return getOrCreate(
-      this.#comments,
-      problem,
-      () => this.choice && acceptingComments(this.choice, problem, options),
-    );
+    return getOrCreate(this.#comments, problem, () => this.lint?.accepting(problem));
   }
 
   /** A saved file is read from the disk, where the containers get it: an editor hides its encoding, and that it is gone. */

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { acceptingComments } from '../../../../src/compose/lint/accept-problem';
 import { ProjectLint } from '../../../../src/compose/lint/lint-project';
 import { silentLog } from '../../../../src/core/model/log';
 import { render, text } from '../../../../src/core/model/text';
@@ -125,9 +124,10 @@ describe('the comment that accepts a problem', () => {
   const accepted = (content: string): string | undefined => {
     const folder = new Folder({ 'compose.yaml': content });
     const choice = { folder: folder.path, files: [folder.at('compose.yaml')], envFiles: [] };
-    const [problem] = new ProjectLint(choice, { log: silentLog }).result.problems;
+    const lint = new ProjectLint(choice, { log: silentLog });
+    const [problem] = lint.result.problems;
     if (!problem) throw new Error('there is no problem');
-    return acceptingComments(choice, problem, { log: silentLog })?.[0]?.after;
+    return lint.accepting(problem)?.[0]?.after;
   };
 
   test('stands above each service that has it, and not in the command that they share', () => {

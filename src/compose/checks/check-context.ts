@@ -38,7 +38,7 @@ export interface LiveState {
   /** Whether Compose has read the files too. */
   readonly isConfirmed: boolean;
   /** The rules whose problems the user accepts everywhere. */
-  readonly ignored?: readonly LintRule[] | undefined;
+  readonly ignored?: readonly string[] | undefined;
   /** Hashes a password as the servers' evidence does, so that the two can be compared. */
   readonly fingerprint: (password: string) => string | undefined;
 }

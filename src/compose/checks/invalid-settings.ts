@@ -5,18 +5,18 @@ import { usualName } from '../../core/model/config/directives';
 import { KNOWN_SETTINGS, type SettingForm } from '../../core/model/config/known-settings';
 import { atLeast } from '../../core/model/images/server-version';
 import { versionInTag } from '../../core/model/images/version-in-tag';
-import { type Text, text } from '../../core/model/text';
-import { isKnown, spanOf } from '../../core/startup/traced';
-import { type Change, changeSetting, rewrite } from '../change';
+import { text } from '../../core/model/text';
+import { isKnown } from '../../core/startup/traced';
+import { changeSetting, rewrite } from '../change';
 import { indentAt, lineBreakOf, type ReadFile, spanOfWords, standsAlone } from '../edit/text-edit';
 import { mayMount } from '../read/container-files';
 import { hasGap } from '../read/interpolate';
 import { type Directive, directivesNamed, settingName, settingOf } from '../read/service-start';
 import type { ServerMember, Setup } from '../setup';
-import { type CheckContext, checkEach, EXITS, type Flaw, isAnswering, type Problem } from './check-context';
+import { type CheckContext, checkEach, type Flaw, isAnswering, type Problem } from './check-context';
 import { isClusterNode } from './groups';
 import { isOnHost, networkOwner } from './reach';
-import { mayExit, newerSetting, partsOf, unknownSetting, wrongValues } from './setting-forms';
+import { invalid, newerSetting, partsOf, unknownSetting, wrongValues } from './setting-forms';
 
 /** The first version that knows a setting, as it is spelled. */
 const SINCE: Readonly<Record<string, readonly [number, number]>> = {
@@ -26,22 +26,6 @@ const SINCE: Readonly<Record<string, readonly [number, number]>> = {
   'cluster-announce-hostname': [7, 0],
   'cluster-preferred-endpoint-type': [7, 0],
 };
-
-export const invalid = (
-  line: Directive | undefined,
-  why: Text,
-  advice: Text | undefined,
-  changes: readonly Change[] = [],
-): Flaw => ({
-  rule: 'invalid-setting',
-  // A line with too few or too many values may have a password where a name belongs.
-  setting: line && (/pass/.test(partsOf(line).name) ? partsOf(line).name : settingName(line)),
-  what: (names) => text('{0} would exit, because {1}', names, why),
-  span: line && spanOf(line.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0)),
-  changes,
-  advice,
-  causes: EXITS,
-});
 
 export function invalidSettings(context: CheckContext): Problem[] {
   // A server that runs has accepted its settings.
@@ -139,13 +123,7 @@ function invalidLine(member: ServerMember, line: Directive, setup: Setup): Flaw 
   if (hasVariable(name, values, form))
     return mayBeRewritten(line, setup) ? undefined : unexpanded(line, spelled);
   const wrong = wrongValues(member, line);
-  if (wrong) {
-    const { why, advice, tableEnd } = wrong;
-    const problem = invalid(line, why, advice);
-    return tableEnd
-      ? { ...problem, isUncertain: true, what: (names) => mayExit(names, why, tableEnd) }
-      : problem;
-  }
+  if (wrong) return wrong;
   const [major, minor] = SINCE[spelled] ?? [0, 0];
   const version = versionInTag(member.baseImage);
   if (version && !atLeast(version, major, minor))

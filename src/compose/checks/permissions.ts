@@ -50,10 +50,8 @@ export function mayBeDenied(context: CheckContext, member: ServerMember): boolea
 
 /** From Redis 8 on, the entry point leaves the working folder alone if that has anything but data in it. */
 function takesWorkingFolder(context: CheckContext, member: ServerMember): boolean {
-  const {
-    service,
-    start: { folder },
-  } = member;
+  const { service } = member;
+  const { folder } = member.start;
   const { machine } = context.setup;
   const mount = mountAt(service, folder);
   if (mount?.kind !== 'bind' || !isRedis8(context, member)) return true;

@@ -13,9 +13,10 @@ import { type Text, text } from '../../core/model/text';
 import { closestWord } from '../../core/model/util/closest-word';
 import { spanOf } from '../../core/startup/traced';
 import { BUS_PROTECTION } from '../../topologies/create/cluster-bus';
-import { type Directive, directivesNamed } from '../read/service-start';
+import type { Change } from '../change';
+import { type Directive, directivesNamed, settingName } from '../read/service-start';
 import type { ServerMember } from '../setup';
-import type { Flaw } from './check-context';
+import { EXITS, type Flaw } from './check-context';
 
 /** The name of a line's setting in lower case, such as `sentinel monitor`, and the values after it. */
 export function partsOf({ words }: Pick<Directive, 'words'>): {
@@ -43,7 +44,23 @@ function passedTableEnd({ baseImage }: ServerMember): string | undefined {
   return `${product === 'redis' ? 'Redis' : 'Valkey'} ${major}.${minor}`;
 }
 
-export const mayExit = (names: string, why: Text, tableEnd: string): Text =>
+export const invalid = (
+  line: Directive | undefined,
+  why: Text,
+  advice: Text | undefined,
+  changes: readonly Change[] = [],
+): Flaw => ({
+  rule: 'invalid-setting',
+  // A line with too few or too many values may have a password where a name belongs.
+  setting: line && (/pass/.test(partsOf(line).name) ? partsOf(line).name : settingName(line)),
+  what: (names) => text('{0} would exit, because {1}', names, why),
+  span: line && spanOf(line.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0)),
+  changes,
+  advice,
+  causes: EXITS,
+});
+
+const mayExit = (names: string, why: Text, tableEnd: string): Text =>
   text(
     '{0} may exit, because {1}. Settings are known only up to {2}, and the image may be newer',
     names,
@@ -51,16 +68,8 @@ export const mayExit = (names: string, why: Text, tableEnd: string): Text =>
     tableEnd,
   );
 
-export interface WrongValues {
-  /** Set if a server after this one, which the image may have, could take the values. */
-  readonly tableEnd?: string | undefined;
-  /** Completes “because …”. */
-  readonly why: Text;
-  readonly advice: Text;
-}
-
 /** Undefined if some version takes these values, or if the name is unknown. */
-export function wrongValues(member: ServerMember, line: Directive): WrongValues | undefined {
+export function wrongValues(member: ServerMember, line: Directive): Flaw | undefined {
   const { name, values } = partsOf(line);
   const { counts, words: listed, isNumber, range } = KNOWN_SETTINGS.get(name) ?? {};
   const words = listed && [...listed, ...laterWords(name, versionInTag(member.baseImage))];
@@ -70,43 +79,42 @@ export function wrongValues(member: ServerMember, line: Directive): WrongValues 
   const isQuoted =
     values.length === 1 && first.includes(' ') && counts?.join() !== '1' && !name.includes(' ');
   if (!counts || isQuoted) return undefined;
+  /** A server after the end of the table, which the image may have, could take the values. */
+  const unlessNewer = (why: Text, advice: Text): Flaw => ({
+    ...invalid(line, why, advice),
+    ...(tableEnd && { isUncertain: true, what: (names) => mayExit(names, why, tableEnd) }),
+  });
   if (values.length > Math.max(...counts) && !counts.includes(MANY))
-    return {
-      tableEnd,
-      why: text('“{0}” has too many values', name),
-      advice: text('Put each setting on a line of its own, and quote a value that has spaces.'),
-    };
+    return unlessNewer(
+      text('“{0}” has too many values', name),
+      text('Put each setting on a line of its own, and quote a value that has spaces.'),
+    );
   // The checks of links report a master's missing address, with the one that is meant.
   const isLink = /^(?:replicaof|slaveof|sentinel monitor)$/.test(name);
-  if (values.length < Math.min(...counts) && !isLink)
-    return {
-      tableEnd: values.length > 0 ? tableEnd : undefined,
-      why: text('“{0}” has too few values', name),
-      advice:
-        name.includes(' ') && Math.min(...counts) > 1
-          ? text('It takes {0}, and the first is the name of the master.', Math.min(...counts))
-          : text('Give the option a value. A variable may be empty.'),
-    };
+  if (values.length < Math.min(...counts) && !isLink) {
+    const why = text('“{0}” has too few values', name);
+    const advice =
+      name.includes(' ') && Math.min(...counts) > 1
+        ? text('It takes {0}, and the first is the name of the master.', Math.min(...counts))
+        : text('Give the option a value. A variable may be empty.');
+    return values.length > 0 ? unlessNewer(why, advice) : invalid(line, why, advice);
+  }
   if (isOlderThanTable(member)) return undefined;
   const why = text('“{0}” does not take this value', name);
   if (words && !words.some((word) => word.toLowerCase() === first.toLowerCase()))
-    return { tableEnd, why, advice: text('Use one of these: {0}.', words.join(', ')) };
+    return unlessNewer(why, text('Use one of these: {0}.', words.join(', ')));
   // An empty value counts as 0 where a unit is allowed, and so does a unit alone.
   if (isNumber && !/^[-+]?\d*(?:[kmg]?b?|%)$/i.test(first))
-    return {
-      tableEnd,
-      why,
-      advice: text('Use a whole number. An amount of memory may have a unit, as in 100mb.'),
-    };
+    return unlessNewer(why, text('Use a whole number. An amount of memory may have a unit, as in 100mb.'));
   const [lowest = 0, highest = 0] = range ?? [];
   if (
     range &&
     /^-?\d+$/.test(first) &&
     (Number(first) < lowest || Math.min(Number(first), Number.MAX_SAFE_INTEGER) > highest)
   )
-    return { tableEnd, why, advice: text('Use a number from {0} to {1}.', String(lowest), String(highest)) };
+    return unlessNewer(why, text('Use a number from {0} to {1}.', String(lowest), String(highest)));
   const advice = OWN_FORMS[name]?.(values, member);
-  return advice && { why, advice };
+  return advice && invalid(line, why, advice);
 }
 
 const fileName = ([value = '']: readonly string[]): Text | undefined =>

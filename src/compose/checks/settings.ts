@@ -2,7 +2,7 @@
 
 import { isBoundLocally } from '../../core/model/addresses/addresses';
 import { numberIn } from '../../core/model/config/directives';
-import type { SettingName } from '../../core/model/observed/evidence';
+import type { MonitoredEvidence, SettingName } from '../../core/model/observed/evidence';
 import { isOwnersChoice } from '../../core/model/rules/owners-choice';
 import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';
@@ -96,24 +96,19 @@ const DATA: readonly ComparedSetting[] = [
 const USUAL_BACKLOG = 1024 * 1024;
 
 function sentinelSettings(masterName: string): ComparedSetting[] {
-  const monitored = ({ evidence }: NodeSnapshot) =>
-    evidence?.monitored?.find(({ name }) => name === masterName);
+  const monitored = (
+    setting: string,
+    fallback: string | undefined,
+    field: keyof MonitoredEvidence,
+  ): ComparedSetting => ({
+    name: `sentinel ${setting} ${masterName}`,
+    fallback,
+    running: ({ evidence }) => evidence?.monitored?.find(({ name }) => name === masterName)?.[field],
+  });
   return [
-    {
-      name: `sentinel down-after-milliseconds ${masterName}`,
-      fallback: '30000',
-      running: (node) => monitored(node)?.downAfterMs,
-    },
-    {
-      name: `sentinel failover-timeout ${masterName}`,
-      fallback: '180000',
-      running: (node) => monitored(node)?.failoverTimeoutMs,
-    },
-    {
-      name: `sentinel quorum ${masterName}`,
-      fallback: undefined,
-      running: (node) => monitored(node)?.quorum,
-    },
+    monitored('down-after-milliseconds', '30000', 'downAfterMs'),
+    monitored('failover-timeout', '180000', 'failoverTimeoutMs'),
+    monitored('quorum', undefined, 'quorum'),
   ];
 }
 

@@ -13,8 +13,8 @@ import type { Machine } from '../read/model';
 import { plainOf, valueAt } from '../read/yaml-tree';
 import { isServer, type Member, type ServerMember } from '../setup';
 import { type CheckContext, checkEach, EXITS, type Flaw, type Problem } from './check-context';
-import { invalid } from './invalid-settings';
 import { missingFile, notInContainer, unusedConfig } from './mounted-files';
+import { invalid } from './setting-forms';
 
 export const startFaults = (context: CheckContext): Problem[] =>
   checkEach([...context.group.members, ...context.group.helpers], (member) =>

@@ -17,15 +17,15 @@ import { projectsOnEngine } from './project-containers';
  */
 export async function nextStartOf(
   { monitor, log, isTrusted }: Pick<Application, 'monitor' | 'log' | 'isTrusted'>,
-  examination: Examination,
+  { topology, findings }: Examination,
   repaired: readonly Finding[] = [],
   ignored: readonly string[] = [],
 ): Promise<NextStart | undefined> {
-  if (examination.topology.origin !== 'discovered') return undefined;
+  if (topology.origin !== 'discovered') return undefined;
   let files: readonly string[] = [];
   try {
     const engine = await monitor.connect();
-    const found = await projectsOnEngine(engine, examination.topology);
+    const found = await projectsOnEngine(engine, topology);
     files = found.projects.flatMap((project) => project.files);
     if (files.length === 0) return undefined;
     if (!engine.local)
@@ -36,7 +36,7 @@ export async function nextStartOf(
     if (absent) return unread(files, notHere(found.startedIn.get(absent.name) ?? absent.folder));
     // Loaded on demand: with the YAML parser, it is a third of what `status` would load.
     const { readNextStart } = await import('./read-next-start');
-    return await readNextStart(engine, found, examination, { repaired, ignored }, log);
+    return await readNextStart({ engine, found, topology, log }, { findings, repaired, ignored });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const next = unread(files, withCause(error));

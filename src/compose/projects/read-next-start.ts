@@ -5,10 +5,8 @@ import { exec } from '../../core/docker/exec/exec';
 import { imageBuiltAt } from '../../core/docker/images/images';
 import { hasHostAlias } from '../../core/docker/networks/host-alias';
 import { Failure } from '../../core/model/failure';
-import type { Log } from '../../core/model/log';
 import { namesOf } from '../../core/model/node-names';
 import type { NextStart, Patch, PatchReview } from '../../core/model/observed/next-start';
-import type { Examination } from '../../core/model/rules/examination';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer, runIdOf } from '../../core/model/topology';
@@ -24,7 +22,6 @@ import { differingServices } from '../read/compare-readings';
 import { readable } from '../read/limits';
 import type { Machine, Project, ProjectLabels, Service } from '../read/model';
 import { isEnabled, readProject } from '../read/project';
-import { isLintRule } from '../rules';
 import { serversAtStake } from '../servers-at-stake';
 import {
   isSame,
@@ -46,14 +43,11 @@ import { nextSteps, type Started } from './take-effect';
  * @throws Failure if the files cannot be read, or are not those of the containers
  */
 export async function readNextStart(
-  engine: Engine,
-  found: Projects,
-  { topology, findings }: Examination,
-  { repaired, ignored }: Pick<LiveState, 'repaired'> & { readonly ignored: readonly string[] },
-  log: Log,
+  started: Started,
+  known: Pick<LiveState, 'findings' | 'repaired' | 'ignored'>,
   mayReadAgain = true,
 ): Promise<NextStart> {
-  const started: Started = { engine, found, topology, log };
+  const { engine, found, topology, log } = started;
   const machine = new ProjectFiles(found.projects, log);
   const projects = found.projects.map((labels) => withShellFolder(labels, found, machine));
   const read = projects.map((labels) => readProject(labels, machine));
@@ -70,7 +64,7 @@ export async function readNextStart(
   // Compose may have read other files than we did, which would look like a difference between the two readings.
   if (machine.hasChanged()) {
     if (!mayReadAgain) throw new Failure(text('The files were changed while they were being read'));
-    return readNextStart(engine, found, { topology, findings }, { repaired, ignored }, log, false);
+    return readNextStart(started, known, false);
   }
   const printed = resolved.flatMap((one) => one?.services ?? []);
   const sources = { ...asWritten, resolved: differingServices(services, printed) };
@@ -82,10 +76,8 @@ export async function readNextStart(
     builds = pendingBuilds(before);
   } while (await machine.fetchWanted(engine));
   const live = {
+    ...known,
     topology,
-    findings,
-    repaired,
-    ignored: ignored.filter(isLintRule),
     networks: new Map(networks.flat()),
     hostInterfaces: await hostInterfacesOf(engine),
     runs: await readRunFacts(started),

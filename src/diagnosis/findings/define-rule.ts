@@ -1,14 +1,14 @@
-import { advise, type Remedy } from '../../core/model/rules/remedy';
+import { advise, type RepairOrAdvice, repairWith } from '../../core/model/rules/remedy';
 import {
   type EvidenceLine,
+  idsOf,
   type Match,
   type Rule,
+  SEVERAL_NODES,
   type Symptoms,
-  saidOnce,
 } from '../../core/model/rules/rule';
 import type { RuleId } from '../../core/model/rules/rule-id';
-import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { Text } from '../../core/model/text';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 
 /** A list whose entries may have a condition, as in `[always, isDown && sometimes]`, and may be lists themselves. */
 export type Conditional<T> = readonly (T | readonly T[] | false | undefined)[];
@@ -21,31 +21,39 @@ export type Explained = Conditional<Symptoms | RuleId>;
 const asSymptoms = (one: Symptoms | RuleId): Symptoms => (typeof one === 'string' ? { rules: [one] } : one);
 
 /** A match as its rule writes it. */
-export interface Found extends Omit<Match, 'about' | 'evidence' | 'remedy' | 'explains'> {
+export interface Found extends Omit<Match, 'about' | 'evidence' | 'remedy' | 'explains' | 'parts'> {
   /** By default, it is told from others by its nodes. */
   readonly about?: string;
   readonly evidence: Conditional<EvidenceLine>;
-  /** A text is advice. */
-  readonly remedy: Remedy | Text;
+  readonly remedy: RepairOrAdvice;
   readonly explains?: Explained;
+  readonly parts?: readonly Found[];
 }
 
 /** The part of a match that says what to do. */
 export type Cure = Pick<Found, 'remedy' | 'commands' | 'withheld'>;
 
-export const asMatch = ({ evidence, remedy, explains, ...found }: Found): Match => ({
-  about: found.nodes.join(' '),
-  ...found,
-  evidence: thatApply(evidence),
-  remedy: 'kind' in remedy ? remedy : advise(remedy),
-  ...(explains && { explains: thatApply(explains).map(asSymptoms) }),
-});
+const aboutOf = ({ about, nodes }: Found): string => about ?? nodes.join(' ');
+
+function asMatch(found: Found): Match {
+  const { evidence, remedy, explains, parts, ...rest } = found;
+  return {
+    ...rest,
+    about: aboutOf(found),
+    evidence: thatApply(evidence),
+    remedy: 'kind' in remedy ? repairWith(remedy) : advise(remedy),
+    ...(explains && { explains: thatApply(explains).map(asSymptoms) }),
+    ...(parts && { parts: parts.map(asMatch) }),
+  };
+}
+
+type Find = (snapshot: TopologySnapshot) => Found | readonly Found[];
 
 /** By default, a rule needs only the nodes' answers, offers no repair, and its matches are reported at once. */
 export interface RuleDefinition
   extends Omit<Rule, 'needs' | 'repairs' | 'afterMs' | 'find'>,
     Partial<Pick<Rule, 'needs' | 'repairs' | 'afterMs'>> {
-  readonly find: (snapshot: TopologySnapshot) => Found | readonly Found[];
+  readonly find: Find;
 }
 
 export const defineRule = ({
@@ -62,9 +70,60 @@ export const defineRule = ({
   find: (snapshot) => [find(snapshot)].flat().map(asMatch),
 });
 
+/** What is found about a node. By default, it concerns no other. */
+export type FoundOnNode = Omit<Found, 'nodes'> & Partial<Pick<Found, 'nodes'>>;
+
+type Judge<T> = (item: T, snapshot: TopologySnapshot) => FoundOnNode | undefined;
+
+const onNode = ({ id }: NodeSnapshot, found: FoundOnNode | undefined): Found | [] =>
+  found ? { nodes: [id], ...found } : [];
+
+/** The `find` of a rule that judges each node by itself. */
+export function onEachNode(judge: Judge<NodeSnapshot>): Find {
+  return (snapshot) => snapshot.nodes.flatMap((node) => onNode(node, judge(node, snapshot)));
+}
+
+/** The same for the nodes of one role, as in `onEach(mastersIn, …)`. */
+export function onEach<T extends { readonly node: NodeSnapshot }>(
+  listIn: (snapshot: TopologySnapshot) => readonly T[],
+  judge: Judge<T>,
+): Find {
+  return (snapshot) => listIn(snapshot).flatMap((item) => onNode(item.node, judge(item, snapshot)));
+}
+
+/** The `find` of a rule that has one match for all the nodes that have its problem. */
+export function onNodesThat(
+  hasProblem: (node: NodeSnapshot) => unknown,
+  describe: (nodes: NodeSnapshot[], snapshot: TopologySnapshot) => Omit<Found, 'nodes'>,
+): Find {
+  return (snapshot) => {
+    const nodes = snapshot.nodes.filter(hasProblem);
+    return nodes.length > 0 ? { nodes: idsOf(nodes), ...describe(nodes, snapshot) } : [];
+  };
+}
+
 /** One match for all the items, if there are any. Each item also gets a part of its own. */
-export const foundOnce = <T>(items: readonly T[], foundOf: (items: readonly [T, ...T[]]) => Found): Match[] =>
-  saidOnce(items, (some) => asMatch(foundOf(some)));
+export function foundOnce<T>(items: readonly T[], foundOf: (items: readonly [T, ...T[]]) => Found): Found[] {
+  const [first, ...more] = items;
+  if (first === undefined) return [];
+  const whole = foundOf([first, ...more]);
+  if (more.length === 0) return [whole];
+  return [{ ...whole, about: SEVERAL_NODES, parts: items.map((item) => foundOf([item])) }];
+}
+
+/** Reports what the owner chose apart from the rest, so that repairing the rest leaves it alone. */
+export function splitByChoice<T>(
+  items: readonly T[],
+  isChosen: (item: T) => boolean,
+  foundOf: (items: readonly T[]) => readonly Found[],
+): Found[] {
+  const faults = foundOf(items.filter((item) => !isChosen(item)));
+  const choices = foundOf(items.filter(isChosen)).map((found): Found => {
+    const isTaken = faults.some((fault) => aboutOf(fault) === aboutOf(found));
+    return { ...found, about: isTaken ? found.nodes.join(' ') : found.about, isChoice: true };
+  });
+  return [...faults, ...choices];
+}
 
 /** A few items are evidence enough, however many nodes have the problem. */
 export const quoteSome = <T>(

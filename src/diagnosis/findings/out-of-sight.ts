@@ -29,14 +29,14 @@ export function unlessOutOfSight(
   const unseen = masters.find((node) => isOutOfSight(node, snapshot));
   if (!unseen) return { remedy };
   const check = checkItsMachine(unseen, snapshot);
-  if (!('repair' in remedy)) return { remedy: check };
-  if (remedy.repair.kind !== 'takeOver') return { remedy };
+  if (!('kind' in remedy)) return { remedy: check };
+  if (remedy.kind !== 'takeOver') return { remedy };
   return {
     remedy: text(
       '{0} {1}',
       check,
       text('Only if it has stopped for good, promote a replica with {0}.', userAction('failover')),
     ),
-    withheld: remedy.repair,
+    withheld: remedy,
   };
 }

@@ -10,7 +10,6 @@ import {
   type ServerAccess,
   type ShownLogin,
 } from '../../core/model/observed/evidence';
-import { repairWith } from '../../core/model/rules/remedy';
 import { adviseRestart } from '../../core/model/rules/restart-advice';
 import { observation } from '../../core/model/rules/rule';
 import { recentRefusals, refusalLine } from '../../core/model/rules/server-records';
@@ -236,7 +235,7 @@ export function loginMismatch(link: Link): Mismatch | undefined {
       ? text('the replica sends a password, but the master has none')
       : text('the credentials that the target node requires are missing or wrong');
   if (kind === 'replication') {
-    const remedy = repairWith({ kind: 'setMasterPassword', nodes: [from.id] });
+    const remedy = { kind: 'setMasterPassword', nodes: [from.id] } as const;
     return { aspect, cause, evidence, unnamedUser, remedy };
   }
   const remedy =

@@ -1,5 +1,5 @@
 import type { LoginFault } from '../../core/model/observed/evidence';
-import type { Remedy } from '../../core/model/rules/remedy';
+import type { RepairOrAdvice } from '../../core/model/rules/remedy';
 import type { EvidenceLine, Input } from '../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
@@ -41,6 +41,5 @@ export interface Mismatch {
   readonly unnamedUser?: string | undefined;
   /** The settings of both ends. */
   readonly evidence: readonly EvidenceLine[];
-  /** A text is advice. */
-  readonly remedy: Remedy | Text;
+  readonly remedy: RepairOrAdvice;
 }

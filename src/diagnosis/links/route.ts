@@ -3,11 +3,11 @@
 import { isAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import { placeOf } from '../../core/model/rules/address-place';
 import { areApart, commonNetwork, HOST, networksOf, networkWords } from '../../core/model/rules/networks';
-import { type Remedy, repairWith } from '../../core/model/rules/remedy';
+import type { RepairOrAdvice } from '../../core/model/rules/remedy';
 import { adviseRestart, withRecreation } from '../../core/model/rules/restart-advice';
 import { idsOf, observation } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
+import { text } from '../../core/model/text';
 import { hostOf, observedRole } from '../../core/model/topology';
 import {
   type Announced,
@@ -29,10 +29,8 @@ export const CONNECT_NETWORKS = text(
 );
 
 /** @param network undefined if none is known that would do */
-export const joinRemedy = (nodes: readonly NodeSnapshot[], network: string | undefined): Remedy | Text =>
-  network === undefined
-    ? CONNECT_NETWORKS
-    : repairWith({ kind: 'joinNetwork', nodes: idsOf(nodes), network });
+export const joinRemedy = (nodes: readonly NodeSnapshot[], network: string | undefined): RepairOrAdvice =>
+  network === undefined ? CONNECT_NETWORKS : { kind: 'joinNetwork', nodes: idsOf(nodes), network };
 
 export function networkMismatch(link: Link, snapshot: TopologySnapshot): Mismatch | undefined {
   const { from, to } = link;
@@ -197,7 +195,7 @@ function wronglyAnnounced(link: Link, wrong: readonly Announced[], isCertain: bo
     // Cluster nodes pass a change on at once. Sentinels would keep the old address.
     remedy:
       isCertain && from.intended !== 'sentinel'
-        ? repairWith({ kind: 'setConfig', nodes: [to.id], settings: Object.fromEntries(unset) })
+        ? { kind: 'setConfig', nodes: [to.id], settings: Object.fromEntries(unset) }
         : text(
             'Remove {0} from the configuration of {1}, or announce an address at which the other nodes can reach this node.',
             directives,

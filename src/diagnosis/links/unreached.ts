@@ -1,9 +1,9 @@
 import { someNames } from '../../core/model/node-names';
-import { type Remedy, type Repair, repairWith } from '../../core/model/rules/remedy';
+import type { Repair, RepairOrAdvice } from '../../core/model/rules/remedy';
 import type { EvidenceLine, Match } from '../../core/model/rules/rule';
 import { recordLines } from '../../core/model/rules/server-records';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
+import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/group-by';
 import { checkLink } from './check-link';
 import type { Link, Mismatch } from './link';
@@ -68,14 +68,11 @@ export function describeUnreached({
 }
 
 /** The remedy of a mismatch, for all the nodes that need the same repair. */
-export function sharedRemedy({ remedy }: Mismatch, all: readonly (Mismatch | undefined)[]): Remedy | Text {
-  if (!('repair' in remedy) || !('nodes' in remedy.repair)) return remedy;
+export function sharedRemedy({ remedy }: Mismatch, all: readonly (Mismatch | undefined)[]): RepairOrAdvice {
+  if (!('nodes' in remedy)) return remedy;
   const withoutNodes = (repair: Repair): string => JSON.stringify({ ...repair, nodes: [] });
-  const nodes = all.flatMap((one) => {
-    const other = one && 'repair' in one.remedy ? one.remedy.repair : undefined;
-    return other && 'nodes' in other && withoutNodes(other) === withoutNodes(remedy.repair)
-      ? other.nodes
-      : [];
-  });
-  return repairWith({ ...remedy.repair, nodes: [...new Set(nodes)] });
+  const nodes = all.flatMap((one) =>
+    one && 'nodes' in one.remedy && withoutNodes(one.remedy) === withoutNodes(remedy) ? one.remedy.nodes : [],
+  );
+  return { ...remedy, nodes: [...new Set(nodes)] };
 }

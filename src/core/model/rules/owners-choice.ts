@@ -5,7 +5,7 @@
 import { usualName } from '../config/directives';
 import { CHOICES, type StartsWith } from '../observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import type { Finding, Match } from './rule';
+import type { Finding } from './rule';
 
 export const isOwnersChoice = ({ isChoice }: Finding): boolean => isChoice === true;
 
@@ -35,18 +35,4 @@ export function isWritten(
   if (evidence?.startsWith === undefined) return true;
   const written = evidence.startsWith[name];
   return written !== undefined && (value === undefined || written === value.toLowerCase());
-}
-
-/** Reports what the owner chose apart from the rest, so that repairing the rest leaves it alone. */
-export function splitByChoice<T>(
-  items: readonly T[],
-  isChosen: (item: T) => boolean,
-  matchesOf: (items: readonly T[]) => readonly Match[],
-): Match[] {
-  const faults = matchesOf(items.filter((item) => !isChosen(item)));
-  const choices = matchesOf(items.filter(isChosen)).map((match): Match => {
-    const isTaken = faults.some(({ about }) => about === match.about);
-    return { ...match, about: isTaken ? match.nodes.join(' ') : match.about, isChoice: true };
-  });
-  return [...faults, ...choices];
 }

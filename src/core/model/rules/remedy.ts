@@ -85,6 +85,9 @@ export type RepairKind = Repair['kind'];
 export type Remedy =
   { readonly kind: 'action'; readonly repair: Repair } | { readonly kind: 'advice'; readonly text: Text };
 
+/** A remedy as rules write it. A text is advice. */
+export type RepairOrAdvice = Repair | Text;
+
 export const repairWith = (repair: Repair): Remedy => ({ kind: 'action', repair });
 
 export const advise = (words: Text): Remedy => ({ kind: 'advice', text: words });

@@ -4,7 +4,6 @@ import { someNames } from '../node-names';
 import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { userAction } from '../user-actions';
-import { advise, type Remedy } from './remedy';
 
 /** One that we cannot ask may have keys. */
 const mayHaveData = ({ intended, answer }: NodeSnapshot): boolean =>
@@ -50,8 +49,8 @@ function recreationWarning(nodes: readonly NodeSnapshot[]): Text | undefined {
 }
 
 /** @param change a sentence on what to change in the configuration of these nodes */
-export const adviseRestart = (change: Text, nodes: readonly NodeSnapshot[]): Remedy =>
-  advise(text('{0} {1}', change, restartSentence(nodes)));
+export const adviseRestart = (change: Text, nodes: readonly NodeSnapshot[]): Text =>
+  text('{0} {1}', change, restartSentence(nodes));
 
 /** @param change a sentence that tells the user to replace containers, or to change what takes a new one */
 export function withRecreation(change: Text, nodes: readonly NodeSnapshot[]): Text {

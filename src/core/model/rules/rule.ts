@@ -11,7 +11,7 @@ import { type Text, text } from '../text';
 import { membersOf, replicationOf, type Shard, topologyStructure } from '../topology';
 import { userAction } from '../user-actions';
 import { oncePer } from '../util/cache';
-import { advise, type Remedy, type Repair, type RepairKind, repairWith } from './remedy';
+import { type Remedy, type Repair, type RepairKind, type RepairOrAdvice, repairWith } from './remedy';
 import type { RuleId } from './rule-id';
 
 /** `info` is advice: it harms nothing today and would not stop a failover, so it does not affect the health. */
@@ -126,28 +126,28 @@ export const linkFields = ({ masterHost, masterPort, link }: ReplicaFacts): stri
 export const idsOf = (nodes: readonly NodeSnapshot[]): readonly string[] => nodes.map((n) => n.id);
 
 /** What reconnects nodes that are cut off. A running container cannot join the network of another one. */
-export const reconnect = (nodes: readonly NodeSnapshot[], network: string): Remedy =>
+export const reconnect = (nodes: readonly NodeSnapshot[], network: string): RepairOrAdvice =>
   nodes.some(({ container }) => container?.sharedNetwork)
-    ? advise(text('Stop all nodes, then use {0}.', userAction('startAll')))
-    : repairWith({ kind: 'joinNetwork', nodes: idsOf(nodes), network });
+    ? text('Stop all nodes, then use {0}.', userAction('startAll'))
+    : { kind: 'joinNetwork', nodes: idsOf(nodes), network };
 
 /**
  * A repair that starts the stopped nodes, else unpauses the paused ones, else reconnects those that are cut off;
  * undefined if there are none. Nodes whose machine does not respond are up to the user.
  */
-export function wakeNodes(nodes: readonly NodeSnapshot[]): Remedy | undefined {
+export function wakeNodes(nodes: readonly NodeSnapshot[]): RepairOrAdvice | undefined {
   const there = nodes.filter((n) => !n.container?.machineIsAway);
   const stopped = there.filter((n) => n.container?.state === 'exited');
-  if (stopped.length > 0) return repairWith({ kind: 'startNodes', nodes: idsOf(stopped) });
+  if (stopped.length > 0) return { kind: 'startNodes', nodes: idsOf(stopped) };
   const paused = there.filter((n) => n.container?.state === 'paused');
-  if (paused.length > 0) return repairWith({ kind: 'unpauseNodes', nodes: idsOf(paused) });
+  if (paused.length > 0) return { kind: 'unpauseNodes', nodes: idsOf(paused) };
   const network = there.find((n) => n.container?.cutOffFrom !== undefined)?.container?.cutOffFrom;
   if (network !== undefined) {
     const cutOff = there.filter((n) => n.container?.cutOffFrom === network);
     return reconnect(cutOff, network);
   }
   const away = nodes.find((n) => n.container?.machineIsAway)?.container?.machine;
-  return away === undefined ? undefined : advise(text('Start the machine {0}', away));
+  return away === undefined ? undefined : text('Start the machine {0}', away);
 }
 
 /** For servers that do not respond, if nothing tells us whether they run. */
@@ -169,17 +169,8 @@ export const shardsIn = oncePerSnapshot((snapshot): readonly (Shard & { nodes: r
   topologyStructure(snapshot).shards.map((shard) => ({ ...shard, nodes: membersOf(shard) })),
 );
 
-/** In place of all their ids, which would be too long to type. */
-const SEVERAL_NODES = 'nodes';
-
-/** One match for all the items, if there are any. */
-export function saidOnce<T>(items: readonly T[], matchOf: (items: readonly [T, ...T[]]) => Match): Match[] {
-  const [first, ...more] = items;
-  if (first === undefined) return [];
-  const whole = matchOf([first, ...more]);
-  if (more.length === 0) return [whole];
-  return [{ ...whole, about: SEVERAL_NODES, parts: items.map((item) => matchOf([item])) }];
-}
+/** What a match for several nodes is about, in place of all their ids, which would be too long to type. */
+export const SEVERAL_NODES = 'nodes';
 
 const withParts = <F extends Finding>(found: readonly F[]): F[] =>
   found.flatMap((f) => [

@@ -2,7 +2,6 @@ import { isLoopback } from '../../../core/model/addresses/addresses';
 import type { MisannouncedEvidence } from '../../../core/model/observed/evidence';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart, hasFixedAddress } from '../../../core/model/rules/networks';
-import { repairWith } from '../../../core/model/rules/remedy';
 import {
   evidenceLine,
   idsOf,
@@ -19,7 +18,7 @@ import { announcementMismatch } from '../../links/route';
 import { announcesPublishedPort } from '../../repair/plans/announcements';
 import { clusteredIn, wrongAnnouncement } from '../../repair/plans/cluster';
 import { staleLinks } from '../../repair/plans/meet';
-import { asMatch, defineRule, type Found } from '../define-rule';
+import { defineRule, type Found } from '../define-rule';
 import { type ClusterMember, distinctEntries, membersIn, parties, peerLine, saidOf } from './cluster-views';
 
 interface Drifted {
@@ -118,7 +117,7 @@ export const driftedAddress = defineRule({
         ])
         .slice(0, 12),
       explains: [...DISCONNECTED, 'cut-peers', 'bus-unreachable'],
-      remedy: repairWith({ kind: isLoose ? 'fixAddress' : 'reintroduceNodes', nodes: idsOf(nodes) }),
+      remedy: { kind: isLoose ? 'fixAddress' : 'reintroduceNodes', nodes: idsOf(nodes) },
     };
   },
 });
@@ -142,7 +141,7 @@ function staleMasterAddresses(snapshot: TopologySnapshot): Found[] {
         observation(master.node, `address ${master.place.ip}`),
       ],
       explains: DISCONNECTED,
-      remedy: repairWith({ kind: 'reintroduceNodes', nodes: [node.id] }),
+      remedy: { kind: 'reintroduceNodes', nodes: [node.id] },
     }));
 }
 
@@ -214,8 +213,8 @@ function unreachableAnnouncements(
           ),
           withheld: repair,
         }
-      : { remedy: repairWith(repair) }),
-    ...(all.length > 1 && { parts: all.flatMap((one) => unreachableAnnouncements([one])).map(asMatch) }),
+      : { remedy: repair }),
+    ...(all.length > 1 && { parts: all.flatMap((one) => unreachableAnnouncements([one])) }),
   };
 }
 

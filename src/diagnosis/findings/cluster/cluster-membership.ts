@@ -1,7 +1,6 @@
 import { turnsUsAway } from '../../../core/model/answers/refusals';
 import { namesOf } from '../../../core/model/node-names';
 import { mayBeOutOfSight } from '../../../core/model/rules/address-place';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { downOrMoved, evidenceLine, idsOf, replicasIn, wakeNodes } from '../../../core/model/rules/rule';
 import { DISCONNECTED } from '../../../core/model/rules/symptoms';
 import { formatSlots } from '../../../core/model/slot-ranges';
@@ -49,7 +48,7 @@ export const sameNodeId = defineRule({
         nodes: idsOf(nodes),
         evidence: [...same.map((m) => peerLine(m.node, m.self)), ...listed.slice(0, 4)],
         explains: [...DISCONNECTED, { rules: ['drifted-address'], on: idsOf(nodes) }],
-        remedy: repairWith({ kind: 'separateTwins', nodes: idsOf(nodes) }),
+        remedy: { kind: 'separateTwins', nodes: idsOf(nodes) },
       };
     }),
 });
@@ -76,7 +75,7 @@ export const equalEpochs = defineRule({
           ),
           nodes: idsOf(nodes),
           evidence: same.map(({ by, line }) => peerLine(by.node, line)),
-          remedy: repairWith({ kind: 'separateEpochs', nodes: idsOf(nodes) }),
+          remedy: { kind: 'separateEpochs', nodes: idsOf(nodes) },
         };
       }),
 });
@@ -110,7 +109,7 @@ export const leftovers = defineRule({
         return {
           ...match,
           what: text('A node that does not exist is listed: {0}', `${peer.id.slice(0, 8)} ${address}`),
-          remedy: repairWith(forget),
+          remedy: forget,
         };
       const ifGone = text(
         'If it is gone for good, make the other nodes forget it with {0}.',
@@ -187,7 +186,7 @@ export const lostMajority = defineRule({
       ...unlessOutOfSight(
         gone,
         orphans.length > 0
-          ? repairWith({ kind: 'takeOver', replicas: orphans.map(({ node }) => node.id) })
+          ? { kind: 'takeOver', replicas: orphans.map(({ node }) => node.id) }
           : (wakeNodes(gone) ??
               (gone.some(({ container }) => container)
                 ? text(
@@ -242,7 +241,7 @@ export const strangers = defineRule({
         explains: self.slots.length > 0 && !elsewhere ? ['unassigned-slots', 'refuses-all'] : [],
         remedy:
           alone || !elsewhere
-            ? repairWith({ kind: 'reintroduceNodes', nodes: [node.id] })
+            ? { kind: 'reintroduceNodes', nodes: [node.id] }
             : text('Leave it as it is, and keep the two clusters on separate networks.'),
       };
     });

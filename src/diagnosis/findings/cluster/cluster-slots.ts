@@ -1,6 +1,5 @@
 import { turnsUsAway } from '../../../core/model/answers/refusals';
 import { namesOf } from '../../../core/model/node-names';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
 import { countSlots, formatSlots, includesSlot, rangesWhere } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -64,7 +63,7 @@ function awayOwner(snapshot: TopologySnapshot, members: readonly ClusterMember[]
 }
 
 function remedyFor(node: NodeSnapshot | undefined, replicas: readonly ClusterMember[]): Found['remedy'] {
-  if (replicas.length > 0) return repairWith({ kind: 'takeOver', replicas: replicas.map((r) => r.node.id) });
+  if (replicas.length > 0) return { kind: 'takeOver', replicas: replicas.map((r) => r.node.id) };
   return (
     wakeNodes(node ? [node] : []) ??
     text(
@@ -100,7 +99,7 @@ export const refusesAll = defineRule({
       evidence: quoteSome(nodes, (n) =>
         evidenceLine(n, 'cluster_state:fail, cluster-require-full-coverage yes'),
       ),
-      remedy: repairWith({ kind: 'allowPartialCoverage', nodes: idsOf(nodes) }),
+      remedy: { kind: 'allowPartialCoverage', nodes: idsOf(nodes) },
     };
   },
 });
@@ -123,7 +122,7 @@ export const twoOwners = defineRule({
       why: text('Both owners accept writes for these slots, so the same key may have two different values.'),
       nodes: [...rivals].map((m) => m.node.id),
       evidence: [...rivals].map((m) => peerLine(m.node, m.self)),
-      remedy: repairWith({ kind: 'agreeOnSlots', slots }),
+      remedy: { kind: 'agreeOnSlots', slots },
     };
   },
 });
@@ -158,7 +157,7 @@ export const unassignedSlots = defineRule({
         ...quoteSome(members, (m) => evidenceLine(m.node, `cluster_slots_assigned:${m.view.slotsAssigned}`)),
         ...strays.slice(0, 6),
       ],
-      remedy: repairWith({ kind: 'coverSlots', slots }),
+      remedy: { kind: 'coverSlots', slots },
       explains: ['refuses-all'],
     };
   },
@@ -201,7 +200,7 @@ export const viewsDiffer = defineRule({
       evidence: quoteSome([...most.slice(0, 1), ...rest.flat()], (m) =>
         observation(m.node, ownerLine(m, slots[0]?.[0])),
       ),
-      remedy: repairWith({ kind: 'agreeOnSlots', slots }),
+      remedy: { kind: 'agreeOnSlots', slots },
     };
   },
 });
@@ -263,13 +262,12 @@ export const bareMaster = defineRule({
         why: text('If it fails, no replica can take over, and its slots are not served.'),
         nodes: [node.id],
         evidence: [observation(by.node, `lists no replica of ${node.name}`)],
-        remedy:
-          wakeNodes(absent) ??
-          awaitPods(snapshot, by.view) ??
-          repairWith({ kind: 'attachReplica', master: node.id }),
+        remedy: wakeNodes(absent) ?? awaitPods(snapshot, by.view) ?? attachReplica(node),
       }));
   },
 });
+
+const attachReplica = ({ id }: NodeSnapshot) => ({ kind: 'attachReplica', master: id }) as const;
 
 /** A pod that is down has a new address, so the cluster's entry for a replaced master does not lead to it. */
 function awaitPods({ nodes }: TopologySnapshot, { peers }: ClusterView): Text | undefined {
@@ -314,7 +312,7 @@ export const unevenReplicas = defineRule({
       evidence: counts.map(({ node, by, replicas }) =>
         observation(by.node, `replicas of ${node.name} that it lists: ${replicas}`),
       ),
-      remedy: repairWith({ kind: 'spreadReplicas' }),
+      remedy: { kind: 'spreadReplicas' },
     };
   },
 });
@@ -347,7 +345,7 @@ export const unreachableRedirection = defineRule({
         observation(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`),
       ),
       remedy: canBePublished(snapshot)
-        ? repairWith({ kind: 'publishPort', nodes: idsOf(nodes) })
+        ? { kind: 'publishPort', nodes: idsOf(nodes) }
         : text(
             'Run the client in a container on the same network, use an address map, or let the nodes announce a host name that is reachable from here.',
           ),

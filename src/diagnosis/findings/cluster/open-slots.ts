@@ -1,5 +1,4 @@
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { type EvidenceLine, evidenceLine, observation } from '../../../core/model/rules/rule';
 import { formatSlots, rangesOf } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -46,7 +45,7 @@ function finding(alike: readonly [OpenedSlot, ...OpenedSlot[]], snapshot: Topolo
     ),
     nodes: who.map((m) => m.node.id),
     evidence: alike.slice(0, 2).flatMap((open) => who.flatMap((m) => lines(m, open))),
-    remedy: repairWith({ kind: 'closeSlots', slots }),
+    remedy: { kind: 'closeSlots', slots },
   };
 }
 

@@ -2,7 +2,6 @@ import { formatBytes } from '../../../core/model/format';
 import { namesOf, someNames } from '../../../core/model/node-names';
 import { isBelow, type ModulesEvidence } from '../../../core/model/observed/evidence';
 import { HOST, networksOf } from '../../../core/model/rules/networks';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
 import { evidenceLine, idsOf, observation, reconnect } from '../../../core/model/rules/rule';
 import { exitsOf, symptomsOfAbsence } from '../../../core/model/rules/symptoms';
@@ -11,7 +10,7 @@ import { processOf, runnerOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { containerOf, isPaused } from '../../../core/model/topology';
 import { SOON_MS } from '../../../topologies/create/tls';
-import { defineRule, type Found, foundOnce, quoteSome } from '../define-rule';
+import { defineRule, type Found, foundOnce, onEachNode, onNodesThat, quoteSome } from '../define-rule';
 
 export const cutOff = defineRule({
   id: 'cut-off',
@@ -61,7 +60,7 @@ export const endingCertificate = defineRule({
       ),
       nodes: idsOf(ending),
       evidence: ending.map((node) => observation(node, `notAfter=${new Date(endOf(node)).toISOString()}`)),
-      remedy: repairWith({ kind: 'renewCertificates', nodes: idsOf(certified) }),
+      remedy: { kind: 'renewCertificates', nodes: idsOf(certified) },
     };
   },
 });
@@ -84,22 +83,20 @@ export const foreignCertificate = defineRule({
   summary: 'A TLS certificate does not cover the current address of its node',
   severities: ['warning', 'info'],
   repairs: ['renewCertificates'],
-  find: ({ nodes }) =>
-    nodes.flatMap((node) => {
-      const { certificate, container } = node.evidence ?? {};
-      const { ip } = node.container ?? {};
-      const has = new Set([ip, ...(container?.networks ?? []).map(({ address }) => address)]);
-      const missing = [...has].filter((one) => one && !certificate?.addresses.includes(one));
-      if (!certificate || missing.length === 0) return [];
-      return {
-        severity: missing.includes(ip) ? 'warning' : 'info',
-        what: text('The certificate of {0} does not cover its current address', node.name),
-        why: text('Clients that verify certificates refuse to connect to it at {0}.', missing.join(', ')),
-        nodes: [node.id],
-        evidence: [observation(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
-        remedy: repairWith({ kind: 'renewCertificates', nodes: [node.id] }),
-      };
-    }),
+  find: onEachNode((node) => {
+    const { certificate, container } = node.evidence ?? {};
+    const { ip } = node.container ?? {};
+    const has = new Set([ip, ...(container?.networks ?? []).map(({ address }) => address)]);
+    const missing = [...has].filter((one) => one && !certificate?.addresses.includes(one));
+    if (!certificate || missing.length === 0) return undefined;
+    return {
+      severity: missing.includes(ip) ? 'warning' : 'info',
+      what: text('The certificate of {0} does not cover its current address', node.name),
+      why: text('Clients that verify certificates refuse to connect to it at {0}.', missing.join(', ')),
+      evidence: [observation(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
+      remedy: { kind: 'renewCertificates', nodes: [node.id] },
+    };
+  }),
 });
 
 /** Share of a core that rules out waiting for disk or memory, even if others compete for the processor. */
@@ -111,13 +108,13 @@ export const hanging = defineRule({
   summary: 'A server is busy and does not respond',
   severities: ['error'],
   afterMs: 5000,
-  find: (snapshot) =>
-    snapshot.nodes.filter(isBusy).map((node) => ({
+  find: onEachNode((node, snapshot) => {
+    if (!isBusy(node)) return undefined;
+    return {
       what: text('{0} hangs: it is busy and does not respond', node.name),
       why: text(
         'Its server is executing a long command or script. In a cluster, Redis 7.2 to 8.0 can also get stuck in an endless loop when failover messages arrive out of order and nodes are listed as replicas of each other.',
       ),
-      nodes: [node.id],
       evidence: [
         evidenceLine(node, node.answer.kind === 'unreachable' ? node.answer.cause : ''),
         observation(node, `CPU: ${Math.round((node.evidence?.coreShare ?? 0) * 100)} % of a core`),
@@ -130,7 +127,8 @@ export const hanging = defineRule({
             'If you know what the server is working on, wait. Otherwise restart the node, which loses what it has not saved: it does not respond even to SHUTDOWN or SCRIPT KILL.',
           ),
       explains: symptomsOfAbsence([node], snapshot),
-    })),
+    };
+  }),
 });
 
 const isBusy = ({ container, answer, evidence }: NodeSnapshot): boolean =>
@@ -177,7 +175,7 @@ function hasEnded({ node, modules }: Affected, all: readonly Affected[]): Found 
     why: WHY_TWICE,
     nodes: [node.id],
     evidence: [evidenceLine(node, modules.ended ?? ''), ...linesOf({ node, modules })],
-    remedy: repairWith({ kind: stopped ? 'startNodes' : 'loadModulesOnce', nodes: [node.id] }),
+    remedy: { kind: stopped ? 'startNodes' : 'loadModulesOnce', nodes: [node.id] },
     explains: exitsOf(all.map((one) => one.node)),
   };
 }
@@ -190,7 +188,7 @@ function willEnd(affected: readonly Affected[]): Found {
     why: WHY_TWICE,
     nodes: idsOf(nodes),
     evidence: affected.flatMap(linesOf),
-    remedy: repairWith({ kind: 'loadModulesOnce', nodes: idsOf(nodes) }),
+    remedy: { kind: 'loadModulesOnce', nodes: idsOf(nodes) },
   };
 }
 
@@ -226,7 +224,7 @@ export const noVolume = defineRule({
             evidenceLine(node, `dir ${dir}`),
             observation(node, `mounts: ${mounts.join(', ') || '-'}`),
           ]),
-        remedy: repairWith({ kind: 'recreateWithVolume', nodes: idsOf(nodes) }),
+        remedy: { kind: 'recreateWithVolume', nodes: idsOf(nodes) },
       };
     });
   },
@@ -249,13 +247,13 @@ export const outOfMemory = defineRule({
   uses: ['container'],
   summary: 'A server was killed because it ran out of memory',
   severities: ['error'],
-  find: ({ nodes }) =>
-    nodes.filter(wasKilled).map((node) => ({
+  find: onEachNode((node) => {
+    if (!wasKilled(node)) return undefined;
+    return {
       what: text('{0} was killed because it ran out of memory', node.name),
       why: text(
         'Any data that the node had not written to disk is lost, and the node will run out of memory again.',
       ),
-      nodes: [node.id],
       evidence: [
         evidenceLine(node, `OOMKilled, ${runnerOf(node)?.status}`),
         observation(node, `memory limit ${formatBytes(processOf(node)?.memoryLimit ?? 0)}`),
@@ -264,7 +262,8 @@ export const outOfMemory = defineRule({
         'Give the container more memory, or set maxmemory well below the container’s memory limit.',
       ),
       explains: exitsOf([node]),
-    })),
+    };
+  }),
 });
 
 /** A frozen container: its clock stands still, and its connections stay open but silent. */
@@ -274,9 +273,7 @@ export const paused = defineRule({
   summary: 'A container is paused',
   severities: ['warning'],
   repairs: ['unpauseNodes'],
-  find: (snapshot) => {
-    const found = snapshot.nodes.filter(isPaused);
-    if (found.length === 0) return [];
+  find: onNodesThat(isPaused, (found, snapshot) => {
     const ours = found.filter(({ evidence }) => evidence?.isPausedByUs);
     return {
       what:
@@ -292,12 +289,11 @@ export const paused = defineRule({
           : text(
               'Clients wait for a paused node instead of getting an error. When the node is unpaused, it is unaware that time has passed.',
             ),
-      nodes: idsOf(found),
       evidence: quoteSome(found, (node) => evidenceLine(node, containerOf(node).status)),
-      remedy: repairWith({ kind: 'unpauseNodes', nodes: idsOf(found) }),
+      remedy: { kind: 'unpauseNodes', nodes: idsOf(found) },
       explains: symptomsOfAbsence(found, snapshot),
     };
-  },
+  }),
 });
 
 /** A host port that two containers publish, so that only one of them can run. */
@@ -306,30 +302,28 @@ export const portTaken = defineRule({
   needs: ['container'],
   summary: 'Two containers need the same port of the host',
   severities: ['warning'],
-  find: ({ nodes }) =>
-    nodes.flatMap((node) => {
-      const taken = node.evidence?.container?.portTaken;
-      if (!taken) return [];
-      const isOnHost = networksOf(node)?.includes(HOST);
-      return {
-        what: isOnHost
-          ? text(
-              '{0} and {1} both need port {2} of the host’s network, where “-p” has no effect',
-              node.name,
-              taken.by,
-              taken.port,
-            )
-          : text('{0} and {1} publish the same port, {2}', node.name, taken.by, taken.port),
-        why: text('Only one of them can run at a time.'),
-        nodes: [node.id],
-        evidence: [observation(node, `${containerOf(node).status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
-        remedy: withRecreation(
-          isOnHost
-            ? text('Give each server a port of its own, with “--port” or in its configuration file.')
-            : text('Recreate one of the containers with a different port.'),
-          [node],
-        ),
-        explains: exitsOf([node]),
-      };
-    }),
+  find: onEachNode((node) => {
+    const taken = node.evidence?.container?.portTaken;
+    if (!taken) return undefined;
+    const isOnHost = networksOf(node)?.includes(HOST);
+    return {
+      what: isOnHost
+        ? text(
+            '{0} and {1} both need port {2} of the host’s network, where “-p” has no effect',
+            node.name,
+            taken.by,
+            taken.port,
+          )
+        : text('{0} and {1} publish the same port, {2}', node.name, taken.by, taken.port),
+      why: text('Only one of them can run at a time.'),
+      evidence: [observation(node, `${containerOf(node).status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
+      remedy: withRecreation(
+        isOnHost
+          ? text('Give each server a port of its own, with “--port” or in its configuration file.')
+          : text('Recreate one of the containers with a different port.'),
+        [node],
+      ),
+      explains: exitsOf([node]),
+    };
+  }),
 });

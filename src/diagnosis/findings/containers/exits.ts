@@ -7,7 +7,6 @@ import {
   UNRESOLVED_NAME,
 } from '../../../core/logs/known-messages';
 import { someNames } from '../../../core/model/node-names';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { adviseRestart } from '../../../core/model/rules/restart-advice';
 import { type EvidenceLine, evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
@@ -16,7 +15,7 @@ import { processOf, runnerOf } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
 import { boundAddresses, setting, settingLine } from '../../links/ends';
-import { defineRule, type Found, quoteSome } from '../define-rule';
+import { defineRule, type Found, type FoundOnNode, onEachNode, quoteSome } from '../define-rule';
 import { logCommand, tryCommand } from '../next-step';
 import { mendInPod } from '../servers/damaged-aof';
 
@@ -88,7 +87,7 @@ function exitOf(nodes: readonly [NodeSnapshot, ...NodeSnapshot[]], snapshot: Top
   const { fatalLine, container, log } = first.evidence ?? {};
   const meaning = meaningOfExit(first);
   const cause = meaning?.cause ?? fatalLine;
-  const start = repairWith({ kind: 'startNodes', nodes: idsOf(nodes) });
+  const start = { kind: 'startNodes', nodes: idsOf(nodes) } as const;
   const match = {
     nodes: idsOf(nodes),
     evidence: [...quoteSome(nodes, logEvidence), evidenceLine(first, `ExitCode ${container?.exitCode}`)],
@@ -130,31 +129,30 @@ export const restarting = defineRule({
   uses: ['container', 'log', 'config'],
   summary: 'A container keeps restarting',
   severities: ['error'],
-  find: (snapshot) =>
-    snapshot.nodes.filter(isRestarting).map((node) => {
-      const meaning = meaningOfExit(node);
-      const cause = meaning?.cause ?? node.evidence?.fatalLine;
-      return {
-        what:
-          cause === undefined
-            ? text('The container of {0} keeps restarting', node.name)
-            : text('The container of {0} keeps restarting: {1}', node.name, cause),
-        ...(cause !== undefined && { brief: text('keeps restarting ({0})', cause) }),
-        why: text(
-          'Its server exits shortly after each start, so it cannot serve clients, and other nodes keep losing their connection to it.',
-        ),
-        nodes: [node.id],
-        evidence: [
-          ...logEvidence(node),
-          evidenceLine(node, runnerOf(node)?.status ?? ''),
-          evidenceLine(node, `RestartCount ${processOf(node)?.restartCount ?? '?'}`),
-        ],
-        ...((meaning === DAMAGED_AOF && mendInPod(node, snapshot)) || {
-          remedy: meaning?.advice ?? readLog(node),
-        }),
-        explains: symptomsOfAbsence([node], snapshot),
-      };
-    }),
+  find: onEachNode((node, snapshot) => {
+    if (!isRestarting(node)) return undefined;
+    const meaning = meaningOfExit(node);
+    const cause = meaning?.cause ?? node.evidence?.fatalLine;
+    return {
+      what:
+        cause === undefined
+          ? text('The container of {0} keeps restarting', node.name)
+          : text('The container of {0} keeps restarting: {1}', node.name, cause),
+      ...(cause !== undefined && { brief: text('keeps restarting ({0})', cause) }),
+      why: text(
+        'Its server exits shortly after each start, so it cannot serve clients, and other nodes keep losing their connection to it.',
+      ),
+      evidence: [
+        ...logEvidence(node),
+        evidenceLine(node, runnerOf(node)?.status ?? ''),
+        evidenceLine(node, `RestartCount ${processOf(node)?.restartCount ?? '?'}`),
+      ],
+      ...((meaning === DAMAGED_AOF && mendInPod(node, snapshot)) || {
+        remedy: meaning?.advice ?? readLog(node),
+      }),
+      explains: symptomsOfAbsence([node], snapshot),
+    };
+  }),
 });
 
 /** A start script that is still waiting for something, or that outlived its server. */
@@ -166,28 +164,26 @@ export const notListening = defineRule({
   severities: ['error'],
   afterMs: 10_000,
   settleMs: 3000,
-  find: (snapshot) =>
-    snapshot.nodes.flatMap((node) => {
-      const closed = closedBySettings(node, snapshot);
-      if (closed) return closed;
-      const last = node.evidence?.log?.at(-1);
-      const line = node.evidence?.fatalLine ?? (last?.at === undefined ? last?.message : undefined);
-      if (node.pod && node.pod.state !== 'running') return [];
-      if (line === undefined || !isNotListening(node.answer) || isRestarting(node)) return [];
-      const meaning = meaningOfExit(node);
-      return {
-        what: text('{0} accepts no connections: {1}', node.name, meaning?.cause ?? line),
-        why: text('Its container is running, but its log does not show a running server.'),
-        nodes: [node.id],
-        evidence: logEvidence(node),
-        remedy: meaning?.advice ?? readLog(node),
-        explains: [...symptomsOfAbsence([node], snapshot), { rules: ['server-down'], on: [node.id] }],
-      };
-    }),
+  find: onEachNode((node, snapshot) => {
+    const closed = closedBySettings(node, snapshot);
+    if (closed) return closed;
+    const last = node.evidence?.log?.at(-1);
+    const line = node.evidence?.fatalLine ?? (last?.at === undefined ? last?.message : undefined);
+    if (node.pod && node.pod.state !== 'running') return undefined;
+    if (line === undefined || !isNotListening(node.answer) || isRestarting(node)) return undefined;
+    const meaning = meaningOfExit(node);
+    return {
+      what: text('{0} accepts no connections: {1}', node.name, meaning?.cause ?? line),
+      why: text('Its container is running, but its log does not show a running server.'),
+      evidence: logEvidence(node),
+      remedy: meaning?.advice ?? readLog(node),
+      explains: [...symptomsOfAbsence([node], snapshot), { rules: ['server-down'], on: [node.id] }],
+    };
+  }),
 });
 
 /** A server that runs, but has no IPv4 listener. */
-function closedBySettings(node: NodeSnapshot, snapshot: TopologySnapshot): Found | undefined {
+function closedBySettings(node: NodeSnapshot, snapshot: TopologySnapshot): FoundOnNode | undefined {
   if (!isNotListening(node.answer) || node.evidence?.fatalLine !== undefined) return undefined;
   const bound = boundAddresses(node);
   const hasNoPort = node.evidence?.settings?.port === '0' && !setting(node, 'tls-port');
@@ -198,7 +194,6 @@ function closedBySettings(node: NodeSnapshot, snapshot: TopologySnapshot): Found
       ? text('{0} has “port 0” and no tls-port', node.name)
       : text('{0} does not listen on {1} (bind {2})', node.name, 'IPv4', bound.join(' ')),
     why: text('Clients and other nodes cannot connect to its address.'),
-    nodes: [node.id],
     evidence: [settingLine(node, hasNoPort ? 'port' : 'bind')],
     remedy: adviseRestart(
       hasNoPort

@@ -1,7 +1,6 @@
 import { sentinelViews } from '../../../core/model/health/node-health';
 import { machinesOf } from '../../../core/model/machines';
 import { someNames } from '../../../core/model/node-names';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { idsOf } from '../../../core/model/rules/rule';
 import { majorityOf } from '../../../core/model/sizes';
 import { formatSlots, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
@@ -67,7 +66,7 @@ export const machineStopped = defineRule({
         why: text(
           'Containers do not start by themselves after their machine was switched off. Masters that were replaced in a failover come back as replicas.',
         ),
-        remedy: repairWith({ kind: 'startNodes', nodes: idsOf(there) }),
+        remedy: { kind: 'startNodes', nodes: idsOf(there) },
       });
     });
   },
@@ -153,7 +152,7 @@ function mostMasters(snapshot: TopologySnapshot): Found[] {
       why: text(
         'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
       ),
-      remedy: repairWith({ kind: 'spreadMasters' }),
+      remedy: { kind: 'spreadMasters' },
     });
   });
 }

@@ -1,6 +1,5 @@
 import { describeMissing } from '../../../core/model/health/describe-missing';
 import { shellLine } from '../../../core/model/quoting';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { observation, type Rule } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import { text } from '../../../core/model/text';
@@ -54,7 +53,7 @@ const partsRemoved = defineRule({
       ),
       nodes: [],
       evidence: quoteSome(missing.nodes, (node) => observation(node, `volume ${node.remains.volumeName}`)),
-      remedy: repairWith({ kind: 'rebuild' }),
+      remedy: { kind: 'rebuild' },
       explains: [WITHOUT_A_NODE, isDown && ['cut-off', 'exited']],
     };
   },

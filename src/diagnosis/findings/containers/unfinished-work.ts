@@ -1,7 +1,6 @@
 /** A creation, an addition or a change whose process has ended before it was done. */
 
 import { namesOf } from '../../../core/model/node-names';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/group-by';
 import { defineRule } from '../define-rule';
@@ -23,7 +22,7 @@ export const unfinishedCreation = defineRule({
       // Loading the seed again could overwrite what programs have written since.
       remedy: spec?.seeded
         ? text('Remove it, which deletes its data, and create it again.')
-        : repairWith({ kind: 'finishCreation' }),
+        : { kind: 'finishCreation' },
     };
   },
 });
@@ -44,7 +43,7 @@ export const unfinishedAddition = defineRule({
       why: text('Until that is finished or undone, no node can be added or removed, and no change applied.'),
       nodes: [],
       evidence: nodes.map(({ name, container }) => ({ node: name, words: `(container ${container.state})` })),
-      remedy: repairWith({ kind: 'settleAddition', addition: nodes[0].addition }),
+      remedy: { kind: 'settleAddition', addition: nodes[0].addition },
       // The members may know the new nodes already. Forgetting them would leave their containers behind.
       explains: ['leftovers', 'not-in-cluster', 'stale-replicas', 'stale-sentinels'],
     })),
@@ -66,7 +65,7 @@ export const unfinishedChange = defineRule({
       nodes: [],
       evidence: change.fields.length > 0 ? [{ node: name, words: `(${change.fields.join(', ')})` }] : [],
       remedy: change.request
-        ? repairWith({ kind: 'finishChange', request: change.request })
+        ? { kind: 'finishChange', request: change.request }
         : text('If it was interrupted, apply it again.'),
     };
   },

@@ -1,6 +1,5 @@
 import { someNames } from '../../../core/model/node-names';
-import { isWritten, splitByChoice } from '../../../core/model/rules/owners-choice';
-import { repairWith } from '../../../core/model/rules/remedy';
+import { isWritten } from '../../../core/model/rules/owners-choice';
 import { evidenceLine, idsOf, shardsIn } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { sourceCan } from '../../../core/model/sources';
@@ -10,7 +9,7 @@ import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
 import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
 import { LINK_INPUTS } from '../../links/link';
 import { membersIn } from '../cluster/cluster-views';
-import { asMatch, defineRule, type Found, foundOnce, quoteSome } from '../define-rule';
+import { defineRule, type Found, foundOnce, onNodesThat, quoteSome, splitByChoice } from '../define-rule';
 import { brokenLinks } from '../replication/replication-links';
 import { opinionsIn } from '../sentinel/sentinel-views';
 
@@ -58,9 +57,7 @@ export const failoverLogin = defineRule({
       ),
       nodes: idsOf(nodes),
       evidence: failing.slice(0, 3).flatMap(({ mismatch }) => mismatch.evidence),
-      remedy: lacksPassword
-        ? repairWith({ kind: 'setMasterPassword', nodes: idsOf(nodes) })
-        : USE_ONE_PASSWORD,
+      remedy: lacksPassword ? { kind: 'setMasterPassword', nodes: idsOf(nodes) } : USE_ONE_PASSWORD,
     };
   },
 });
@@ -145,22 +142,22 @@ export const failoverDisabled = defineRule({
       why: text('If the master of such a replica fails, there is no other replica that can take over.'),
       nodes: idsOf(nodes),
       evidence: quoteSome(nodes, (node) => evidenceLine(node, 'cluster-replica-no-failover yes')),
-      remedy: repairWith({
-        kind: 'setConfig',
-        nodes: idsOf(nodes),
-        settings: { 'cluster-replica-no-failover': 'no' },
-      }),
+      remedy: { kind: 'setConfig', nodes: idsOf(nodes), settings: { 'cluster-replica-no-failover': 'no' } },
     });
     return splitByChoice(
       disabled,
       (node) => isWritten(node, snapshot, 'cluster-replica-no-failover', 'yes'),
-      (nodes) => (nodes.length === 0 ? [] : [asMatch(matchOf(nodes))]),
+      (nodes) => (nodes.length === 0 ? [] : [matchOf(nodes)]),
     );
   },
 });
 
 /** The default of the servers, in milliseconds. */
 const USUAL_NODE_TIMEOUT_MS = 15_000;
+
+const timeoutOf = ({ evidence }: NodeSnapshot) => Number(evidence?.settings?.['cluster-node-timeout']);
+
+const hasShortTimeout = (node: NodeSnapshot) => selfPeer(node) && timeoutOf(node) < MIN_NODE_TIMEOUT_MS;
 
 export const shortNodeTimeout = defineRule({
   id: 'short-node-timeout',
@@ -169,25 +166,19 @@ export const shortNodeTimeout = defineRule({
   severities: ['warning'],
   repairs: ['setConfig'],
   afterMs: 5000,
-  find: (snapshot) => {
-    const timeoutOf = ({ evidence }: NodeSnapshot) => Number(evidence?.settings?.['cluster-node-timeout']);
-    const nodes = snapshot.nodes.filter((node) => selfPeer(node) && timeoutOf(node) < MIN_NODE_TIMEOUT_MS);
-    if (nodes.length === 0) return [];
-    return {
-      what: text('The node timeout is under {0} ms on {1}', MIN_NODE_TIMEOUT_MS, someNames(nodes)),
-      why: text(
-        'cluster-node-timeout is in milliseconds, not seconds. Even a very short delay can cause a failover, or make the cluster reject commands.',
-      ),
+  find: onNodesThat(hasShortTimeout, (nodes) => ({
+    what: text('The node timeout is under {0} ms on {1}', MIN_NODE_TIMEOUT_MS, someNames(nodes)),
+    why: text(
+      'cluster-node-timeout is in milliseconds, not seconds. Even a very short delay can cause a failover, or make the cluster reject commands.',
+    ),
+    evidence: quoteSome(nodes, (node) => evidenceLine(node, `cluster-node-timeout ${timeoutOf(node)}`)),
+    remedy: {
+      kind: 'setConfig',
       nodes: idsOf(nodes),
-      evidence: quoteSome(nodes, (node) => evidenceLine(node, `cluster-node-timeout ${timeoutOf(node)}`)),
-      remedy: repairWith({
-        kind: 'setConfig',
-        nodes: idsOf(nodes),
-        settings: { 'cluster-node-timeout': String(USUAL_NODE_TIMEOUT_MS) },
-      }),
-      explains: [{ rules: ['settings-differ'], on: idsOf(nodes) }],
-    };
-  },
+      settings: { 'cluster-node-timeout': String(USUAL_NODE_TIMEOUT_MS) },
+    },
+    explains: [{ rules: ['settings-differ'], on: idsOf(nodes) }],
+  })),
 });
 
 /** Providers name themselves or refuse CONFIG. Dragonfly has no cluster bus, and lists its client port as that. */

@@ -4,7 +4,6 @@ import { formatCount } from '../../../core/model/format';
 import { isBeingChecked, isBeingDemoted, isSilent } from '../../../core/model/health/node-health';
 import { namesOf, someNames } from '../../../core/model/node-names';
 import { isOutOfSight, placeOf } from '../../../core/model/rules/address-place';
-import { repairWith } from '../../../core/model/rules/remedy';
 import {
   evidenceLine,
   idsOf,
@@ -90,7 +89,7 @@ export const demotedMaster = defineRule({
           observation(node, 'no replicaof in its command or file'),
           open !== undefined && observation(node, `reachable at ${open}; requirepass is not set`),
         ],
-        remedy: repairWith({ kind: 'takeOver', replicas: [node.id] }),
+        remedy: { kind: 'takeOver', replicas: [node.id] },
         explains: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'],
       };
     });
@@ -145,7 +144,7 @@ function remedyFor(snapshot: TopologySnapshot, data: readonly NodeSnapshot[]): F
   const woken = wakeNodes(data);
   if (woken) return woken;
   return snapshot.shape === 'replication'
-    ? repairWith({ kind: 'takeOver', replicas: replicasIn(snapshot).map((r) => r.node.id) })
+    ? { kind: 'takeOver', replicas: replicasIn(snapshot).map((r) => r.node.id) }
     : stalledFailover(snapshot);
 }
 
@@ -184,7 +183,7 @@ export const upstreamAway = defineRule({
         why: text('A replica that is cut off returns outdated data, and cannot take over.'),
         nodes: [upstream.id, ...idsOf(nodes)],
         evidence: quoteSome(links, ({ node, facts }) => evidenceLine(node, linkFields(facts))),
-        remedy: woken ?? repairWith({ kind: 'repoint', replicas: idsOf(nodes), master: master.id }),
+        remedy: woken ?? { kind: 'repoint', replicas: idsOf(nodes), master: master.id },
         explains: [
           ...nodes.flatMap((node) => symptomsOfLostReplica(node, snapshot)),
           'no-candidate',
@@ -260,7 +259,7 @@ export const twoMasters = defineRule({
       ],
       remedy:
         chosen && isClear
-          ? repairWith({ kind: 'repoint', replicas: idsOf(others), master: chosen.id })
+          ? { kind: 'repoint', replicas: idsOf(others), master: chosen.id }
           : text('Compare their data, decide which one should be master, and make the others its replicas.'),
     };
   },
@@ -296,7 +295,7 @@ export const masterLacksPassword = defineRule({
       ),
       nodes: idsOf(replicas),
       evidence: [...mismatch.evidence, ...replicas.map((node) => observation(node, 'requirepass is set'))],
-      remedy: repairWith({ kind: 'setMasterPassword', nodes: idsOf(replicas) }),
+      remedy: { kind: 'setMasterPassword', nodes: idsOf(replicas) },
       explains: [{ rules: ['sync-fails'], on: idsOf(replicas) }],
     };
   },

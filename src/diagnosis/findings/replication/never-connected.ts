@@ -3,7 +3,6 @@ import { hasLostEveryone } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart, commonNetwork, networkWords } from '../../../core/model/rules/networks';
-import { repairWith } from '../../../core/model/rules/remedy';
 import {
   evidenceLine,
   idsOf,
@@ -26,7 +25,7 @@ import { bindMismatch, portMismatch } from '../../links/route';
 import { clusteredIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
 import { extentLine } from '../cluster/cluster-views';
-import { defineRule, type Found, quoteSome } from '../define-rule';
+import { defineRule, type Found, onEach, quoteSome } from '../define-rule';
 import { commandOn } from '../next-step';
 import {
   addressIn,
@@ -67,7 +66,7 @@ const clusterNeverCreated = defineRule({
           ),
       nodes: nodes.map(({ node }) => node.id),
       evidence: quoteSome(nodes, ({ node, view }) => extentLine(node, view)),
-      remedy: repairWith({ kind: 'createCluster' }),
+      remedy: { kind: 'createCluster' },
       explains: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'],
     };
   },
@@ -165,7 +164,7 @@ const sentinelWrongAddress = defineRule({
       nodes: sentinels,
       evidence: [mismatchAtMaster(first, master)?.evidence, ...lost.map(viewLine)],
       remedy: master
-        ? repairWith({ kind: 'monitorMaster', sentinels, masterName: first.view.masterName })
+        ? { kind: 'monitorMaster', sentinels, masterName: first.view.masterName }
         : text(
             'In “sentinel monitor”, use the master’s address on a network that it shares with the sentinels.',
           ),
@@ -249,7 +248,7 @@ const sentinelOtherNetwork = defineRule({
       ),
       nodes: idsOf(apart),
       evidence: [master, ...apart].map((node) => observation(node, networkWords(node))),
-      remedy: repairWith({ kind: 'joinNetwork', nodes: idsOf(apart), network }),
+      remedy: { kind: 'joinNetwork', nodes: idsOf(apart), network },
       explains: [...MASTER_NOT_REACHED, 'sentinel-wrong-address'],
     };
   },
@@ -276,7 +275,7 @@ const sameSentinelId = defineRule({
         ),
         nodes: idsOf(nodes),
         evidence: nodes.map((node) => evidenceLine(node, id)),
-        remedy: repairWith({ kind: 'renewSentinelIds', sentinels: idsOf(nodes) }),
+        remedy: { kind: 'renewSentinelIds', sentinels: idsOf(nodes) },
         explains: NO_MAJORITY,
       };
     }),
@@ -327,47 +326,45 @@ const linkToLoopback = defineRule({
   severities: ['error'],
   repairs: ['repoint'],
   afterMs: 5000,
-  find: (snapshot) => {
-    if (snapshot.shape === 'cluster') return [];
-    return replicasIn(snapshot).flatMap(({ node, facts }): Found | [] => {
-      const { link, masterHost, masterPort } = facts;
-      const master =
-        onlyMaster(snapshot) ??
-        (snapshot.exercise && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
-      // On the built-in engine such a link works, but a learner would take home an address that fails elsewhere.
-      if (!master || (link === 'up' && !snapshot.exercise) || masterPort === node.port) return [];
-      if (!isOwnContainer(masterHost, node, master) || nodeAt(snapshot, masterHost, masterPort)) return [];
-      const address = `${masterHost}:${masterPort}`;
-      return {
-        what:
-          link === 'up'
-            ? text(
-                '{0} replicates from the loopback address {1}, which works only without containers',
-                node.name,
-                address,
-              )
-            : text(
-                '{0} replicates from the loopback address {1}, which points to its own container',
-                node.name,
-                address,
-              ),
-        why: text(
-          'Each container has its own loopback address. Other nodes reach {0} at {1}.',
-          master.name,
-          addressOf(master) ?? '?',
-        ),
-        nodes: [node.id],
-        evidence: [evidenceLine(node, linkFields(facts))],
-        remedy: repairWith({ kind: 'repoint', replicas: [node.id], master: master.id }),
-        explains: [
-          {
-            rules: ['link-refused', 'link-wrong-port', 'no-candidate', 'unreachable-replica'],
-            on: [node.id],
-          },
-        ],
-      };
-    });
-  },
+  find: onEach(replicasIn, ({ node, facts }, snapshot) => {
+    if (snapshot.shape === 'cluster') return undefined;
+    const { link, masterHost, masterPort } = facts;
+    const master =
+      onlyMaster(snapshot) ??
+      (snapshot.exercise && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
+    // On the built-in engine such a link works, but a learner would take home an address that fails elsewhere.
+    if (!master || (link === 'up' && !snapshot.exercise) || masterPort === node.port) return undefined;
+    if (!isOwnContainer(masterHost, node, master) || nodeAt(snapshot, masterHost, masterPort))
+      return undefined;
+    const address = `${masterHost}:${masterPort}`;
+    return {
+      what:
+        link === 'up'
+          ? text(
+              '{0} replicates from the loopback address {1}, which works only without containers',
+              node.name,
+              address,
+            )
+          : text(
+              '{0} replicates from the loopback address {1}, which points to its own container',
+              node.name,
+              address,
+            ),
+      why: text(
+        'Each container has its own loopback address. Other nodes reach {0} at {1}.',
+        master.name,
+        addressOf(master) ?? '?',
+      ),
+      evidence: [evidenceLine(node, linkFields(facts))],
+      remedy: { kind: 'repoint', replicas: [node.id], master: master.id },
+      explains: [
+        {
+          rules: ['link-refused', 'link-wrong-port', 'no-candidate', 'unreachable-replica'],
+          on: [node.id],
+        },
+      ],
+    };
+  }),
 });
 
 /** Nodes that were meant to form a topology, but have not connected. */

@@ -2,7 +2,6 @@ import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { someNames } from '../../../core/model/node-names';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { networksOf } from '../../../core/model/rules/networks';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { adviseRestart, withRecreation } from '../../../core/model/rules/restart-advice';
 import {
   evidenceLine,
@@ -17,7 +16,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { isAt, masterOf, observedRole } from '../../../core/model/topology';
 import { announcementOf, isOwnHost, setting, settingLine } from '../../links/ends';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, onEach } from '../define-rule';
 
 /**
  * A connection through a published port seems to come from the network's gateway. There, the port that a replica tells its
@@ -107,7 +106,7 @@ export const seenAtGateway = defineRule({
       ],
       remedy:
         hidden.length === 0
-          ? repairWith({ kind: 'announcePublishedPorts', replicas: idsOf(nodes), master: master.id, host })
+          ? { kind: 'announcePublishedPorts', replicas: idsOf(nodes), master: master.id, host }
           : text(
               '{0} has no published port. Give the replicas and the sentinels the address of {1} in a network that they share, instead of {2}.',
               someNames(hidden),
@@ -145,52 +144,47 @@ export const announcesMaster = defineRule({
   summary: 'A replica announces its master’s address, so the sentinels make the master its own replica',
   severities: ['error'],
   repairs: ['stopAnnouncingMaster'],
-  find: (snapshot) =>
-    replicasIn(snapshot).flatMap(({ node }): Found | [] => {
-      const master = masterOf(node, snapshot);
-      if (snapshot.shape !== 'sentinel' || !master || master === node) return [];
-      const { host, port } = announcementOf({ kind: 'monitoring', from: master, to: node });
-      const wrong = [host, port].flatMap((one) => one ?? []);
-      const isItsHost = !host || isAt(master, host.value, master.port);
-      if (wrong.length === 0 || !isItsHost || Number(port?.value ?? node.port) !== master.port) return [];
-      const listed = sentinelsIn(snapshot).flatMap(({ node: by, view }) =>
-        (view?.replicas ?? [])
-          .filter(
-            (one) =>
-              one.ip === view?.masterIp && one.port === view.masterPort && isAt(master, one.ip, one.port),
-          )
-          .map((one) => evidenceLine(by, `${one.ip}:${one.port} ${one.flags.join(',')}`)),
-      );
-      if (listed.length === 0) return [];
-      const directives = wrong.map(({ directive }) => directive);
-      const isOwnReplica = observedRole(master) === 'replica';
-      return {
-        about: node.id,
-        what: text(
-          '{0} announces the address of its master {1} ({2})',
-          node.name,
-          master.name,
-          directives.join(', '),
-        ),
-        why: text(
-          'The sentinels mistake the master for a replica, and make it replicate itself. Writes then fail.',
-        ),
-        nodes: [node.id, ...(isOwnReplica ? [master.id] : [])],
-        evidence: [...directives.map((directive) => settingLine(node, directive)), ...listed],
-        remedy: repairWith({
-          kind: 'stopAnnouncingMaster',
-          replica: node.id,
-          master: master.id,
-          directives,
-        }),
-        explains: [
-          'link-to-itself',
-          'chained-replica',
-          'unreachable-replica',
-          'no-candidate',
-          'stale-replicas',
-          'no-master',
-        ],
-      };
-    }),
+  find: onEach(replicasIn, ({ node }, snapshot) => {
+    const master = masterOf(node, snapshot);
+    if (snapshot.shape !== 'sentinel' || !master || master === node) return undefined;
+    const { host, port } = announcementOf({ kind: 'monitoring', from: master, to: node });
+    const wrong = [host, port].flatMap((one) => one ?? []);
+    const isItsHost = !host || isAt(master, host.value, master.port);
+    if (wrong.length === 0 || !isItsHost || Number(port?.value ?? node.port) !== master.port)
+      return undefined;
+    const listed = sentinelsIn(snapshot).flatMap(({ node: by, view }) =>
+      (view?.replicas ?? [])
+        .filter(
+          (one) =>
+            one.ip === view?.masterIp && one.port === view.masterPort && isAt(master, one.ip, one.port),
+        )
+        .map((one) => evidenceLine(by, `${one.ip}:${one.port} ${one.flags.join(',')}`)),
+    );
+    if (listed.length === 0) return undefined;
+    const directives = wrong.map(({ directive }) => directive);
+    const isOwnReplica = observedRole(master) === 'replica';
+    return {
+      about: node.id,
+      what: text(
+        '{0} announces the address of its master {1} ({2})',
+        node.name,
+        master.name,
+        directives.join(', '),
+      ),
+      why: text(
+        'The sentinels mistake the master for a replica, and make it replicate itself. Writes then fail.',
+      ),
+      nodes: [node.id, ...(isOwnReplica ? [master.id] : [])],
+      evidence: [...directives.map((directive) => settingLine(node, directive)), ...listed],
+      remedy: { kind: 'stopAnnouncingMaster', replica: node.id, master: master.id, directives },
+      explains: [
+        'link-to-itself',
+        'chained-replica',
+        'unreachable-replica',
+        'no-candidate',
+        'stale-replicas',
+        'no-master',
+      ],
+    };
+  }),
 });

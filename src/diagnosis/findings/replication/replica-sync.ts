@@ -2,13 +2,12 @@ import { bufferOverflows } from '../../../core/logs/log-causes';
 import { formatBytes } from '../../../core/model/format';
 import { lastingLag } from '../../../core/model/health/replica-lag';
 import type { LogEntry } from '../../../core/model/observed/evidence';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { evidenceLine, mastersIn, replicasIn } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import { defineRule } from '../define-rule';
+import { defineRule, onEach } from '../define-rule';
 import { commandOn, logCommand, nextStep, tryCommand } from '../next-step';
 
 export const replicaBehind = defineRule({
@@ -17,29 +16,27 @@ export const replicaBehind = defineRule({
   summary: 'A connected replica stays behind its master',
   severities: ['warning'],
   afterMs: 2000,
-  find: (snapshot) =>
-    replicasIn(snapshot).flatMap(({ node, facts }) => {
-      const lag = facts.link === 'up' ? lastingLag(node, snapshot) : undefined;
-      if (lag === undefined) return [];
-      return {
-        what: text('{0} keeps lagging behind its master, currently by {1}', node.name, formatBytes(lag)),
-        why: text(
-          'The replica returns outdated data. If it is promoted, the writes that it has not received are lost.',
+  find: onEach(replicasIn, ({ node, facts }, snapshot) => {
+    const lag = facts.link === 'up' ? lastingLag(node, snapshot) : undefined;
+    if (lag === undefined) return undefined;
+    return {
+      what: text('{0} keeps lagging behind its master, currently by {1}', node.name, formatBytes(lag)),
+      why: text(
+        'The replica returns outdated data. If it is promoted, the writes that it has not received are lost.',
+      ),
+      evidence: [
+        evidenceLine(
+          node,
+          `slave_repl_offset:${facts.offset}, master_last_io_seconds_ago:${facts.lastIoSeconds}`,
         ),
-        nodes: [node.id],
-        evidence: [
-          evidenceLine(
-            node,
-            `slave_repl_offset:${facts.offset}, master_last_io_seconds_ago:${facts.lastIoSeconds}`,
-          ),
-        ],
-        remedy: text(
-          'Its replication link is up, so the lag comes from its CPU limit, slow commands, the network or CLIENT PAUSE. Next, run: {0}',
-          commandOn(node, 'SLOWLOG', 'GET'),
-        ),
-        explains: symptomsOfLostReplica(node, snapshot),
-      };
-    }),
+      ],
+      remedy: text(
+        'Its replication link is up, so the lag comes from its CPU limit, slow commands, the network or CLIENT PAUSE. Next, run: {0}',
+        commandOn(node, 'SLOWLOG', 'GET'),
+      ),
+      explains: symptomsOfLostReplica(node, snapshot),
+    };
+  }),
 });
 
 /** Full syncs per replica within a minute that restarts and a change of master cannot explain. */
@@ -77,49 +74,47 @@ export const syncLoop = defineRule({
   summary: 'Full synchronizations are repeated again and again',
   severities: ['error'],
   repairs: ['enlargeReplicaBuffer'],
-  find: (snapshot) =>
-    mastersIn(snapshot).flatMap(({ node, facts }) => {
-      const { counters, earlier = counters, config, log } = node.evidence ?? {};
-      if (!counters || !earlier) return [];
-      const copies =
-        counters.replicationId === earlier.replicationId ? counters.fullSyncs - earlier.fullSyncs : 0;
-      const isCounted = copies >= TOO_MANY * Math.max(1, facts.replicas.length);
-      const unlinked = replicasIn(snapshot).filter(
-        (r) => r.facts.link === 'down' && masterOf(r.node, snapshot) === node,
-      );
-      const overflows = overflowsOf(node);
-      const last = overflows.at(-1);
-      const isRepeated = (last?.at ?? 0) - (overflows[0]?.at ?? 0) > 100;
-      const isCurrent = unlinked.length > 0 || Math.abs(counters.at - (last?.at ?? 0)) < JUST_NOW_MS;
-      if (!isCounted && !(isRepeated && isCurrent)) return [];
-      const hasOtherCause = log !== undefined && last === undefined;
-      // An overflow would be logged between two attempts, so the end of the log must reach that far back.
-      const isRuledOut =
-        (log ?? []).filter(({ message }) => SYNC_REQUEST.test(message)).length >
-        Math.max(1, facts.replicas.length, unlinked.length);
-      return {
-        what: isCounted
-          ? text(
-              '{0} performed {1} full synchronizations within {2} s',
-              node.name,
-              copies,
-              Math.round((counters.at - earlier.at) / 1000),
-            )
-          : text('{0} keeps disconnecting replicas because their output buffer overflows', node.name),
-        why: whySyncsRepeat(log, last),
-        nodes: [node.id],
-        evidence: [
-          evidenceLine(node, `sync_full:${counters.fullSyncs}`),
-          config && evidenceLine(node, `client-output-buffer-limit … slave ${config.replicaBufferLimit}`),
-          last && evidenceLine(node, last.message.replace(/ (?!addr=|omem=)[\w-]+=\S*/g, '')),
-        ],
-        remedy: hasOtherCause
-          ? nextStep(
-              [isRuledOut && text('the output buffer limit')],
-              tryCommand(logCommand(unlinked[0]?.node ?? node)),
-            )
-          : repairWith({ kind: 'enlargeReplicaBuffer', node: node.id }),
-        explains: [{ rules: ['link-unexplained'], on: unlinked.map((r) => r.node.id) }],
-      };
-    }),
+  find: onEach(mastersIn, ({ node, facts }, snapshot) => {
+    const { counters, earlier = counters, config, log } = node.evidence ?? {};
+    if (!counters || !earlier) return undefined;
+    const copies =
+      counters.replicationId === earlier.replicationId ? counters.fullSyncs - earlier.fullSyncs : 0;
+    const isCounted = copies >= TOO_MANY * Math.max(1, facts.replicas.length);
+    const unlinked = replicasIn(snapshot).filter(
+      (r) => r.facts.link === 'down' && masterOf(r.node, snapshot) === node,
+    );
+    const overflows = overflowsOf(node);
+    const last = overflows.at(-1);
+    const isRepeated = (last?.at ?? 0) - (overflows[0]?.at ?? 0) > 100;
+    const isCurrent = unlinked.length > 0 || Math.abs(counters.at - (last?.at ?? 0)) < JUST_NOW_MS;
+    if (!isCounted && !(isRepeated && isCurrent)) return undefined;
+    const hasOtherCause = log !== undefined && last === undefined;
+    // An overflow would be logged between two attempts, so the end of the log must reach that far back.
+    const isRuledOut =
+      (log ?? []).filter(({ message }) => SYNC_REQUEST.test(message)).length >
+      Math.max(1, facts.replicas.length, unlinked.length);
+    return {
+      what: isCounted
+        ? text(
+            '{0} performed {1} full synchronizations within {2} s',
+            node.name,
+            copies,
+            Math.round((counters.at - earlier.at) / 1000),
+          )
+        : text('{0} keeps disconnecting replicas because their output buffer overflows', node.name),
+      why: whySyncsRepeat(log, last),
+      evidence: [
+        evidenceLine(node, `sync_full:${counters.fullSyncs}`),
+        config && evidenceLine(node, `client-output-buffer-limit … slave ${config.replicaBufferLimit}`),
+        last && evidenceLine(node, last.message.replace(/ (?!addr=|omem=)[\w-]+=\S*/g, '')),
+      ],
+      remedy: hasOtherCause
+        ? nextStep(
+            [isRuledOut && text('the output buffer limit')],
+            tryCommand(logCommand(unlinked[0]?.node ?? node)),
+          )
+        : { kind: 'enlargeReplicaBuffer', node: node.id },
+      explains: [{ rules: ['link-unexplained'], on: unlinked.map((r) => r.node.id) }],
+    };
+  }),
 });

@@ -3,7 +3,6 @@ import { latestEntries, unresolvedNames } from '../../../core/logs/log-causes';
 import { fullSyncOf } from '../../../core/model/health/full-sync';
 import { isOutOfSight } from '../../../core/model/rules/address-place';
 import { areApart, commonNetwork } from '../../../core/model/rules/networks';
-import { repairWith } from '../../../core/model/rules/remedy';
 import {
   type EvidenceLine,
   evidenceLine,
@@ -243,7 +242,7 @@ function linkRule({ what, why, hint, remedy, byHand, ...rule }: LinkRule): Rule 
 /** Points the replica to the only master. If there is none or several, that must be repaired first. */
 const followMasterRemedy = ({ node }: BrokenLink, master: NodeSnapshot | undefined): Found['remedy'] =>
   master && master !== node
-    ? repairWith({ kind: 'repoint', replicas: [node.id], master: master.id })
+    ? { kind: 'repoint', replicas: [node.id], master: master.id }
     : text('First decide which node should be the master.');
 
 export const linkOtherNetwork = linkRule({
@@ -304,7 +303,7 @@ export const linkRing = linkRule({
   why: text('When replicas replicate each other in a loop, none of them accepts writes.'),
   // Without a master, as after a failover that was interrupted halfway, promote the replica with the most data.
   remedy: (link, master) =>
-    master ? followMasterRemedy(link, master) : repairWith({ kind: 'takeOver', replicas: [link.node.id] }),
+    master ? followMasterRemedy(link, master) : { kind: 'takeOver', replicas: [link.node.id] },
   byHand: ({ node }, snapshot) => (node.pod ? breakLoop(snapshot) : undefined),
 });
 
@@ -394,7 +393,7 @@ export const linkWithoutPassword = linkRule({
   what: ({ node, address }) =>
     text('{0} sends no password, but its master {1} requires one', node.name, address),
   why: text('The master refuses the replication request, so this replica is becoming outdated.'),
-  remedy: ({ node }) => repairWith({ kind: 'setMasterPassword', nodes: [node.id] }),
+  remedy: ({ node }) => ({ kind: 'setMasterPassword', nodes: [node.id] }),
 });
 
 export const linkWrongPassword = linkRule({
@@ -412,7 +411,7 @@ export const linkWrongPassword = linkRule({
         )
       : text('{0} logs in with a user or password that its master {1} rejects', node.name, address),
   why: text('The master refuses the replication request, so this replica is becoming outdated.'),
-  remedy: ({ node }) => repairWith({ kind: 'setMasterPassword', nodes: [node.id] }),
+  remedy: ({ node }) => ({ kind: 'setMasterPassword', nodes: [node.id] }),
 });
 
 export const linkWrongPort = linkRule({

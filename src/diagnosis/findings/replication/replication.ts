@@ -1,7 +1,6 @@
 import { formatBytes } from '../../../core/model/format';
 import { namesOf, someNames } from '../../../core/model/node-names';
-import { isWritten, splitByChoice } from '../../../core/model/rules/owners-choice';
-import { repairWith } from '../../../core/model/rules/remedy';
+import { isWritten } from '../../../core/model/rules/owners-choice';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
 import {
   evidenceLine,
@@ -18,7 +17,7 @@ import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
 import { offsetRate } from '../../../core/monitor/history/replication-history';
 import { LINK_INPUTS } from '../../links/link';
-import { defineRule, type Found, foundOnce, quoteSome } from '../define-rule';
+import { defineRule, type Found, foundOnce, onEach, quoteSome, splitByChoice } from '../define-rule';
 import { brokenLinks, onlyMaster } from './replication-links';
 
 export const chainedReplica = defineRule({
@@ -58,7 +57,7 @@ export const chainedReplica = defineRule({
               evidenceLine(above, 'role:slave'),
             ]),
           remedy: only
-            ? repairWith({ kind: 'repoint', replicas: idsOf(nodes), master: only.id })
+            ? { kind: 'repoint', replicas: idsOf(nodes), master: only.id }
             : text('First decide which node should be the master.'),
         };
       }),
@@ -102,26 +101,24 @@ export const forgetfulMaster = defineRule({
   summary: 'A master does not persist its data but restarts automatically',
   severities: ['error'],
   repairs: ['enablePersistence'],
-  find: (snapshot) =>
-    mastersIn(snapshot).flatMap(({ node, facts }) => {
-      const config = node.evidence?.config;
-      const process = processOf(node);
-      if (!config || config.persistent || !process || process.restartPolicy === 'no') return [];
-      // A master that starts with `appendonly yes` loads its old append-only file, so it comes back outdated, not empty.
-      if (facts.replicas.length === 0 || node.evidence?.persistenceAtStart === 'aof') return [];
-      return {
-        what: text('{0} does not persist its data and restarts automatically', node.name),
-        why: text(
-          'The master restarts within a second without any data. Its replicas then replicate the empty dataset, so all data is lost.',
-        ),
-        nodes: [node.id],
-        evidence: [
-          evidenceLine(node, 'save "", appendonly no'),
-          observation(node, `restart policy: ${process.restartPolicy}`),
-        ],
-        remedy: repairWith({ kind: 'enablePersistence', nodes: [node.id] }),
-      };
-    }),
+  find: onEach(mastersIn, ({ node, facts }) => {
+    const config = node.evidence?.config;
+    const process = processOf(node);
+    if (!config || config.persistent || !process || process.restartPolicy === 'no') return undefined;
+    // A master that starts with `appendonly yes` loads its old append-only file, so it comes back outdated, not empty.
+    if (facts.replicas.length === 0 || node.evidence?.persistenceAtStart === 'aof') return undefined;
+    return {
+      what: text('{0} does not persist its data and restarts automatically', node.name),
+      why: text(
+        'The master restarts within a second without any data. Its replicas then replicate the empty dataset, so all data is lost.',
+      ),
+      evidence: [
+        evidenceLine(node, 'save "", appendonly no'),
+        observation(node, `restart policy: ${process.restartPolicy}`),
+      ],
+      remedy: { kind: 'enablePersistence', nodes: [node.id] },
+    };
+  }),
 });
 
 /** A master whose append-only file was turned on or off with CONFIG SET only. */
@@ -131,31 +128,29 @@ export const outdatedAtStart = defineRule({
   summary: 'A master will load outdated data when it restarts',
   severities: ['error', 'warning'],
   repairs: ['enablePersistence'],
-  find: (snapshot) =>
-    mastersIn(snapshot).flatMap(({ node }) => {
-      const atStart = node.evidence?.persistenceAtStart;
-      const isOn = node.answer.kind === 'data' && node.answer.server.appendOnlyFile;
-      if (atStart === undefined || isOn === (atStart === 'aof')) return [];
-      return {
-        severity: isOn ? 'warning' : 'error',
-        what: text('{0} will load outdated data when it restarts', node.name),
-        why: isOn
-          ? text(
-              'Its append-only file is on now, but not in its command or configuration file, so the node will not load that file after a restart.',
-            )
-          : text(
-              'Its append-only file is off now, but on in its command or configuration file, so the node will load the old file after a restart, and its replicas will replicate the old data.',
-            ),
-        nodes: [node.id],
-        evidence: [
-          evidenceLine(node, `aof_enabled:${isOn ? 1 : 0}`),
-          observation(node, `starts with appendonly ${isOn ? 'no' : 'yes'}`),
-        ],
-        remedy: isOn
-          ? text('Save the setting in the node’s configuration file with CONFIG REWRITE.')
-          : repairWith({ kind: 'enablePersistence', nodes: [node.id] }),
-      };
-    }),
+  find: onEach(mastersIn, ({ node }) => {
+    const atStart = node.evidence?.persistenceAtStart;
+    const isOn = node.answer.kind === 'data' && node.answer.server.appendOnlyFile;
+    if (atStart === undefined || isOn === (atStart === 'aof')) return undefined;
+    return {
+      severity: isOn ? 'warning' : 'error',
+      what: text('{0} will load outdated data when it restarts', node.name),
+      why: isOn
+        ? text(
+            'Its append-only file is on now, but not in its command or configuration file, so the node will not load that file after a restart.',
+          )
+        : text(
+            'Its append-only file is off now, but on in its command or configuration file, so the node will load the old file after a restart, and its replicas will replicate the old data.',
+          ),
+      evidence: [
+        evidenceLine(node, `aof_enabled:${isOn ? 1 : 0}`),
+        observation(node, `starts with appendonly ${isOn ? 'no' : 'yes'}`),
+      ],
+      remedy: isOn
+        ? text('Save the setting in the node’s configuration file with CONFIG REWRITE.')
+        : { kind: 'enablePersistence', nodes: [node.id] },
+    };
+  }),
 });
 
 export const mixedVersions = defineRule({
@@ -197,31 +192,29 @@ export const smallBacklog = defineRule({
   severities: ['info'],
   repairs: ['enlargeBacklog'],
   afterMs: MIN_MS,
-  find: (snapshot) =>
-    mastersIn(snapshot).flatMap(({ node, facts }) => {
-      const rate = rateOf(node);
-      if (facts.replicas.length === 0 || facts.backlogSize <= 0 || !(rate * SHOULD_LAST > facts.backlogSize))
-        return [];
-      const seconds = Math.max(1, Math.floor(facts.backlogSize / rate));
-      return {
-        what: text(
-          'The backlog of {0} ({1}) holds {2} s of writes',
-          node.name,
-          formatBytes(facts.backlogSize),
-          seconds,
-        ),
-        why: text(
-          'The backlog keeps recent writes for replicas that lose their connection. A replica that is disconnected for longer than the backlog covers needs a full synchronization.',
-        ),
-        nodes: [node.id],
-        evidence: [
-          evidenceLine(node, `repl_backlog_size:${facts.backlogSize}`),
-          observation(node, `${Math.round(rate)} bytes of writes a second`),
-        ],
-        remedy: largerBacklog(node, rate),
-        isChoice: isWritten(node, snapshot, 'repl-backlog-size'),
-      };
-    }),
+  find: onEach(mastersIn, ({ node, facts }, snapshot) => {
+    const rate = rateOf(node);
+    if (facts.replicas.length === 0 || facts.backlogSize <= 0 || !(rate * SHOULD_LAST > facts.backlogSize))
+      return undefined;
+    const seconds = Math.max(1, Math.floor(facts.backlogSize / rate));
+    return {
+      what: text(
+        'The backlog of {0} ({1}) holds {2} s of writes',
+        node.name,
+        formatBytes(facts.backlogSize),
+        seconds,
+      ),
+      why: text(
+        'The backlog keeps recent writes for replicas that lose their connection. A replica that is disconnected for longer than the backlog covers needs a full synchronization.',
+      ),
+      evidence: [
+        evidenceLine(node, `repl_backlog_size:${facts.backlogSize}`),
+        observation(node, `${Math.round(rate)} bytes of writes a second`),
+      ],
+      remedy: largerBacklog(node, rate),
+      isChoice: isWritten(node, snapshot, 'repl-backlog-size'),
+    };
+  }),
 });
 
 /**
@@ -239,7 +232,7 @@ function largerBacklog({ id, answer, evidence }: NodeSnapshot, rate: number): Fo
   const most = Math.floor((Math.min(...limits) * BACKLOG_SHARE) / MB);
   const bytes = Math.min(Math.ceil((rate * 60) / MB), most) * MB;
   return bytes >= rate * SHOULD_LAST
-    ? repairWith({ kind: 'enlargeBacklog', node: id, bytes })
+    ? { kind: 'enlargeBacklog', node: id, bytes }
     : text(
         'Give the server more memory first, because a backlog for {0} s of writes would take more than a tenth of its memory.',
         SHOULD_LAST,
@@ -260,33 +253,31 @@ export const tooFewGoodReplicas = defineRule({
   summary: 'A master rejects writes because too few replicas are up to date',
   severities: ['error'],
   afterMs: 5000,
-  find: (snapshot) =>
-    mastersIn(snapshot).flatMap(({ node, facts }) => {
-      const { minReplicasToWrite = 0, minReplicasMaxLag = 0 } = node.evidence?.config ?? {};
-      if (minReplicasToWrite === 0 || minReplicasMaxLag === 0) return [];
-      const good = facts.replicas.filter(
-        (r) => r.state === 'online' && r.lagSeconds <= minReplicasMaxLag,
-      ).length;
-      if (good >= minReplicasToWrite) return [];
-      return {
-        what: text(
-          '{0} rejects writes: {1} replicas are up to date, but {2} are required',
-          node.name,
-          good,
-          minReplicasToWrite,
+  find: onEach(mastersIn, ({ node, facts }) => {
+    const { minReplicasToWrite = 0, minReplicasMaxLag = 0 } = node.evidence?.config ?? {};
+    if (minReplicasToWrite === 0 || minReplicasMaxLag === 0) return undefined;
+    const good = facts.replicas.filter(
+      (r) => r.state === 'online' && r.lagSeconds <= minReplicasMaxLag,
+    ).length;
+    if (good >= minReplicasToWrite) return undefined;
+    return {
+      what: text(
+        '{0} rejects writes: {1} replicas are up to date, but {2} are required',
+        node.name,
+        good,
+        minReplicasToWrite,
+      ),
+      why: text('With min-replicas-to-write, a master rejects writes rather than risk losing them.'),
+      evidence: [
+        evidenceLine(
+          node,
+          `min-replicas-to-write ${minReplicasToWrite}, min-replicas-max-lag ${minReplicasMaxLag}`,
         ),
-        why: text('With min-replicas-to-write, a master rejects writes rather than risk losing them.'),
-        nodes: [node.id],
-        evidence: [
-          evidenceLine(
-            node,
-            `min-replicas-to-write ${minReplicasToWrite}, min-replicas-max-lag ${minReplicasMaxLag}`,
-          ),
-          observation(node, `replicas that are online and within the lag: ${good}`),
-        ],
-        remedy: text('Restore the missing replicas, or lower min-replicas-to-write.'),
-      };
-    }),
+        observation(node, `replicas that are online and within the lag: ${good}`),
+      ],
+      remedy: text('Restore the missing replicas, or lower min-replicas-to-write.'),
+    };
+  }),
 });
 
 /** Nodes without a memory limit matter from this share of the machine's memory on. */
@@ -347,7 +338,7 @@ export const writableReplica = defineRule({
           ),
           nodes: idsOf(nodes),
           evidence: quoteSome(nodes, (node) => evidenceLine(node, 'slave_read_only:0')),
-          remedy: repairWith({ kind: 'makeReadOnly', nodes: idsOf(nodes) }),
+          remedy: { kind: 'makeReadOnly', nodes: idsOf(nodes) },
         })),
     ),
 });

@@ -2,7 +2,6 @@ import { DISK_MESSAGES, meaningOf } from '../../../core/logs/known-messages';
 import { configSaveErrorLine } from '../../../core/logs/log-causes';
 import { blockingMount } from '../../../core/model/config/data-files';
 import { namesOf } from '../../../core/model/node-names';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
 import { exitsOf } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
@@ -37,7 +36,7 @@ export const unwritableFile = defineRule({
       evidence: stuck.map(({ node, path, mount }) =>
         observation(node, `${mount.type} ${mount.source} → ${path}${mount.writable ? '' : ', read-only'}`),
       ),
-      remedy: repairWith({ kind: 'moveSentinelFile', sentinels: idsOf(sentinels), path: first.path }),
+      remedy: { kind: 'moveSentinelFile', sentinels: idsOf(sentinels), path: first.path },
       explains: exitsOf(sentinels.filter(({ evidence }) => evidence?.fatalLine?.includes('is not writable'))),
     };
   },

@@ -4,7 +4,6 @@ import { isDown } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart } from '../../../core/model/rules/networks';
-import { repairWith } from '../../../core/model/rules/remedy';
 import {
   evidenceLine,
   idsOf,
@@ -279,11 +278,11 @@ export const monitorsReplica = defineRule({
       why: text('Writes fail with READONLY, and nothing monitors the real master.'),
       nodes: idsOfSentinels(opinions),
       evidence: [evidenceLine(named, 'role:slave'), ...opinions.map(masterLine)],
-      remedy: repairWith({
+      remedy: {
         kind: 'monitorMaster',
         sentinels: idsOfSentinels(opinions),
         masterName: opinions[0]?.view.masterName ?? '',
-      }),
+      },
       explains: [SENTINELS_WITHOUT_MASTER, 'two-addresses'],
     };
   },

@@ -2,7 +2,7 @@ import { changedSecretOf } from '../../../core/model/answers/refusals';
 import { formatDuration } from '../../../core/model/format';
 import { namesOf } from '../../../core/model/node-names';
 import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
-import { type Repair, repairWith } from '../../../core/model/rules/remedy';
+import type { Repair } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, replicasIn, sentinelsIn, wakeNodes } from '../../../core/model/rules/rule';
 import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import { majorityOf } from '../../../core/model/sizes';
@@ -12,7 +12,7 @@ import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, sentinelNodes } from '../../../core/model/topology';
 import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
 import type { Mismatch } from '../../links/link';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, onEach } from '../define-rule';
 import { commandOn } from '../next-step';
 import {
   idsOfSentinels,
@@ -83,11 +83,11 @@ function found(refused: readonly Refused[], what: (names: string) => Text): Foun
     evidence: refused.flatMap(({ evidence }, i) => (i === 0 ? evidence : evidence.slice(0, 1))),
     // Sentinels have one password for all nodes, so the master's does not help with a replica that has another.
     remedy: isByMaster
-      ? repairWith({
+      ? {
           kind: 'setSentinelPassword',
           sentinels: idsOf(sentinels),
           masterName: first.sentinel.view.masterName,
-        })
+        }
       : USE_ONE_PASSWORD,
     explains: [SENTINELS_WITHOUT_MASTER],
   };
@@ -133,8 +133,8 @@ export const noCandidate = defineRule({
       ],
       remedy:
         never.length === 0 && master
-          ? repairWith({ kind: 'repoint', replicas: late.map((r) => r.node.id), master: master.id })
-          : repairWith({ kind: 'allowPromotion', nodes: never.map((r) => r.node.id) }),
+          ? { kind: 'repoint', replicas: late.map((r) => r.node.id), master: master.id }
+          : { kind: 'allowPromotion', nodes: never.map((r) => r.node.id) },
     };
   },
 });
@@ -226,7 +226,7 @@ export const oddTimes = defineRule({
             severity: odd.some(({ m }) => m.downAfterMs < DOWN_AFTER.least || m.downAfterMs > DOWN_AFTER.most)
               ? 'warning'
               : 'info',
-            remedy: repairWith(repair),
+            remedy: repair,
           }),
       // A sentinel saves every SENTINEL SET in its file, so its timeouts are always written.
       isChoice:
@@ -293,14 +293,12 @@ export const quorumTooLarge = defineRule({
       evidence: wrong.map(({ node, view }) =>
         evidenceLine(node, `quorum ${view.quorum}, num-other-sentinels ${view.otherSentinels.length}`),
       ),
-      remedy:
-        wakeNodes(present) ??
-        repairWith({
-          kind: 'setQuorum',
-          sentinels: idsOfSentinels(wrong),
-          masterName: first.view.masterName,
-          quorum: chosen !== undefined && chosen <= count ? chosen : majorityOf(count),
-        }),
+      remedy: wakeNodes(present) ?? {
+        kind: 'setQuorum',
+        sentinels: idsOfSentinels(wrong),
+        masterName: first.view.masterName,
+        quorum: chosen !== undefined && chosen <= count ? chosen : majorityOf(count),
+      },
     };
   },
 });
@@ -311,23 +309,22 @@ export const tilt = defineRule({
   uses: ['log'],
   summary: 'A sentinel is in TILT mode, in which it only observes',
   severities: ['warning'],
-  find: (snapshot) =>
-    sentinelsIn(snapshot)
-      .filter(({ answer }) => answer.tilt)
-      .map(({ node }) => ({
-        what: text('{0} is in TILT mode', node.name),
-        why: text(
-          'The sentinel was blocked or paused for more than two seconds, or its clock jumped. For 30 seconds, it keeps monitoring but takes no action.',
-        ),
-        nodes: [node.id],
-        evidence: [
-          evidenceLine(node, 'sentinel_tilt:1'),
-          ...(node.evidence?.log ?? []).slice(-2).map(({ message }) => evidenceLine(node, message)),
-        ],
-        remedy: text(
-          'TILT mode ends by itself. If it happens again, check the machine’s load, disk and clock, and how long host names take to resolve.',
-        ),
-      })),
+  find: onEach(sentinelsIn, ({ node, answer }) => {
+    if (!answer.tilt) return undefined;
+    return {
+      what: text('{0} is in TILT mode', node.name),
+      why: text(
+        'The sentinel was blocked or paused for more than two seconds, or its clock jumped. For 30 seconds, it keeps monitoring but takes no action.',
+      ),
+      evidence: [
+        evidenceLine(node, 'sentinel_tilt:1'),
+        ...(node.evidence?.log ?? []).slice(-2).map(({ message }) => evidenceLine(node, message)),
+      ],
+      remedy: text(
+        'TILT mode ends by itself. If it happens again, check the machine’s load, disk and clock, and how long host names take to resolve.',
+      ),
+    };
+  }),
 });
 
 /** Fewer than three sentinels: if one of two fails, the other has no majority. */

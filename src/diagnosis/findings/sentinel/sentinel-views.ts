@@ -2,7 +2,6 @@ import { isAddress } from '../../../core/model/addresses/addresses';
 import { MASTER_NAME } from '../../../core/model/exercise-steps';
 import { namesOf } from '../../../core/model/node-names';
 import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
-import { repairWith } from '../../../core/model/rules/remedy';
 import {
   type EvidenceLine,
   evidenceLine,
@@ -21,7 +20,7 @@ import { groupBy } from '../../../core/model/util/group-by';
 import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
 import { LINK_INPUTS, type Link } from '../../links/link';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, onEachNode } from '../define-rule';
 import { unexplainedLink } from '../next-step';
 
 /** A responding sentinel that monitors a master. */
@@ -138,7 +137,7 @@ export const idleSentinel = defineRule({
         nodes: [node.id],
         evidence: [observation(node, 'lists no master')],
         remedy: model
-          ? repairWith({ kind: 'monitorMaster', sentinels: [node.id], masterName: model.view.masterName })
+          ? { kind: 'monitorMaster', sentinels: [node.id], masterName: model.view.masterName }
           : text('First decide which node should be master, and which master name the sentinels should use.'),
       }));
   },
@@ -172,11 +171,11 @@ export const mastersDiffer = defineRule({
       evidence: opinions.map(masterLine),
       remedy:
         mastersIn(snapshot).length === 1 && nodes.length > 0
-          ? repairWith({
+          ? {
               kind: 'monitorMaster',
               sentinels: idsOfSentinels(wrong),
               masterName: opinions[0]?.view.masterName ?? '',
-            })
+            }
           : text('First decide which node should be master. Sentinels that disagree: {0}', namesOf(nodes)),
       explains: [MISSING_SENTINELS, { rules: ['settings-differ'], on: idsOfSentinels(wrong) }],
     };
@@ -300,30 +299,28 @@ export const unmonitoredName = defineRule({
   summary: 'A sentinel has settings for a master that it does not monitor',
   severities: ['error', 'warning'],
   repairs: ['moveSentinelFile'],
-  find: ({ nodes }) =>
-    nodes.flatMap((node) => {
-      const file = node.evidence?.file;
-      const stray = file?.settings.filter(({ name }) => !file.monitors.includes(name)) ?? [];
-      const [first] = stray;
-      if (!file || !first) return [];
-      return {
-        severity: node.answer.kind === 'sentinel' ? 'warning' : 'error',
-        what: text(
-          '{0} has a setting for the master name “{1}”, but monitors {2}',
-          node.name,
-          first.name,
-          file.monitors.join(', ') || '–',
-        ),
-        why: text('The setting has no effect, and most versions refuse to start with such a file.'),
-        nodes: [node.id],
-        evidence: stray.map(({ setting, name }) => evidenceLine(node, `sentinel ${setting} ${name} …`)),
-        remedy:
-          file.monitors.length === 1
-            ? repairWith({ kind: 'moveSentinelFile', sentinels: [node.id], path: file.path })
-            : text('Correct the master name in {0}, then start the sentinel again.', file.path),
-        explains: /No such \w+ with specified name/.test(node.evidence?.fatalLine ?? '')
-          ? exitsOf(nodes.filter((n) => n.evidence?.fatalLine?.includes('with specified name')))
-          : [],
-      };
-    }),
+  find: onEachNode((node, { nodes }) => {
+    const file = node.evidence?.file;
+    const stray = file?.settings.filter(({ name }) => !file.monitors.includes(name)) ?? [];
+    const [first] = stray;
+    if (!file || !first) return undefined;
+    return {
+      severity: node.answer.kind === 'sentinel' ? 'warning' : 'error',
+      what: text(
+        '{0} has a setting for the master name “{1}”, but monitors {2}',
+        node.name,
+        first.name,
+        file.monitors.join(', ') || '–',
+      ),
+      why: text('The setting has no effect, and most versions refuse to start with such a file.'),
+      evidence: stray.map(({ setting, name }) => evidenceLine(node, `sentinel ${setting} ${name} …`)),
+      remedy:
+        file.monitors.length === 1
+          ? { kind: 'moveSentinelFile', sentinels: [node.id], path: file.path }
+          : text('Correct the master name in {0}, then start the sentinel again.', file.path),
+      explains: /No such \w+ with specified name/.test(node.evidence?.fatalLine ?? '')
+        ? exitsOf(nodes.filter((n) => n.evidence?.fatalLine?.includes('with specified name')))
+        : [],
+    };
+  }),
 });

@@ -4,14 +4,8 @@ import { isAddress } from '../../../core/model/addresses/addresses';
 import { isDown, peerReportsIn } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import { mayBeOutOfSight } from '../../../core/model/rules/address-place';
-import { type Repair, repairWith } from '../../../core/model/rules/remedy';
-import {
-  type EvidenceLine,
-  evidenceLine,
-  type Match,
-  observation,
-  wakeNodes,
-} from '../../../core/model/rules/rule';
+import type { Repair } from '../../../core/model/rules/remedy';
+import { type EvidenceLine, evidenceLine, observation, wakeNodes } from '../../../core/model/rules/rule';
 import type {
   SentinelEntry,
   SentinelPeer,
@@ -156,7 +150,7 @@ function stale(
   snapshot: TopologySnapshot,
   peers: Peers,
   words: { what: (address: string) => Text; why: Text },
-): Match[] {
+): Found[] {
   const silent = silentPeers(snapshot, peers).filter(({ signOfLife }) => signOfLife === undefined);
   return foundOnce(silent, (all) => {
     const by = listersOf(all);
@@ -177,7 +171,7 @@ function stale(
             'Check on its machine that it is running, and can be reached at that address. If you have removed it for good, send “{0}” to one sentinel at a time.',
             resetCommand(masterName).join(' '),
           )
-        : repairWith(reset),
+        : reset,
       ...(isOutOfSight && { withheld: reset }),
       // Each failed lookup of its name blocks a sentinel.
       explains: [hasName && { rules: ['tilt'], on: idsOfSentinels(by) }],
@@ -203,7 +197,7 @@ export const staleSentinels = defineRule({
       ...match,
       // If the stale entries also cause `no-quorum`, this finding explains that error and takes its severity (causes.ts).
       severity: 'info',
-      explains: [match.explains, !wakeNodes(sentinelNodes(snapshot)) && 'no-quorum'],
+      explains: [...(match.explains ?? []), !wakeNodes(sentinelNodes(snapshot)) && 'no-quorum'],
     })),
 });
 

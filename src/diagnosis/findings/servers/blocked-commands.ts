@@ -7,7 +7,7 @@ import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes } from '../../../core/model/topology';
-import { defineRule, type Found, quoteSome } from '../define-rule';
+import { defineRule, type Found, onNodesThat, quoteSome } from '../define-rule';
 import { possibleLinks } from '../outlook/failover-readiness';
 import { type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
 
@@ -214,21 +214,16 @@ export const renamedSentinel = defineRule({
   id: 'renamed-sentinel',
   summary: 'Sentinels do not know the command SENTINEL',
   severities: ['error'],
-  find: ({ nodes }) => {
-    const renamed = nodes.filter(hasRenamedSentinel);
-    if (renamed.length === 0) return [];
-    return {
-      about: 'sentinels',
-      what: text('The command SENTINEL is renamed or disabled on {0}', someNames(renamed)),
-      why: text(
-        'Clients need this command to look up the master, and sentinels need it to ask each other for votes.',
-      ),
-      nodes: idsOf(renamed),
-      evidence: renamed.map((node) => evidenceLine(node, refusalOf(node))),
-      remedy: adviseRestart(
-        text('Remove “{0}” from the configuration of {1}.', 'rename-command SENTINEL', someNames(renamed)),
-        renamed,
-      ),
-    };
-  },
+  find: onNodesThat(hasRenamedSentinel, (renamed) => ({
+    about: 'sentinels',
+    what: text('The command SENTINEL is renamed or disabled on {0}', someNames(renamed)),
+    why: text(
+      'Clients need this command to look up the master, and sentinels need it to ask each other for votes.',
+    ),
+    evidence: renamed.map((node) => evidenceLine(node, refusalOf(node))),
+    remedy: adviseRestart(
+      text('Remove “{0}” from the configuration of {1}.', 'rename-command SENTINEL', someNames(renamed)),
+      renamed,
+    ),
+  })),
 });

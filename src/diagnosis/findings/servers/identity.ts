@@ -17,7 +17,7 @@ import { masterOf } from '../../../core/model/topology';
 import { howToSettle } from '../../repair/plans/fragment-guard';
 import { extentLine } from '../cluster/cluster-views';
 import { isRestarting } from '../containers/exits';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type Found, onEachNode } from '../define-rule';
 import { logCommand, tryCommand } from '../next-step';
 import { masterLacksPassword } from '../replication/masters';
 import { announcesMaster, seenAtGateway } from '../replication/replica-announcements';
@@ -167,22 +167,21 @@ const serverDown = defineRule({
   summary: 'A server outside Docker is not responding',
   severities: ['warning'],
   afterMs: 1000,
-  find: (snapshot) =>
-    snapshot.nodes.flatMap((node): Found | [] => {
-      const { answer, id, pod } = node;
-      if (sourceCan(snapshot, 'containers') || answer.kind !== 'unreachable' || answer.failure) return [];
-      // Other rules say why its container is not running.
-      if (pod && (pod.state !== 'running' || isRestarting(node))) return [];
-      if (answer.reason === 'loading' || clientRefusal(node) || hasRenamedSentinel(node)) return [];
-      return {
-        about: id,
-        ...describeSilence(node, snapshot),
-        why: text('It serves no clients, and takes no part in replication or a failover.'),
-        nodes: [id],
-        evidence: [evidenceLine(node, answer.cause)],
-        ...unmatchedMaster(node, snapshot),
-      };
-    }),
+  find: onEachNode((node, snapshot) => {
+    const { answer, id, pod } = node;
+    if (sourceCan(snapshot, 'containers') || answer.kind !== 'unreachable' || answer.failure)
+      return undefined;
+    // Other rules say why its container is not running.
+    if (pod && (pod.state !== 'running' || isRestarting(node))) return undefined;
+    if (answer.reason === 'loading' || clientRefusal(node) || hasRenamedSentinel(node)) return undefined;
+    return {
+      about: id,
+      ...describeSilence(node, snapshot),
+      why: text('It serves no clients, and takes no part in replication or a failover.'),
+      evidence: [evidenceLine(node, answer.cause)],
+      ...unmatchedMaster(node, snapshot),
+    };
+  }),
 });
 
 /** Who is a server, and what belongs together. */

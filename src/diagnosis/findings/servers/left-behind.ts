@@ -4,14 +4,13 @@ import { someNames } from '../../../core/model/node-names';
 import type { LeftContainer } from '../../../core/model/observed/evidence';
 import { HELD } from '../../../core/model/observed/hold';
 import { shellWord } from '../../../core/model/quoting';
-import { repairWith } from '../../../core/model/rules/remedy';
 import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { containerOf, masterOf } from '../../../core/model/topology';
 import { shardFor } from '../../../topologies/failover/plan-failover';
 import { canPutBack, heldNodes } from '../../repair/plans/left-behind';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type FoundOnNode, onEachNode } from '../define-rule';
 
 export const setAside = defineRule({
   id: 'set-aside',
@@ -21,16 +20,14 @@ export const setAside = defineRule({
   repairs: ['settleContainers'],
   // Both containers exist for as long as a repair is at work on them.
   afterMs: 15_000,
-  find: ({ nodes }) =>
-    nodes.flatMap((node) => (node.evidence?.left ? [matchFor(node, node.evidence.left)] : [])),
+  find: onEachNode((node) => node.evidence?.left && matchFor(node, node.evidence.left)),
 });
 
-function matchFor(node: NodeSnapshot, left: LeftContainer): Found {
+function matchFor(node: NodeSnapshot, left: LeftContainer): FoundOnNode {
   const common = {
-    nodes: [node.id],
     evidence: [observation(node, `container ${left.name}: ${left.status}`)],
-    remedy: repairWith({ kind: 'settleContainers', nodes: [node.id] }),
-  };
+    remedy: { kind: 'settleContainers', nodes: [node.id] },
+  } as const;
   if (left.kind === 'unreplaced')
     return {
       ...common,
@@ -97,7 +94,7 @@ export const heldBack = defineRule({
           ),
       nodes: idsOf(nodes),
       evidence: held.map(({ node, hold }) => evidenceLine(node, `${hold.setting} ${HELD[hold.setting]}`)),
-      remedy: wake ?? repairWith({ kind: 'releaseHolds', nodes: idsOf(nodes) }),
+      remedy: wake ?? { kind: 'releaseHolds', nodes: idsOf(nodes) },
       explains: [
         'no-candidate',
         'failover-disabled',

@@ -10,7 +10,7 @@ import { text } from '../../../core/model/text';
 import { isLocked } from '../../../core/model/topology';
 import { setting, settingLine } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
-import { defineRule, foundOnce, quoteSome } from '../define-rule';
+import { defineRule, foundOnce, onEachNode, onNodesThat, quoteSome } from '../define-rule';
 
 // Why a server turns clients away, whatever their commands: acceptCommonHandler and clientAcceptHandler in
 // networking.c, and processCommand in server.c.
@@ -32,53 +32,50 @@ export const tooManyClients = defineRule({
   uses: ['config', 'log'],
   summary: 'A server has reached maxclients, or is close to it',
   severities: ['error', 'warning'],
-  find: (snapshot) =>
-    snapshot.nodes.flatMap((node) => {
-      const { used = 0, limit = Number.POSITIVE_INFINITY } =
-        ('server' in node.answer && node.answer.server.connections) || {};
-      const isRefused = clientRefusal(node) === 'maxclients' || seemsFull(node);
-      const isFull = isRefused || used >= limit;
-      if (!isFull && used < limit * NEARLY_ALL) return [];
-      return {
-        severity: isFull ? 'error' : 'warning',
-        what: seemsFull(node)
-          ? text('{0} closes new connections at once: it has probably reached maxclients', node.name)
-          : isFull
-            ? text('{0} rejects new connections: it has reached maxclients', node.name)
-            : text('{0} is close to maxclients', node.name),
-        why: text(
-          'At the limit, the node keeps serving connected clients, but accepts no new connections from clients, replicas or sentinels.',
-        ),
-        nodes: [node.id],
-        evidence: isRefused ? replyOf(node) : [observation(node, `${used} connections, maxclients ${limit}`)],
-        remedy: text(
-          'Stop the program that leaves connections open, raise maxclients, or set “timeout” to close idle connections.',
-        ),
-        explains: [
-          isRefused && symptomsOfAbsence([node], snapshot),
-          isFull && symptomsOfRefusal([node], snapshot),
-        ],
-      };
-    }),
+  find: onEachNode((node, snapshot) => {
+    const { used = 0, limit = Number.POSITIVE_INFINITY } =
+      ('server' in node.answer && node.answer.server.connections) || {};
+    const isRefused = clientRefusal(node) === 'maxclients' || seemsFull(node);
+    const isFull = isRefused || used >= limit;
+    if (!isFull && used < limit * NEARLY_ALL) return undefined;
+    return {
+      severity: isFull ? 'error' : 'warning',
+      what: seemsFull(node)
+        ? text('{0} closes new connections at once: it has probably reached maxclients', node.name)
+        : isFull
+          ? text('{0} rejects new connections: it has reached maxclients', node.name)
+          : text('{0} is close to maxclients', node.name),
+      why: text(
+        'At the limit, the node keeps serving connected clients, but accepts no new connections from clients, replicas or sentinels.',
+      ),
+      evidence: isRefused ? replyOf(node) : [observation(node, `${used} connections, maxclients ${limit}`)],
+      remedy: text(
+        'Stop the program that leaves connections open, raise maxclients, or set “timeout” to close idle connections.',
+      ),
+      explains: [
+        isRefused && symptomsOfAbsence([node], snapshot),
+        isFull && symptomsOfRefusal([node], snapshot),
+      ],
+    };
+  }),
 });
 
 export const busyScript = defineRule({
   id: 'busy-script',
   summary: 'A server rejects all commands while it runs a script',
   severities: ['error'],
-  find: (snapshot) =>
-    snapshot.nodes
-      .filter((node) => clientRefusal(node) === 'busy')
-      .map((node) => ({
-        what: text('{0} rejects all commands: it is busy with a script or module command', node.name),
-        why: text('Clients get BUSY errors until the script or command ends.'),
-        nodes: [node.id],
-        evidence: replyOf(node),
-        remedy: text(
-          'Wait, or send SCRIPT KILL or FUNCTION KILL. A script that has already written data can be stopped only with SHUTDOWN NOSAVE, which loses unsaved data.',
-        ),
-        explains: symptomsOfAbsence([node], snapshot),
-      })),
+  find: onEachNode((node, snapshot) => {
+    if (clientRefusal(node) !== 'busy') return undefined;
+    return {
+      what: text('{0} rejects all commands: it is busy with a script or module command', node.name),
+      why: text('Clients get BUSY errors until the script or command ends.'),
+      evidence: replyOf(node),
+      remedy: text(
+        'Wait, or send SCRIPT KILL or FUNCTION KILL. A script that has already written data can be stopped only with SHUTDOWN NOSAVE, which loses unsaved data.',
+      ),
+      explains: symptomsOfAbsence([node], snapshot),
+    };
+  }),
 });
 
 export const loading = defineRule({
@@ -87,17 +84,16 @@ export const loading = defineRule({
   severities: ['warning'],
   afterMs: 10_000,
   settleMs: 2000,
-  find: (snapshot) =>
-    snapshot.nodes
-      .filter(({ answer }) => answer.kind === 'unreachable' && answer.reason === 'loading')
-      .map((node) => ({
-        what: text('{0} is still loading its data', node.name),
-        why: text('Clients get LOADING errors until it is done.'),
-        nodes: [node.id],
-        evidence: replyOf(node),
-        remedy: text('Wait. If you restart the node, it has to load its data again from the beginning.'),
-        explains: symptomsOfAbsence([node], snapshot),
-      })),
+  find: onEachNode((node, snapshot) => {
+    if (node.answer.kind !== 'unreachable' || node.answer.reason !== 'loading') return undefined;
+    return {
+      what: text('{0} is still loading its data', node.name),
+      why: text('Clients get LOADING errors until it is done.'),
+      evidence: replyOf(node),
+      remedy: text('Wait. If you restart the node, it has to load its data again from the beginning.'),
+      explains: symptomsOfAbsence([node], snapshot),
+    };
+  }),
 });
 
 /** Whether others have to reach a running node at its container's address, rather than over a shared loopback. */
@@ -114,8 +110,8 @@ function isReachedFromOutside(node: NodeSnapshot): boolean {
   return !sharesLoopback || container?.publishedPort !== undefined;
 }
 
-const bindsLoopback = ({ evidence }: NodeSnapshot): boolean =>
-  isBoundLocally((evidence?.settings?.bind ?? '').split(' '));
+const isBoundOutOfReach = (node: NodeSnapshot): boolean =>
+  isBoundLocally((node.evidence?.settings?.bind ?? '').split(' ')) && isReachedFromOutside(node);
 
 export const loopbackOnly = defineRule({
   id: 'loopback-only',
@@ -123,26 +119,24 @@ export const loopbackOnly = defineRule({
   uses: ['container'],
   summary: 'A server listens only on the loopback address of its container',
   severities: ['error'],
-  find: (snapshot) => {
-    const nodes = snapshot.nodes.filter((node) => bindsLoopback(node) && isReachedFromOutside(node));
-    if (nodes.length === 0) return [];
-    return {
-      what: text('The bind setting of {0} allows only loopback connections', someNames(nodes)),
-      why: text('Nothing outside the container can connect, not even through a published port.'),
-      nodes: idsOf(nodes),
-      evidence: quoteSome(nodes, (node) => evidenceLine(node, `bind ${node.evidence?.settings?.bind}`)),
-      remedy: adviseRestart(text('Change the line to “bind 0.0.0.0”, and set a password.'), nodes),
-      explains: [
-        ...symptomsOfRefusal(nodes, snapshot),
-        { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], on: idsOf(nodes) },
-        { rules: ['sync-fails'], on: idsOf(replicasOf(nodes, snapshot)) },
-        'cut-peers',
-        'cluster-never-created',
-        'unreachable-redirection',
-      ],
-    };
-  },
+  find: onNodesThat(isBoundOutOfReach, (nodes, snapshot) => ({
+    what: text('The bind setting of {0} allows only loopback connections', someNames(nodes)),
+    why: text('Nothing outside the container can connect, not even through a published port.'),
+    evidence: quoteSome(nodes, (node) => evidenceLine(node, `bind ${node.evidence?.settings?.bind}`)),
+    remedy: adviseRestart(text('Change the line to “bind 0.0.0.0”, and set a password.'), nodes),
+    explains: [
+      ...symptomsOfRefusal(nodes, snapshot),
+      { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], on: idsOf(nodes) },
+      { rules: ['sync-fails'], on: idsOf(replicasOf(nodes, snapshot)) },
+      'cut-peers',
+      'cluster-never-created',
+      'unreachable-redirection',
+    ],
+  })),
 });
+
+const isProtectedFromOthers = (node: NodeSnapshot): boolean =>
+  isProtected(node) && isReachedFromOutside(node);
 
 export const protectedMode = defineRule({
   id: 'protected-mode',
@@ -150,22 +144,16 @@ export const protectedMode = defineRule({
   uses: ['container', 'acl'],
   summary: 'A server in protected mode rejects everything outside its container',
   severities: ['error'],
-  find: (snapshot) => {
-    const nodes = snapshot.nodes.filter((node) => isProtected(node) && isReachedFromOutside(node));
-    if (nodes.length === 0) return [];
-
-    return {
-      what: text('Protected mode rejects connections to {0}', someNames(nodes)),
-      why: text('Without a password, protected mode accepts only clients from the same container.'),
-      nodes: idsOf(nodes),
-      evidence: quoteSome(nodes, (node) => [
-        evidenceLine(node, 'protected-mode yes'),
-        observation(node, 'requirepass is not set'),
-      ]),
-      remedy: text('Set a password on all nodes, or set “protected-mode no”.'),
-      explains: symptomsOfRefusal(nodes, snapshot),
-    };
-  },
+  find: onNodesThat(isProtectedFromOthers, (nodes, snapshot) => ({
+    what: text('Protected mode rejects connections to {0}', someNames(nodes)),
+    why: text('Without a password, protected mode accepts only clients from the same container.'),
+    evidence: quoteSome(nodes, (node) => [
+      evidenceLine(node, 'protected-mode yes'),
+      observation(node, 'requirepass is not set'),
+    ]),
+    remedy: text('Set a password on all nodes, or set “protected-mode no”.'),
+    explains: symptomsOfRefusal(nodes, snapshot),
+  })),
 });
 
 const hasNoUser = (node: NodeSnapshot): boolean =>

@@ -5,7 +5,7 @@ import { WRITE_COMMANDS } from '../../../core/model/observed/evidence';
 import { evidenceLine, mastersIn, observation } from '../../../core/model/rules/rule';
 import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
-import { defineRule, quoteSome } from '../define-rule';
+import { defineRule, onEach, onEachNode, quoteSome } from '../define-rule';
 
 // Why a server that responds does not accept writes (processCommand in server.c). NOREPLICAS and CLUSTERDOWN are with
 // the rules for replication and slots.
@@ -15,41 +15,39 @@ export const cannotSave = defineRule({
   uses: ['log'],
   summary: 'A server cannot write its snapshot or append-only file',
   severities: ['error', 'warning'],
-  find: (snapshot) =>
-    snapshot.nodes.flatMap((node) => {
-      const { failedSave, diskError } = node.answer.kind === 'data' ? node.answer.server : {};
-      if (failedSave === undefined) return [];
-      const line = saveErrorLine(node.evidence?.log ?? []);
-      const meaning = meaningOf(line ?? diskError, DISK_MESSAGES);
-      const advice =
-        meaning?.advice ?? text('Check that its data folder exists, is writable and has free space.');
-      const file = failedSave.startsWith('rdb') ? text('snapshot') : text('append-only file');
-      const what =
-        diskError === undefined
-          ? text('{0} cannot save its {1}', node.name, file)
-          : text('{0} rejects writes because it cannot save its {1}', node.name, file);
-      return {
-        severity: diskError === undefined ? 'warning' : 'error',
-        what: meaning ? text('{0}: {1}', what, meaning.cause) : what,
-        why: text(
-          'Unsaved data is lost when the node stops. Do not restart the node until it has saved its data.',
-        ),
-        nodes: [node.id],
-        evidence: [line, `${failedSave}:err`, diskError?.split('. ')[0]].flatMap((words) =>
-          words === undefined ? [] : evidenceLine(node, words),
-        ),
-        // A server retries a failed write every second. Before Redis 8.12, a rewrite in that state duplicates commands.
-        remedy:
-          failedSave === 'aof_last_write_status'
-            ? text('{0} The server then writes what is missing by itself.', advice)
-            : text('{0} Then send {1}.', advice, failedSave.startsWith('rdb') ? 'BGSAVE' : 'BGREWRITEAOF'),
-        // It also rejects PING, so replicas and sentinels consider it down.
-        explains: [
-          { rules: ['sync-loop'], on: [node.id] },
-          diskError !== undefined && symptomsOfRefusal([node], snapshot),
-        ],
-      };
-    }),
+  find: onEachNode((node, snapshot) => {
+    const { failedSave, diskError } = node.answer.kind === 'data' ? node.answer.server : {};
+    if (failedSave === undefined) return undefined;
+    const line = saveErrorLine(node.evidence?.log ?? []);
+    const meaning = meaningOf(line ?? diskError, DISK_MESSAGES);
+    const advice =
+      meaning?.advice ?? text('Check that its data folder exists, is writable and has free space.');
+    const file = failedSave.startsWith('rdb') ? text('snapshot') : text('append-only file');
+    const what =
+      diskError === undefined
+        ? text('{0} cannot save its {1}', node.name, file)
+        : text('{0} rejects writes because it cannot save its {1}', node.name, file);
+    return {
+      severity: diskError === undefined ? 'warning' : 'error',
+      what: meaning ? text('{0}: {1}', what, meaning.cause) : what,
+      why: text(
+        'Unsaved data is lost when the node stops. Do not restart the node until it has saved its data.',
+      ),
+      evidence: [line, `${failedSave}:err`, diskError?.split('. ')[0]].flatMap((words) =>
+        words === undefined ? [] : evidenceLine(node, words),
+      ),
+      // A server retries a failed write every second. Before Redis 8.12, a rewrite in that state duplicates commands.
+      remedy:
+        failedSave === 'aof_last_write_status'
+          ? text('{0} The server then writes what is missing by itself.', advice)
+          : text('{0} Then send {1}.', advice, failedSave.startsWith('rdb') ? 'BGSAVE' : 'BGREWRITEAOF'),
+      // It also rejects PING, so replicas and sentinels consider it down.
+      explains: [
+        { rules: ['sync-loop'], on: [node.id] },
+        diskError !== undefined && symptomsOfRefusal([node], snapshot),
+      ],
+    };
+  }),
 });
 
 /** A full server hovers around its limit, because the buffers of its clients count too. */
@@ -60,28 +58,26 @@ export const memoryFull = defineRule({
   uses: ['config'],
   summary: 'A master has reached maxmemory, or is close to it, and has no keys to evict',
   severities: ['error', 'warning'],
-  find: (snapshot) =>
-    mastersIn(snapshot).flatMap(({ node }) => {
-      if (node.answer.kind !== 'data' || memoryPressure(node.answer.server) < NEARLY_FULL) return [];
-      const { server } = node.answer;
-      const isFull = memoryPressure(server) > 1;
-      const policy = node.evidence?.settings?.['maxmemory-policy'];
-      return {
-        severity: isFull ? 'error' : 'warning',
-        what: isFull
-          ? text('{0} rejects writes: it has reached maxmemory', node.name)
-          : text('{0} is close to maxmemory, and will reject writes at that limit', node.name),
-        why: text(
-          'Its eviction policy does not allow any of its keys to be evicted, so writes over the limit fail with OOM.',
-        ),
-        nodes: [node.id],
-        evidence: [
-          evidenceLine(node, `used_memory:${server.usedMemory}, maxmemory:${server.maxMemory}`),
-          policy !== undefined && evidenceLine(node, `maxmemory-policy ${policy}`),
-        ],
-        remedy: text('Raise maxmemory or delete keys. For a cache, set “maxmemory-policy allkeys-lru”.'),
-      };
-    }),
+  find: onEach(mastersIn, ({ node }) => {
+    if (node.answer.kind !== 'data' || memoryPressure(node.answer.server) < NEARLY_FULL) return undefined;
+    const { server } = node.answer;
+    const isFull = memoryPressure(server) > 1;
+    const policy = node.evidence?.settings?.['maxmemory-policy'];
+    return {
+      severity: isFull ? 'error' : 'warning',
+      what: isFull
+        ? text('{0} rejects writes: it has reached maxmemory', node.name)
+        : text('{0} is close to maxmemory, and will reject writes at that limit', node.name),
+      why: text(
+        'Its eviction policy does not allow any of its keys to be evicted, so writes over the limit fail with OOM.',
+      ),
+      evidence: [
+        evidenceLine(node, `used_memory:${server.usedMemory}, maxmemory:${server.maxMemory}`),
+        policy !== undefined && evidenceLine(node, `maxmemory-policy ${policy}`),
+      ],
+      remedy: text('Raise maxmemory or delete keys. For a cache, set “maxmemory-policy allkeys-lru”.'),
+    };
+  }),
 });
 
 export const writesPaused = defineRule({
@@ -92,20 +88,19 @@ export const writesPaused = defineRule({
   // Failovers and backups pause writes for a moment.
   afterMs: 15_000,
   settleMs: 3000,
-  find: (snapshot) =>
-    mastersIn(snapshot)
-      .filter(({ node }) => node.evidence?.writesPaused === true)
-      .map(({ node }) => ({
-        what: text('{0} has paused all writes', node.name),
-        why: text(
-          'Clients that write get no reply. The cause is CLIENT PAUSE, or a failover or shutdown that is waiting for a replica.',
-        ),
-        nodes: [node.id],
-        evidence: [observation(node, 'replies to PING, but holds back PFCOUNT')],
-        remedy: text('Unless an operation is in progress, send CLIENT UNPAUSE or FAILOVER ABORT.'),
-        // Sentinels publish their hello messages through the master, and PUBLISH is paused too.
-        explains: symptomsOfRefusal([node], snapshot),
-      })),
+  find: onEach(mastersIn, ({ node }, snapshot) => {
+    if (node.evidence?.writesPaused !== true) return undefined;
+    return {
+      what: text('{0} has paused all writes', node.name),
+      why: text(
+        'Clients that write get no reply. The cause is CLIENT PAUSE, or a failover or shutdown that is waiting for a replica.',
+      ),
+      evidence: [observation(node, 'replies to PING, but holds back PFCOUNT')],
+      remedy: text('Unless an operation is in progress, send CLIENT UNPAUSE or FAILOVER ABORT.'),
+      // Sentinels publish their hello messages through the master, and PUBLISH is paused too.
+      explains: symptomsOfRefusal([node], snapshot),
+    };
+  }),
 });
 
 export const writesDenied = defineRule({
@@ -113,19 +108,17 @@ export const writesDenied = defineRule({
   needs: ['acl'],
   summary: 'No user of a master is allowed to write',
   severities: ['error'],
-  find: (snapshot) =>
-    mastersIn(snapshot).flatMap(({ node }) => {
-      const { access, deniedCommands = [] } = node.evidence ?? {};
-      const readers = deniedCommands.filter(({ commands }) =>
-        WRITE_COMMANDS.every((name) => commands.includes(name)),
-      );
-      if (readers.length === 0 || readers.length !== access?.users?.length) return [];
-      return {
-        what: text('No user is allowed to write to {0}', node.name),
-        why: text('Its ACL makes writes fail with NOPERM.'),
-        nodes: [node.id],
-        evidence: quoteSome(readers, ({ user }) => observation(node, `${user} may not run SET`)),
-        remedy: text('Give your application’s user the ACL permission +@write.'),
-      };
-    }),
+  find: onEach(mastersIn, ({ node }) => {
+    const { access, deniedCommands = [] } = node.evidence ?? {};
+    const readers = deniedCommands.filter(({ commands }) =>
+      WRITE_COMMANDS.every((name) => commands.includes(name)),
+    );
+    if (readers.length === 0 || readers.length !== access?.users?.length) return undefined;
+    return {
+      what: text('No user is allowed to write to {0}', node.name),
+      why: text('Its ACL makes writes fail with NOPERM.'),
+      evidence: quoteSome(readers, ({ user }) => observation(node, `${user} may not run SET`)),
+      remedy: text('Give your application’s user the ACL permission +@write.'),
+    };
+  }),
 });

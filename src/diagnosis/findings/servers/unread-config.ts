@@ -2,7 +2,7 @@ import { withRecreation } from '../../../core/model/rules/restart-advice';
 import { observation } from '../../../core/model/rules/rule';
 import { exitsOf } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, onEachNode } from '../define-rule';
 
 export const unreadConfig = defineRule({
   id: 'unread-config',
@@ -11,53 +11,51 @@ export const unreadConfig = defineRule({
   summary: 'A configuration file is a folder, or the server was not told to read it',
   // The defaults may do, unless the command asks for the file. It is at least as severe as what it explains.
   severities: ['error', 'warning', 'info'],
-  find: ({ nodes, doubt }) =>
-    nodes.flatMap((node): Found | [] => {
-      const { unreadConfig: unread, fatalLine } = node.evidence ?? {};
-      if (!unread) return [];
-      const { path, source, isFolder, isNamed } = unread;
-      const match = {
-        severity: isNamed ? 'warning' : 'info',
-        nodes: [node.id],
-        evidence: [observation(node, `${source ?? 'in the image'} → ${path}${isFolder ? ', a folder' : ''}`)],
-      } as const;
-      if (!isFolder || source === undefined)
-        return {
-          ...match,
-          what:
-            source === undefined
-              ? text(
-                  '{0} has not read {1}, which is built into its image, because its command does not name that file',
-                  node.name,
-                  path,
-                )
-              : text('{0} has not read the configuration file that is mounted at {1}', node.name, path),
-          why: text('A server reads a configuration file only if its command names it.'),
-          remedy: withRecreation(
-            text(
-              'If the file is meant for this server, make {0} the first argument of the server’s command.',
-              path,
-            ),
-            [node],
-          ),
-        };
+  find: onEachNode((node, { doubt }) => {
+    const { unreadConfig: unread, fatalLine } = node.evidence ?? {};
+    if (!unread) return undefined;
+    const { path, source, isFolder, isNamed } = unread;
+    const match = {
+      severity: isNamed ? 'warning' : 'info',
+      evidence: [observation(node, `${source ?? 'in the image'} → ${path}${isFolder ? ', a folder' : ''}`)],
+    } as const;
+    if (!isFolder || source === undefined)
       return {
         ...match,
-        what: text('The configuration file of {0} is a folder: {1}', node.name, path),
-        why: text(
-          'Docker creates an empty folder if the file that it is to mount does not exist. None of the settings in your file apply, such as “replicaof” or a password.',
-        ),
+        what:
+          source === undefined
+            ? text(
+                '{0} has not read {1}, which is built into its image, because its command does not name that file',
+                node.name,
+                path,
+              )
+            : text('{0} has not read the configuration file that is mounted at {1}', node.name, path),
+        why: text('A server reads a configuration file only if its command names it.'),
         remedy: withRecreation(
           text(
-            'Remove the folder {0}, correct the path of the mount or put the file there, and recreate the container.',
-            source,
+            'If the file is meant for this server, make {0} the first argument of the server’s command.',
+            path,
           ),
           [node],
         ),
-        explains: [
-          doubt?.about === 'replica' && 'possible-fragment',
-          (fatalLine?.includes(path) || fatalLine?.includes('Is a directory')) && exitsOf([node]),
-        ],
       };
-    }),
+    return {
+      ...match,
+      what: text('The configuration file of {0} is a folder: {1}', node.name, path),
+      why: text(
+        'Docker creates an empty folder if the file that it is to mount does not exist. None of the settings in your file apply, such as “replicaof” or a password.',
+      ),
+      remedy: withRecreation(
+        text(
+          'Remove the folder {0}, correct the path of the mount or put the file there, and recreate the container.',
+          source,
+        ),
+        [node],
+      ),
+      explains: [
+        doubt?.about === 'replica' && 'possible-fragment',
+        (fatalLine?.includes(path) || fatalLine?.includes('Is a directory')) && exitsOf([node]),
+      ],
+    };
+  }),
 });

@@ -238,7 +238,7 @@ export function planRepoint(repair: RepairOf<'repoint'>, snapshot: TopologySnaps
       const { until, ...follow } = followStep(n, target);
       // Waiting for the link would be in vain if it needs another repair, which the next round makes.
       const isBlocked =
-        obstacle && 'repair' in obstacle.remedy && !(obstacle.aspect === 'noPassword' && login.length > 0);
+        obstacle && 'kind' in obstacle.remedy && !(obstacle.aspect === 'noPassword' && login.length > 0);
       return [
         ...(obstacle?.aspect === 'network' ? joinSteps(n, master, target.ip, snapshot) : []),
         ...login,

@@ -3,6 +3,7 @@ import type { Log } from '../../core/model/log';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { OperationContext } from '../../core/model/operation-context';
 import { clusterView } from '../../core/model/parse/cluster-nodes';
+import { afterChanges } from '../../core/model/partly-done';
 import type {
   ClusterView,
   IntendedRole,
@@ -123,6 +124,13 @@ export const failWith =
   (what: Text) =>
   (error: unknown): never => {
     throw explained(what, error);
+  };
+
+/** {@link afterChanges}, as the argument of `catch`. @param done is called only after a failure */
+export const failAfter =
+  (done: () => readonly Text[]) =>
+  (error: unknown): never => {
+    throw afterChanges(error, done());
   };
 
 /** For any error of a step that can be repeated. */

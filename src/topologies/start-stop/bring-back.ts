@@ -1,4 +1,5 @@
 import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
+import { errorMessage, Failure } from '../../core/model/failure';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import type { NodeControl } from '../../core/monitor/roles';
 import { warnOf } from '../nodes/node-handle';
@@ -9,12 +10,15 @@ import type { StartOptions } from './newest-copy/prepare-starts';
 import { BACK_MS, Return } from './topology-return';
 
 /** Starts, unpauses or reconnects the containers of some nodes. A paused one may have been ended meanwhile. */
-export type Start = (nodeIds: readonly string[], operation: OperationContext) => Promise<unknown>;
+type Start = (nodeIds: readonly string[], operation: OperationContext) => Promise<unknown>;
 
 /**
  * The counterpart of take-down.ts, and the one way in which nodes that are stopped, paused or cut off become reachable again. It
  * follows the steps of topologies/start-stop/newest-copy, and lets no client write to a node before that has its role. The
- * caller has the topology's lock; one that has none yet uses the two steps below.
+ * caller has the topology's lock, or else gives `withLock`.
+ *
+ * Without the lock, it looks first, and takes the lock only to change other nodes than these. Under the lock it looks again,
+ * since any other operation may have run in between.
  * @throws LossRefused, Failure, Cancelled
  */
 export async function bringBack(
@@ -24,29 +28,35 @@ export async function bringBack(
   start: Start,
   options: StartOptions = {},
 ): Promise<Remark[]> {
-  const returns = await readReturns(monitor, nodeIds, operation, options);
-  return runReturns(monitor, returns, nodeIds, operation, start);
-}
-
-/** One for each topology of these nodes, with what was recorded when they went down. @throws Failure */
-export async function readReturns(
-  monitor: NodeControl,
-  nodeIds: readonly string[],
-  operation: OperationContext,
-  options: StartOptions,
-): Promise<Return[]> {
   const engine = await monitor.connect();
-  return settleAll(
+  const returns = await settleAll(
     topologiesOf(monitor, nodeIds).map(async (one) => {
       const containers = one.nodes.flatMap(({ container }) => container?.id ?? []);
       const records = await readTakeDownRecords(engine, one.id, containers);
       return new Return(monitor, one, nodeIds, records, operation, options);
     }),
   );
+  const { withLock } = operation;
+  if (!withLock) return runReturns(monitor, returns, nodeIds, operation, start);
+  let hasLock = false;
+  const underLock = async (locked: OperationContext): Promise<Remark[]> => {
+    hasLock = true;
+    await monitor.relist();
+    return bringBack(monitor, nodeIds, locked, start, options);
+  };
+  try {
+    for (const one of returns) if (await one.wantsLock()) return await withLock(underLock);
+  } catch (error) {
+    // A master that has crashed during another operation must still be able to start.
+    if (hasLock || !(error instanceof Failure)) throw error;
+    monitor.log.warn(`starting without a hold on the sentinels: ${errorMessage(error)}`);
+  }
+  for (const one of returns) if (await one.needsLock()) return withLock(underLock);
+  return runReturns(monitor, returns, nodeIds, operation, start);
 }
 
 /** Without the lock, each return must have answered `needsLock` with false, which plans it. @throws LossRefused, Failure, Cancelled */
-export async function runReturns(
+async function runReturns(
   monitor: NodeControl,
   returns: readonly Return[],
   nodeIds: readonly string[],

@@ -6,7 +6,6 @@ import { holdsIn } from '../../core/model/copies/take-down-record';
 import { existing, Failure } from '../../core/model/failure';
 import { outageOf } from '../../core/model/health/outage';
 import type { OperationContext } from '../../core/model/operation-context';
-import { afterChanges } from '../../core/model/partly-done';
 import type { Secrets } from '../../core/model/secrets';
 import type { TopologySnapshot, TopologyState } from '../../core/model/snapshot';
 import { nodeCount, type Spec } from '../../core/model/spec';
@@ -19,7 +18,7 @@ import { choosePorts } from '../create/choose-ports';
 import { waitForServer } from '../create/configure-replication';
 import { configureServers } from '../create/configure-servers';
 import { createTopology, type LoadData, markComplete, PROOF_MS } from '../create/create-topology';
-import { nodeHandles } from '../nodes/node-handle';
+import { failAfter, nodeHandles } from '../nodes/node-handle';
 import { refreshTimeSeries } from '../nodes/refresh-time-series';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
@@ -70,13 +69,8 @@ export async function createOrStart(
   const remarks: Remark[] = [];
   if (stopped.length > 0) {
     const ids = stopped.map((node) => node.id);
-    const said = await startNodes(monitor, ids, operation).catch((error: unknown) => {
-      throw afterChanges(
-        error,
-        there.missing ? [text('The missing parts of {0} were created again.', there.name)] : [],
-      );
-    });
-    remarks.push(...said);
+    const done = there.missing ? [text('The missing parts of {0} were created again.', there.name)] : [];
+    remarks.push(...(await startNodes(monitor, ids, operation).catch(failAfter(() => done))));
     await confirmStarted(monitor, ids, operation);
     // A node that starts with the lockout of a restore would never pass the checks below.
     for (const what of await endLeftLockouts(monitor, there.id)) remarks.push({ node: ids[0] ?? '', what });
@@ -146,24 +140,15 @@ export async function finishCreation(
       ),
     );
   }
-  await startNodes(
-    monitor,
-    before.nodes.filter((n) => n.container?.state !== 'running').map((n) => n.id),
-    operation,
-  );
+  const stopped = before.nodes.filter((n) => n.container?.state !== 'running').map((n) => n.id);
+  await startNodes(monitor, stopped, operation);
   const topology = existing(monitor.store.get(topologyId));
   const nodes = await nodeHandles(monitor, topology);
   if (topology.exercise) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
   else {
     operation.step(text('Connecting {0} nodes', nodes.length));
-    await configureServers(
-      engine,
-      nodes,
-      spec,
-      await monitor.credentials.loginOf(topologyId, 'sentinel'),
-      operation,
-      monitor.log,
-    );
+    const login = await monitor.credentials.loginOf(topologyId, 'sentinel');
+    await configureServers(engine, nodes, spec, login, operation, monitor.log);
     operation.step(text('Checking that the topology is ready'));
     assertChecks(await checkTopology(spec, nodes, PROOF_MS, operation.signal));
   }

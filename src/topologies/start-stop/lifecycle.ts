@@ -12,7 +12,6 @@ import { assertHolder, stopIdleHolder } from '../../core/docker/networks/shared-
 import { forgetEndedAbsences } from '../../core/docker/records/absence-records';
 import { forgetStopRecords } from '../../core/docker/records/stop-records';
 import { forgetMembers, rememberMembers } from '../../core/docker/records/stopped-topologies';
-import { errorMessage, Failure } from '../../core/model/failure';
 import { refuseLoss } from '../../core/model/loss';
 import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
 import { afterChanges } from '../../core/model/partly-done';
@@ -30,14 +29,14 @@ import {
 import { userAction } from '../../core/model/user-actions';
 import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
 import { discardSyncSnapshots } from '../backup/snapshots/sync-snapshot';
-import type { Server } from '../nodes/node-handle';
+import { failAfter, type Server } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmStarted } from '../verify/node-states';
 import { assertStoppable } from './assert-stoppable';
 import { replicaWaits, restartOrder } from './await-replicas';
-import { bringBack, readReturns, runReturns, type Start } from './bring-back';
+import { bringBack } from './bring-back';
 import { freeze } from './freeze';
 import { endIsolation } from './isolation';
 import { beforeRestart, beforeStop, finishOpenSlots, lossByStopping } from './newest-copy/before-stop';
@@ -120,14 +119,11 @@ export async function startNodes(
     await each(monitor, ids, own, (name) => text('Starting {0}', name), startServer);
     started.push(...ids);
   };
-  const remarks = await bringBackLocking(monitor, stopped, operation, start, options).catch(
-    (error: unknown) => {
-      throw afterChanges(error, [
-        ...rebuilt,
-        ...already(monitor, started, (names) => text('Already started: {0}.', names)),
-      ]);
-    },
-  );
+  const done = () => [
+    ...rebuilt,
+    ...already(monitor, started, (names) => text('Already started: {0}.', names)),
+  ];
+  const remarks = await bringBack(monitor, stopped, operation, start, options).catch(failAfter(done));
   const discovered = topologiesOf(monitor, stopped).filter(({ origin }) => origin === 'discovered');
   if (discovered.length === 0) return remarks;
   await forgetMembers(await monitor.connect());
@@ -135,38 +131,6 @@ export async function startNodes(
   const running = discovered.map(dataNodes).flatMap((nodes) => (nodes.every(isUp) ? nodes : []));
   await forgetStopRecords(await monitor.connect(), running);
   return remarks;
-}
-
-/**
- * For an operation that may have no lock yet. It looks without one, and takes it only to change other nodes than these.
- * Under the lock it looks again, since any other operation may have run in between.
- * @throws LossRefused, Failure, Cancelled
- */
-async function bringBackLocking(
-  monitor: NodeControl,
-  nodeIds: readonly string[],
-  operation: OperationContext,
-  start: Start,
-  options: StartOptions = {},
-): Promise<Remark[]> {
-  const { withLock } = operation;
-  if (!withLock) return bringBack(monitor, nodeIds, operation, start, options);
-  const returns = await readReturns(monitor, nodeIds, operation, options);
-  let hasLock = false;
-  const underLock = async (locked: OperationContext): Promise<Remark[]> => {
-    hasLock = true;
-    await monitor.relist();
-    return bringBack(monitor, nodeIds, locked, start, options);
-  };
-  try {
-    for (const one of returns) if (await one.wantsLock()) return await withLock(underLock);
-  } catch (error) {
-    // A master that has crashed during another operation must still be able to start.
-    if (hasLock || !(error instanceof Failure)) throw error;
-    monitor.log.warn(`starting without a hold on the sentinels: ${errorMessage(error)}`);
-  }
-  for (const one of returns) if (await one.needsLock()) return withLock(underLock);
-  return runReturns(monitor, returns, nodeIds, operation, start);
 }
 
 /**
@@ -201,14 +165,11 @@ export async function rebuild(
 ): Promise<void> {
   const stranded = strandedIn(topology);
   const loss = joinTexts((await lossByStopping(monitor, stranded)).warnings, '. ');
-  refuseLoss(
-    operation,
-    loss ? [loss] : [],
-    text(
-      'The nodes have to restart to be connected to a network again. Stop them, then use {0}.',
-      userAction('startAll'),
-    ),
+  const next = text(
+    'The nodes have to restart to be connected to a network again. Stop them, then use {0}.',
+    userAction('startAll'),
   );
+  if (loss) refuseLoss(operation, [loss], next);
   if (stranded.length > 0) await stopNodes(monitor, idsOf(stranded), operation);
   // This needs their logs, which go with containers that are created again.
   await discardSyncSnapshots(monitor, idsOf(topology.nodes));
@@ -314,10 +275,8 @@ export async function stopNodes(
     // The sentinels may still be waiting for a master that was stopped before the failure.
     if (!(error instanceof LockLost))
       for (const id of topologies) await releaseAfterFailure(monitor, id, operation);
-    throw afterChanges(
-      error,
-      already(monitor, stopped, (names) => text('Already stopped: {0}.', names)),
-    );
+    const done = already(monitor, stopped, (names) => text('Already stopped: {0}.', names));
+    throw afterChanges(error, done);
   }
   // What follows goes by the engine's list.
   await notRunning(monitor, alsoDown, NEVER);
@@ -388,13 +347,9 @@ export async function restartNodes(
     const start = async (): Promise<void> => {
       // Not cancellable: the node would stay stopped.
       const starting = startNodes(monitor, [id], { ...operation, signal: NEVER }, { comesBack, isFault });
-      const said = await starting.catch((error: unknown) => {
-        throw afterChanges(
-          error,
-          already(monitor, comesBack ? [id] : [], (name) => text('{0} was stopped for its restart.', name)),
-        );
-      });
-      remarks.push(...said);
+      const done = () =>
+        already(monitor, comesBack ? [id] : [], (name) => text('{0} was stopped for its restart.', name));
+      remarks.push(...(await starting.catch(failAfter(done))));
       // A server that does not come back ends the restart before the next one is stopped.
       await confirmStarted(monitor, [id], { ...operation, signal: NEVER });
     };
@@ -404,17 +359,17 @@ export async function restartNodes(
       await stopContainerOf(monitor, containerId, servers, policy, operation, remarks, start);
     });
   };
-  const done: string[] = [];
+  const restarted: string[] = [];
   try {
     for (const id of restartOrder(monitor, nodeIds)) {
       await restart(id);
-      done.push(id);
+      restarted.push(id);
     }
     await replicas.atEnd();
   } catch (error) {
-    const restarted = already(monitor, done, (names) => text('Already restarted: {0}.', names));
+    const done = already(monitor, restarted, (names) => text('Already restarted: {0}.', names));
     // The remarks tell of failovers and backups.
-    throw afterChanges(error, [...restarted, ...remarks.map(({ what }) => what)]);
+    throw afterChanges(error, [...done, ...remarks.map(({ what }) => what)]);
   }
   return remarks;
 }
@@ -458,12 +413,8 @@ export function unpauseNodes(
     await each(monitor, ids, own, (name) => text('Unpausing {0}', name), wake);
     unpaused.push(...ids);
   };
-  return bringBackLocking(monitor, nodeIds, operation, unpause).catch((error: unknown) => {
-    throw afterChanges(
-      error,
-      already(monitor, unpaused, (names) => text('Already unpaused: {0}.', names)),
-    );
-  });
+  const done = () => already(monitor, unpaused, (names) => text('Already unpaused: {0}.', names));
+  return bringBack(monitor, nodeIds, operation, unpause).catch(failAfter(done));
 }
 
 /**

@@ -3,11 +3,10 @@ import type { Application } from '../../core/application';
 import type { Capability } from '../../core/model/capabilities';
 import { restarting, starting, stopping } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
-import { afterChanges } from '../../core/model/partly-done';
 import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import type { Server } from '../nodes/node-handle';
+import { failAfter, type Server } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { runOperation } from '../run-operation';
 import {
@@ -194,17 +193,8 @@ export async function actOnNodes(
   const resumed = name === 'unpause' || name === 'restart' ? await resume(ids) : [];
   const remarks = await app.features
     .recordAction(app.monitor, name, chosen, () => inAll(operation))
-    .catch((error: unknown) => {
-      throw afterChanges(
-        error,
-        resumed.map(({ what }) => what),
-      );
-    });
-  const resumedAfter = await (gathers.includes('start') ? resume() : Promise.resolve([])).catch(
-    (error: unknown) => {
-      const { done } = describeAction(name, chosen, nameList);
-      throw afterChanges(error, [done, ...remarks.map(({ what }) => what)]);
-    },
-  );
+    .catch(failAfter(() => resumed.map(({ what }) => what)));
+  const done = () => [describeAction(name, chosen, nameList).done, ...remarks.map(({ what }) => what)];
+  const resumedAfter = gathers.includes('start') ? await resume().catch(failAfter(done)) : [];
   return [...resumed, ...remarks, ...resumedAfter];
 }

@@ -156,11 +156,8 @@ export async function proposeNodeAction(
     ...proposal,
     async run(operation) {
       const loss = joinTexts(proposal.remarks, '. ');
-      refuseLoss(
-        operation,
-        loss ? [loss] : [],
-        nothingChanged(text('To keep a copy of the data, use {0} first.', userAction('backUp'))),
-      );
+      const next = text('To keep a copy of the data, use {0} first.', userAction('backUp'));
+      if (loss) refuseLoss(operation, [loss], nothingChanged(next));
       return proposal.run(operation);
     },
   };

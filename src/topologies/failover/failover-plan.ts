@@ -114,7 +114,6 @@ export type FailoverPlan = SwitchPlan | NoFailover;
 /** A replica that could become master. */
 export interface Candidate {
   readonly node: NodeSnapshot;
-  readonly place: NodeRef;
   /** Bytes behind its master as the master sees it (acknowledged once a second); undefined if unknown. */
   readonly lagBytes: number | undefined;
   /** Why it cannot take over; undefined if it can. */

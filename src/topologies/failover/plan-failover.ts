@@ -54,12 +54,7 @@ import { newMasterRef } from './master-address';
 export function candidates(shard: Shard, snapshot: TopologySnapshot): Candidate[] {
   return shard.replicas
     .filter((n) => n.intended !== 'sentinel')
-    .map((node) => ({
-      node,
-      place: nodeRef(node),
-      lagBytes: lagBytes(node, snapshot),
-      unfit: unfitness(node, shard, snapshot),
-    }))
+    .map((node) => ({ node, lagBytes: lagBytes(node, snapshot), unfit: unfitness(node, shard, snapshot) }))
     .sort(
       (a, b) =>
         Number(a.unfit !== undefined) - Number(b.unfit !== undefined) ||
@@ -298,7 +293,7 @@ function crowding(snapshot: TopologySnapshot, master: NodeSnapshot, chosen: Node
  * Whether a replica has nothing yet because its first synchronization is not complete. As master it would make all
  * others empty too, including the old master. A server that has no position in its master's stream reports 0 or 1.
  */
-export const awaitsData = ({ answer }: NodeSnapshot): boolean =>
+const awaitsData = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' &&
   answer.server.keys === 0 &&
   answer.replication.role === 'replica' &&

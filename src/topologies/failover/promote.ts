@@ -35,7 +35,12 @@ import { keepOverwritten } from './keep-overwritten';
 import { failingOver, promotions, shardFor } from './plan-failover';
 import { leftLoading, rejoinAsReplicas } from './rejoin-as-replica';
 import { prepareSavingRoles } from './save-roles';
-import { prepareSentinels, proveSentinelsReport, readDeployment } from './sentinel-failover';
+import {
+  notEverySentinel,
+  prepareSentinels,
+  proveSentinelsReport,
+  readDeployment,
+} from './sentinel-failover';
 import { type FailoverContext, makeMaster, proveRoles, redirect, StepLog } from './switch-roles';
 import { untilElectable } from './until-electable';
 
@@ -270,15 +275,7 @@ async function promoteReplica(
     const name = monitoredName(task.topology);
     const { what, outcome, evidence } = await proveSentinelsReport(to, { sentinels, name });
     if (outcome === 'passed') steps.note(what);
-    else
-      steps.remarks.push(
-        text(
-          'Not every sentinel sends clients to {0} ({1}). Use {2} to correct that.',
-          to.name,
-          evidence.join('; '),
-          userAction('repair'),
-        ),
-      );
+    else steps.remarks.push(notEverySentinel(to, evidence.join('; ')));
   }
   const checks = await proveRoles(to, others, isWritable);
   assertChecks(checks);

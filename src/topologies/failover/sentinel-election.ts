@@ -1,6 +1,6 @@
 import { errorMessage, Failure, isError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { fieldsOf, records } from '../../core/model/parse/sentinel';
 import { majorityOf } from '../../core/model/sizes';
 import { text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
@@ -91,8 +91,7 @@ type HelloSenders = ReadonlyMap<FailoverNode, HelloSender>;
 export async function helloSenders({ sentinels, name }: Watching, leader: string): Promise<HelloSenders> {
   const found = await Promise.all(
     sentinels.map(async (s) => {
-      const reply = await s.connection.run(['SENTINEL', 'SENTINELS', name]);
-      const peers = (Array.isArray(reply) ? reply : []).flatMap((peer) => fieldsOf(peer) ?? []);
+      const peers = records(await s.connection.run(['SENTINEL', 'SENTINELS', name]));
       const sender = peers.find((p) => p.get('runid') === leader) ?? peers[0];
       return [s, sender] as const;
     }),

@@ -8,7 +8,8 @@ import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import { nothingChanged } from '../../core/model/partly-done';
 import type { Login } from '../../core/model/secrets';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
+import { userAction } from '../../core/model/user-actions';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { monitorCommands } from '../create/configure-sentinels';
@@ -130,6 +131,15 @@ export function proveSentinelsReport(master: FailoverNode, { sentinels, name }: 
     return { ok: isAt(master, line), line };
   });
 }
+
+/** The remark for a failed {@link proveSentinelsReport}. */
+export const notEverySentinel = ({ name }: { readonly name: string }, why: string): Text =>
+  text(
+    'Not every sentinel sends clients to {0} ({1}). Use {2} to correct that.',
+    name,
+    why,
+    userAction('repair'),
+  );
 
 /**
  * @returns functions that inform the sentinels.

@@ -33,7 +33,7 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { DROP_CLIENTS, nodeRef, replicaOfCommand } from '../failover/failover-plan';
 import { keepOverwritten } from '../failover/keep-overwritten';
 import { newMasterRef } from '../failover/master-address';
-import { tellSentinels } from '../failover/sentinel-failover';
+import { notEverySentinel, tellSentinels } from '../failover/sentinel-failover';
 import { connectNodes, explained, isForeseen, type Task } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
@@ -138,13 +138,6 @@ async function returnedMasters(
 /** @returns a remark if some sentinels still name another master @throws Cancelled, LockLost */
 export async function informSentinels(task: Task, master: NodeSnapshot): Promise<Text | undefined> {
   const { monitor, operation } = task;
-  const remark = (why: string): Text =>
-    text(
-      'Not every sentinel sends clients to {0} ({1}). Use {2} to correct that.',
-      master.name,
-      why,
-      userAction('repair'),
-    );
   const look = async (): Promise<TopologySnapshot | NotYet> => {
     const now = await monitor.query(task.topology.id, { relist: true, retry: true });
     const silent = runningSentinels(now).find(({ answer }) => answer.kind !== 'sentinel');
@@ -159,10 +152,10 @@ export async function informSentinels(task: Task, master: NodeSnapshot): Promise
     const sentinels = runningSentinels(topology).map((node) => actor(nodeRef(node)));
     const to = actor(newMasterRef(topology, findNodeByName(topology, master.id)));
     const { outcome, evidence } = await tellSentinels(monitor, topology, sentinels, to, operation);
-    return outcome === 'passed' ? undefined : remark(evidence.join('; '));
+    return outcome === 'passed' ? undefined : notEverySentinel(master, evidence.join('; '));
   } catch (error) {
     if (error instanceof LockLost || !isForeseen(error)) throw error;
-    return remark(errorMessage(error));
+    return notEverySentinel(master, errorMessage(error));
   }
 }
 

@@ -67,10 +67,8 @@ function offerReplica(
 
 /** Plans the failover of a shard, to the replica that the user picks. */
 async function choosePlan(topology: TopologySnapshot, shard: Shard): Promise<FailoverPlan> {
-  if (!shard.master) return planForShard(topology, shard);
   const able = candidates(shard, topology);
-  const fit = able.filter((c) => !c.unfit);
-  if (fit.length === 0) return planForShard(topology, shard);
+  if (!shard.master || able.every(({ unfit }) => unfit)) return planForShard(topology, shard);
   return planFailover(topology, (await chooseReplica(shard.master.name, able)).node.id);
 }
 
@@ -97,7 +95,7 @@ function describeShard({ master, replicas }: Shard): string {
 
 async function chooseReplica(master: string, able: readonly Candidate[]): Promise<Candidate> {
   const items = selectedFirst(able, ({ node }) => isSelected(node.id)).map((candidate) => ({
-    label: candidate.place.name,
+    label: candidate.node.name,
     description: localize(standing(candidate)),
     candidate,
   }));

@@ -132,11 +132,7 @@ async function warnOfDifferences(
 }
 
 /** Removes topologies with their data, or stops them. All are checked before the first is changed. */
-export async function down(
-  invocation: Invocation,
-  names: readonly string[],
-  keepData: boolean,
-): Promise<void> {
+async function down(invocation: Invocation, names: readonly string[], keepData: boolean): Promise<void> {
   const { app, out, operation, options } = invocation;
   const proposals: Proposal<unknown>[] = [];
   const done: string[] = [];

@@ -4,7 +4,7 @@ import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { masterOf, observedRole } from '../../core/model/topology';
+import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
 import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { NotYet, waitUntil } from './wait';
@@ -60,9 +60,7 @@ export async function awaitLoading(
   const look = async (): Promise<TopologySnapshot | NotYet> => {
     const now = await awaitSlowNodes(monitor, topology.id, signal);
     const nodes = now.nodes.filter(({ id }) => loading.some((one) => one.id === id));
-    const links = nodes.flatMap(({ answer }) =>
-      answer.kind === 'data' && answer.replication.role === 'replica' ? [answer.replication] : [],
-    );
+    const links = nodes.map(replicationOf).filter((facts) => facts?.role === 'replica');
     const answer = nodes.find(isLoadingData)?.answer;
     if (answer || links.some(({ syncInProgress }) => syncInProgress)) busyAt = performance.now();
     if (answer?.kind === 'unreachable') return new NotYet(answer.cause);

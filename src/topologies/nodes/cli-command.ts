@@ -45,15 +45,6 @@ exit 127
 export function cliCommand({ port, intended, container }: NodeSnapshot, cluster: boolean): string[] {
   const file = intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf';
   const ip = hostInContainer(port, container);
-  const host = ip ? ['-h', ip] : [];
-  return [
-    'sh',
-    '-c',
-    SCRIPT,
-    'redis-cli',
-    String(port),
-    `${DATA_DIR}/${file}`,
-    ...host,
-    ...(cluster ? ['-c'] : []),
-  ];
+  const options = [...(ip ? ['-h', ip] : []), ...(cluster ? ['-c'] : [])];
+  return ['sh', '-c', SCRIPT, 'redis-cli', String(port), `${DATA_DIR}/${file}`, ...options];
 }

@@ -62,11 +62,8 @@ export function proposePartition(
     check: (operation) => checkPartition(app.monitor, plan, operation),
     run: (operation) =>
       runOperation(app, topology, shown, operation, async (own) => {
-        await cutOff(
-          app.monitor,
-          planPartition(await app.monitor.query(topology.id, { retry: true }), ids),
-          own,
-        );
+        const now = await app.monitor.query(topology.id, { retry: true });
+        await cutOff(app.monitor, planPartition(now, ids), own);
         return { nodes: plan.nodes.map(({ name }) => name), summary };
       }),
   };

@@ -200,15 +200,11 @@ class Healing {
   async #settle(stakes: readonly Stake[]): Promise<void> {
     const { paused, operation } = this;
     const reconnectedAt = performance.now();
-    const doubted = await reportingWait(
-      operation.step,
-      text('Waiting for the nodes to agree on their masters'),
-      () =>
-        poll(
-          () => this.#undecided(reconnectedAt),
-          (left) => left.length === 0,
-          { timeoutMs: DECIDED_MS, everyMs: 100, signal: NEVER },
-        ),
+    const pace = { timeoutMs: DECIDED_MS, everyMs: 100, signal: NEVER };
+    const look = (): Promise<NodeSnapshot[]> => this.#undecided(reconnectedAt);
+    const waiting = text('Waiting for the nodes to agree on their masters');
+    const doubted = await reportingWait(operation.step, waiting, () =>
+      poll(look, (left) => left.length === 0, pace),
     );
     const losses = doubted.map(({ name }) =>
       text('The nodes do not agree yet on {0}, so it may discard the writes that it accepts.', name),

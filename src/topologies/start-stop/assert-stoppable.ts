@@ -1,12 +1,12 @@
-import { errorMessage, Failure } from '../../core/model/failure';
+import { Failure } from '../../core/model/failure';
 import { refuseLoss } from '../../core/model/loss';
 import type { OperationContext } from '../../core/model/operation-context';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { isServerTrouble, type Server } from '../nodes/node-handle';
+import { isServerTrouble, type Server, warnOf } from '../nodes/node-handle';
 import { persistenceOf } from '../nodes/persistence';
 import { lossOfStrandedKeys } from '../nodes/stranded-keys';
 import { settleAll } from '../nodes/wait';
@@ -21,24 +21,16 @@ export async function assertStoppable(
   servers: readonly Server[],
   operation: OperationContext,
 ): Promise<void> {
-  const losses = await settleAll(
-    servers.map(async (server) => {
-      try {
-        await assertCanExit(monitor, server);
-        return await lossOfStrandedKeys(monitor, server.node, 'start');
-      } catch (error) {
-        // A server that does not respond must still be stoppable.
-        if (!isServerTrouble(error)) throw error;
-        monitor.log.warn(`${server.node.name} could not be checked before its stop: ${errorMessage(error)}`);
-        return [];
-      }
-    }),
-  );
-  refuseLoss(
-    operation,
-    losses.flat(),
-    text('Use {0} first, which moves them to their owners.', userAction('repair')),
-  );
+  const check = async (server: Server): Promise<Text[]> => {
+    await assertCanExit(monitor, server);
+    return lossOfStrandedKeys(monitor, server.node, 'start');
+  };
+  // A server that does not respond must still be stoppable.
+  const unchecked = ({ node }: Server) =>
+    warnOf(monitor.log, `${node.name} could not be checked before its stop`, isServerTrouble);
+  const losses = await settleAll(servers.map(async (one) => (await check(one).catch(unchecked(one))) ?? []));
+  const next = text('Use {0} first, which moves them to their owners.', userAction('repair'));
+  refuseLoss(operation, losses.flat(), next);
 }
 
 /** A server that is configured to save does not exit until it has. */

@@ -14,7 +14,6 @@ import { containerOf, observedRole, ownSlots, serversBeside } from '../../core/m
 import type { NodeControl } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { areWritesPaused } from '../../core/redis/queries/query-access';
-import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { pauseCommands, RELEASE } from '../failover/failover-plan';
 import { isForeseen, type Server, warnOf } from '../nodes/node-handle';
@@ -63,17 +62,13 @@ export async function freeze(monitor: NodeControl, server: Server, signal: Abort
     exec = stream.execId;
     return stream;
   };
-  const connection = new NodeConnection({ ...target, address: undefined, published: undefined, tunnel });
-  try {
-    const paused = await pauseWrites(monitor, server, connection).catch(unrecorded);
-    await pauseContainer(engine, container.id, signal);
-    if (!paused?.isInEffect()) return;
-    const { client, info } = paused;
-    const record: Freeze = { kind: 'freeze', container: container.id, exec, client, info };
-    await writeAbsence(engine, topology, record).catch(unrecorded);
-  } finally {
-    connection.close();
-  }
+  using connection = new NodeConnection({ ...target, address: undefined, published: undefined, tunnel });
+  const paused = await pauseWrites(monitor, server, connection).catch(unrecorded);
+  await pauseContainer(engine, container.id, signal);
+  if (!paused?.isInEffect()) return;
+  const { client, info } = paused;
+  const record: Freeze = { kind: 'freeze', container: container.id, exec, client, info };
+  await writeAbsence(engine, topology, record).catch(unrecorded);
 }
 
 /**
@@ -97,7 +92,7 @@ async function pauseWrites(
   const mayBeReplaced = isMaster && failsOverByItself(topology);
   const until = performance.now() + FREEZING_MS;
   const pause = pauseCommands('pause', mayBeReplaced ? ANY_FREEZE_MS : FREEZING_MS);
-  const replies = connection.batch([['CLIENT', 'ID'], ...pause, ['INFO', 'all']], FREEZING_MS);
+  const replies = connection.runAll([['CLIENT', 'ID'], ...pause, ['INFO', 'all']], FREEZING_MS);
   // Sent along with the pause, so that there is no moment at which only we could end that. A frozen server never replies.
   let hasResumed = false;
   if (mayBeReplaced)
@@ -106,7 +101,6 @@ async function pauseWrites(
       (error: unknown) => monitor.log.debug(`${node.name} is frozen: ${errorMessage(error)}`),
     );
   const [client, ...rest] = await replies;
-  for (const reply of [client, ...rest]) if (reply instanceof ServerError) throw reply;
   const fields = [...parseInfo(String(rest.at(-1)))].filter(([name]) => !name.startsWith('latency_'));
   return {
     client: String(client),

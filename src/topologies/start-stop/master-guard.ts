@@ -192,12 +192,8 @@ export class MasterGuard {
 
   async #decide(catchUpMs: number, isPaused: boolean): Promise<void> {
     const { alsoDown: nodes = [this.node.id], comesBack, saves } = this.policy;
-    const action = {
-      kind: 'stop',
-      nodes,
-      comesBack,
-      acceptsLoss: this.operation.acceptLoss === true,
-    } as const;
+    const acceptsLoss = this.operation.acceptLoss === true;
+    const action = { kind: 'stop', nodes, comesBack, acceptsLoss } as const;
     const options = { catchUpMs, saves, isUrgent: isPaused };
     this.#plan = await this.#reader.plan(action, options).finally(() => this.#reader.close());
   }

@@ -2,6 +2,7 @@ import { namesOf } from '../../core/model/node-names';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
+import { groupBy } from '../../core/model/util/group-by';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { deletedByStopping, type StopOptions } from './lifecycle';
 import { lossByRestarting, lossByStopping } from './newest-copy/before-stop';
@@ -37,32 +38,20 @@ export async function consequencesOf(
 /** Describes the effect on all servers of a container, which are listed. */
 type DescribeShared = (container: string, servers: string) => Text;
 
-/** One warning for each container of these nodes that also holds other servers. */
+/**
+ * One warning for each container of these nodes that also holds other servers. A sentinel that monitors two topologies
+ * appears in both, so servers are compared by container and port.
+ */
 export function sharedContainerWarnings(
   { store }: EngineMonitor,
-  nodes: readonly NodeSnapshot[],
+  chosen: readonly NodeSnapshot[],
   describe: DescribeShared,
 ): Text[] {
   const all = store.topologies.flatMap((topology) => topology.nodes);
-  return sharedContainers(nodes, all).map((servers) =>
-    describe(containerOf(servers[0]).name, namesOf(servers)),
-  );
-}
-
-/**
- * The servers of each container that holds both a chosen server and one that was not chosen. A sentinel that monitors
- * two topologies appears in both, so servers are compared by container and port.
- */
-function sharedContainers(
-  chosen: readonly NodeSnapshot[],
-  all: readonly NodeSnapshot[],
-): readonly (readonly [NodeSnapshot, ...NodeSnapshot[]])[] {
-  const isAmong = (nodes: readonly NodeSnapshot[], one: NodeSnapshot) =>
-    nodes.some((n) => n.container?.id === one.container?.id && n.port === one.port);
   return [...new Set(chosen.flatMap(({ container }) => container?.id ?? []))].flatMap((id) => {
-    const servers: NodeSnapshot[] = [];
-    for (const node of all) if (node.container?.id === id && !isAmong(servers, node)) servers.push(node);
-    const [first, ...others] = servers;
-    return first && servers.some((server) => !isAmong(chosen, server)) ? [[first, ...others] as const] : [];
+    const isIn = ({ container }: NodeSnapshot): boolean => container?.id === id;
+    const servers = groupBy(all.filter(isIn), ({ port }) => port).map(([first]) => first);
+    const other = servers.find(({ port }) => !chosen.some((node) => isIn(node) && node.port === port));
+    return other ? describe(containerOf(other).name, namesOf(servers)) : [];
   });
 }

@@ -69,15 +69,12 @@ export async function proveCluster(
   writes = true,
 ): Promise<Check[]> {
   const whole = await Promise.all([
-    checkUntil(text('Every node reports cluster_state:ok'), patience, async (transcript) => {
-      const all = await readViews(nodes, transcript, CLUSTER_INFO);
-      return {
-        passed: all.every((v) => v.view.state === 'ok'),
-        evidence: all.map((v) => `${v.m.name}: ${v.view.state}`),
-      };
+    checkEach(text('Every node reports cluster_state:ok'), nodes, patience, async (node, transcript) => {
+      const { state } = await readView(node, transcript, CLUSTER_INFO);
+      return { ok: state === 'ok', line: state };
     }),
     checkUntil(text('All nodes agree about slot ownership'), patience, async (transcript) => {
-      const all = await readViews(nodes, transcript, CLUSTER_NODES);
+      const all = await readViews(nodes, transcript);
       const signatures = new Set(all.map((v) => configSignature(v.view)));
       return {
         passed: signatures.size === 1,
@@ -92,7 +89,7 @@ export async function proveCluster(
       text('All 16384 slots are covered, and all config epochs differ'),
       patience,
       async (transcript) => {
-        const [first] = await readViews(nodes.slice(0, 1), transcript, CLUSTER_NODES);
+        const [first] = await readViews(nodes.slice(0, 1), transcript);
         const owners = (first?.view.peers ?? []).filter((p) => p.slots.length > 0);
         const failing = owners.filter(isFailing);
         const slots = owners.reduce((sum, p) => sum + countSlots(p.slots), 0);
@@ -112,7 +109,7 @@ export async function proveCluster(
   let views: readonly Viewed[] = [];
   const once = { ...patience, timeoutMs: 0 };
   const asked = await checkUntil(text('All running nodes respond'), once, async (transcript) => {
-    views = await readViews(nodes, transcript, CLUSTER_NODES);
+    views = await readViews(nodes, transcript);
     return { passed: true, evidence: [] };
   });
   if (asked.outcome === 'failed') return [...whole, asked];
@@ -125,18 +122,12 @@ const CLUSTER_NODES = ['CLUSTER', 'NODES'];
 
 const CLUSTER_INFO = ['CLUSTER', 'INFO'];
 
-function readViews(
-  nodes: readonly NodeHandle[],
-  transcript: Transcript,
-  quoted: string[],
-): Promise<Viewed[]> {
-  return Promise.all(
-    nodes.map(async (m) => {
-      const replies = await transcript.batch(m, [CLUSTER_NODES, CLUSTER_INFO], [quoted]);
-      return { m, view: viewIn(m, replies) };
-    }),
-  );
+async function readView(node: NodeHandle, transcript: Transcript, quoted: string[]): Promise<ClusterView> {
+  return viewIn(node, await transcript.batch(node, [CLUSTER_NODES, CLUSTER_INFO], [quoted]));
 }
+
+const readViews = (nodes: readonly NodeHandle[], transcript: Transcript): Promise<Viewed[]> =>
+  Promise.all(nodes.map(async (m) => ({ m, view: await readView(m, transcript, CLUSTER_NODES) })));
 
 async function proveShards(views: readonly Viewed[], patience: Patience, writes: boolean): Promise<Check[]> {
   const byClusterId = new Map(views.map((v) => [v.view.myId, v.m]));

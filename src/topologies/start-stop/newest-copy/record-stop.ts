@@ -31,20 +31,17 @@ export async function withStopRecord(
     node.container?.state === 'running' &&
     dataNodes(topology).length > 1 &&
     serversBeside(node, topology.nodes).length === 0;
-  const info = isOfUse ? await lastReply(monitor, node, how).catch(warnUnrecorded) : undefined;
+  const isKilled = how === 'kill';
+  const info = isOfUse ? await lastReply(monitor, node, isKilled).catch(warnUnrecorded) : undefined;
   await end();
-  if (info) await recordStop(monitor, { node, topology }, info, how === 'kill').catch(warnUnrecorded);
+  if (info) await recordStop(monitor, { node, topology }, info, isKilled).catch(warnUnrecorded);
 }
 
-async function lastReply(
-  monitor: NodeControl,
-  node: NodeSnapshot,
-  how: 'stop' | 'kill',
-): Promise<Info | undefined> {
+async function lastReply(monitor: NodeControl, node: NodeSnapshot, isKilled: boolean): Promise<Info> {
   // The pause keeps this reply true. What a file gains after it proves no offset, because a script can write to the file alone
   // (redis.set_repl). A master that is stopped has been paused already.
   const isMaster = observedRole(node) === 'master';
-  const pause = (how === 'kill') === isMaster ? pauseCommands('pause') : [];
+  const pause = isKilled === isMaster ? pauseCommands('pause') : [];
   const connection = await monitor.connectionTo(node.id);
   const reply = (await connection.batch([...pause, ['INFO', 'all']], timeLimits.poll)).at(-1);
   if (reply instanceof Error) throw reply;

@@ -17,8 +17,7 @@ import { exitCodeAfter, FAILED, MISUSED, OK } from '../core/exit-codes';
 import type { CommonOptions } from '../core/invocation';
 import { ACCEPT_LOSS, example, MAX_TIMER_MS, repeated } from '../core/options';
 import { Output } from '../core/output';
-import { GITHUB_FORMAT } from './github-format';
-import { diffNotes, lintLines, TEXT_FORMAT } from './lint-lines';
+import { diffNotes, GITHUB_FORMAT, lintLines, TEXT_FORMAT } from './lint-lines';
 import { ignoreOption } from './rule-option';
 
 interface Options extends CommonOptions {

@@ -7,10 +7,8 @@ import { isKnown, spanOf, spansOf, type Word } from '../../core/startup/traced';
 import type { Change } from '../change';
 import { hasGap } from '../read/interpolate';
 import { isServer, type Member, nameOf, namesOf, type ServerMember, settingText } from '../setup';
-import { missingCreator, passwordOf, RETRIES } from './add-creator';
 import { addressingOf } from './addressing';
 import { asProblems, type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
-import { secondStart } from './create-again';
 import {
   addressIn,
   type Creator,
@@ -20,6 +18,7 @@ import {
   replicasOf,
   spanOfCommand,
 } from './create-command';
+import { missingCreator, passwordOf, RETRIES, secondStart } from './create-once';
 import { isClusterNode, isHelper, isRedis } from './groups';
 import { busPortOf, isDecidedByFiles, portOf, reach, serviceAt } from './reach';
 import { whyUnknown } from './unset-variables';

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { GITHUB_FORMAT } from '../../../../src/cli/compose/github-format';
+import { GITHUB_FORMAT } from '../../../../src/cli/compose/lint-lines';
 import { BROKEN, Folder, replicaOf, THE_REST, WORKING } from './folder';
 import { compose, server } from './project';
 

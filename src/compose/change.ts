@@ -50,6 +50,8 @@ export type Change = {
   | { readonly kind: 'rewrite'; readonly span: Span; readonly text: string; readonly said: Text }
 );
 
+export type SettingChange = Extract<Change, { kind: 'setting' }>;
+
 export const changeSetting = ({ service }: Member, name: string, values?: readonly Value[]): Change => ({
   kind: 'setting',
   service,

@@ -2,7 +2,7 @@ import { isSecretName } from '../core/model/mask';
 import { type Text, text } from '../core/model/text';
 import { groupBy } from '../core/model/util/group-by';
 import { placeOf, type Span, spanOf, spansOf, textOf, type Word } from '../core/startup/traced';
-import { type Change, plainValue, type Value } from './change';
+import { type Change, plainValue, type SettingChange, type Value } from './change';
 import { stepsFor } from './edit/apply-changes';
 import { writableFilePath } from './edit/edit-candidates';
 import { imageVariablesFor } from './edit/image-variables';
@@ -17,7 +17,8 @@ const HIDDEN = '<password>';
 const shown = (value: Value): string =>
   typeof value === 'string' ? value : value.variable ? `\${${value.variable}}` : HIDDEN;
 
-const shownArgument = (value: Value): string => shown(value) || '""';
+const shownSetting = (name: string, values: readonly Value[]): string =>
+  [name, ...values.map((value) => shown(value) || '""')].join(' ');
 
 /** A value for a Compose file, in which passwords appear only by their variables. */
 const withoutLiterals = (value: Plain): Plain =>
@@ -25,11 +26,12 @@ const withoutLiterals = (value: Plain): Plain =>
     JSON.stringify(value, (key, one) => (isSecretName(key) && !/^\$\{?\w+\}?$/.test(one) ? HIDDEN : one)),
   );
 
+const lastLineOf = ({ directives }: ServerStart): Span | undefined =>
+  directives.findLast(({ origin }) => origin.kind === 'line')?.words[0]?.outer;
+
 /** Where a setting is written, or would be added. */
-function placeFor(start: ServerStart, name: string): Span | undefined {
-  const lastLine = start.directives.findLast(({ origin }) => origin.kind === 'line')?.words[0]?.outer;
-  return settingOf(start, name)?.span ?? lastLine ?? start.command?.at(-1)?.outer;
-}
+const placeFor = (start: ServerStart, name: string): Span | undefined =>
+  settingOf(start, name)?.span ?? lastLineOf(start) ?? start.command?.at(-1)?.outer;
 
 const wordsOf = ({ start }: Member): Word[] =>
   start.kind === 'server'
@@ -45,13 +47,8 @@ const membersIn = membersBy((member) =>
 );
 
 /** Whether an edit of that place would also reach a server that is not to get the same change. */
-function isShared(
-  change: Change & { kind: 'setting' },
-  span: Span,
-  all: readonly Change[],
-  setup: Setup,
-): boolean {
-  const valuesOf = (one: typeof change) => JSON.stringify(one.values?.map(plainValue));
+function isShared(change: SettingChange, span: Span, all: readonly Change[], setup: Setup): boolean {
+  const valuesOf = (one: SettingChange) => JSON.stringify(one.values?.map(plainValue));
   const getsTheSame = (service: Service): boolean =>
     all.some(
       (one) =>
@@ -68,23 +65,22 @@ function isShared(
 }
 
 /** A setting before and after a change, as a line of a file (`port 6380`) or as an argument (`--port 6380`). */
-function settingTexts(change: Change & { kind: 'setting' }, server: ServerStart | undefined) {
+function settingTexts(change: SettingChange, server: ServerStart | undefined) {
   const old = server && settingOf(server, change.name);
-  const lastLine = server?.directives.findLast(({ origin }) => origin.kind === 'line')?.words[0]?.outer;
-  const prefix = (old ? old.origin.kind === 'line' : lastLine) ? '' : '--';
+  const prefix = (old ? old.origin.kind === 'line' : server && lastLineOf(server)) ? '' : '--';
   const isSecret = change.name.split(' ').some(isSecretName);
   const name = old?.words
     .slice(0, old.words.length - old.values.length)
     .map(({ value }) => value)
     .join(' ');
   const before = old && `${prefix}${name} ${isSecret ? '…' : old.text}`.trim();
-  const after = change.values && `${prefix}${[change.name, ...change.values.map(shownArgument)].join(' ')}`;
+  const after = change.values && `${prefix}${shownSetting(change.name, change.values)}`;
   return { before, after };
 }
 
 /** The one value that changes, if a variable in another file than the setting's defines it. */
 function definedElsewhere(
-  { name, values = [] }: Change & { kind: 'setting' },
+  { name, values = [] }: SettingChange,
   server: ServerStart,
   place: Span | undefined,
 ): { span: Span; before: string; after: string } | undefined {
@@ -134,7 +130,7 @@ export function describeChange(
         return change.values
           ? text(
               'start with “{0}”, but not by changing {1} for all who share it',
-              [change.name, ...change.values.map(shownArgument)].join(' '),
+              shownSetting(change.name, change.values),
               at(span),
             )
           : text('start without “{0}”, but not by changing {1} for all who share it', change.name, at(span));
@@ -211,7 +207,7 @@ function titleOf(change: Change): Text {
   switch (change.kind) {
     case 'setting':
       return change.values
-        ? text('Set “{0}”', [change.name, ...change.values.map(shownArgument)].join(' '))
+        ? text('Set “{0}”', shownSetting(change.name, change.values))
         : text('Remove “{0}”', change.name);
     case 'variable':
       return change.value === undefined

@@ -1,4 +1,4 @@
-import { type Change, plainValue, type Value } from '../change';
+import { plainValue, type SettingChange, type Value } from '../change';
 import { imageInFiles } from '../read/dockerfile';
 import type { Machine } from '../read/model';
 import { settingOf } from '../read/service-start';
@@ -10,7 +10,7 @@ import type { Member } from '../setup';
  */
 export function imageVariablesFor(
   { service, start }: Member,
-  { name, values = [] }: Change & { kind: 'setting' },
+  { name, values = [] }: SettingChange,
   machine: Machine,
 ): [name: string, value: Value][] {
   const old = start.kind === 'server' && service.build ? settingOf(start, name)?.values : undefined;

@@ -85,7 +85,7 @@ export class NextStarts implements Disposable {
     await session?.monitor.askAll(topologyId);
     const examination = await session?.diagnostics.diagnose(topologyId);
     if (!session || !examination) return undefined;
-    return this.#check(session, examination.topology, examination.findings);
+    return this.#check(session, examination);
   }
 
   dispose(): void {
@@ -110,15 +110,11 @@ export class NextStarts implements Disposable {
         const before = this.#seen.get(id);
         this.#seen.set(id, { mark, isChecked: before?.mark === mark });
         if (before?.mark === mark && !before.isChecked)
-          this.#inBackground(this.#check(session, topology, findings));
+          this.#inBackground(this.#check(session, { topology, findings }));
       }
   }
 
-  async #check(
-    session: EngineSession,
-    topology: TopologySnapshot,
-    findings: readonly Finding[],
-  ): Promise<NextStart | undefined> {
+  async #check(session: EngineSession, { topology, findings }: Examination): Promise<NextStart | undefined> {
     const reading = this.read(session, { topology, findings });
     this.#latest.set(topology.id, reading);
     const next = await reading;

@@ -1,8 +1,7 @@
 import type { ExerciseStep } from '../../src/core/model/exercise-plan';
 import type { ExerciseProgress } from '../../src/core/model/exercise-progress';
 import { builtInSteps, currentStep, isBeingWired, openStep } from '../../src/core/model/exercise-steps';
-import { planOf } from '../../src/learn/exercises/plan-of';
-import { awaitedOf } from '../../src/learn/exercises/runner/step-state';
+import { awaitedOf, planOf } from '../../src/learn/exercises/plan-of';
 import { t } from '../l10n';
 import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

@@ -1,6 +1,6 @@
 import type { ExerciseStep } from '../../src/core/model/exercise-plan';
 import { type ExerciseProgress, notesOf, type Seen } from '../../src/core/model/exercise-progress';
-import { awaitedOf, evidenceOf } from '../../src/learn/exercises/runner/step-state';
+import { awaitedOf, evidenceOf } from '../../src/learn/exercises/plan-of';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';

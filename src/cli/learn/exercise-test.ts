@@ -5,10 +5,11 @@ import { formatDuration } from '../../core/model/format';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { Spec } from '../../core/model/spec';
 import { exerciseSpec } from '../../learn/exercises/exercise';
-import { loadExerciseFile } from '../../learn/exercises/file/load-exercise-file';
-import { type TestedExercise, testExercise } from '../../learn/exercises/test-exercise';
+import { EXERCISE_FORMAT } from '../../learn/exercises/file/exercise-file';
+import { type TestedStep, testExercise } from '../../learn/exercises/test-exercise';
 import { nodeSpecs } from '../../topologies/create/plan-topology';
 import { withPortsForRun } from '../../topologies/create/wanted-ports';
+import { loadFile } from '../../topologies/topology-file/load-topology-file';
 import { failureLines } from '../core/advice';
 import { type Invocation, perform } from '../core/invocation';
 import { sampleCommand } from '../core/options';
@@ -55,7 +56,7 @@ async function testFiles(invocation: Invocation, files: readonly string[], image
   const { app, out, options } = invocation;
   const read: ExerciseFile[] = [];
   for (const file of files) {
-    const written = await loadExerciseFile(file);
+    const written = await loadFile(EXERCISE_FORMAT, file);
     const plan = image === undefined ? written : { ...written, topology: { ...written.topology, image } };
     read.push({ file, plan, spec: exerciseSpec(plan, randomName('exercise'), DEFAULT_IMAGE) });
   }
@@ -88,14 +89,14 @@ async function testFile(invocation: Invocation, read: ExerciseFile, attempt = 1)
 
 export function resultOf(
   { file, plan, spec }: ExerciseFile,
-  tested: TestedExercise | Failure,
+  tested: readonly TestedStep[] | Failure,
 ): ExerciseResult {
   const names = nameNodes(spec.shape, nodeSpecs(spec));
   // The author knows the nodes by the names in the file.
   const inFile = new Map(Object.entries(names).map(([written, name]) => [name, written]));
   const renamed = (words: string): string => words.replace(/[\w-]+/g, (word) => inFile.get(word) ?? word);
   const steps = plan.steps.map(({ title }, index): StepResult => {
-    const step = tested instanceof Failure ? undefined : tested.steps[index];
+    const step = tested instanceof Failure ? undefined : tested[index];
     const outcome = step?.problem ? 'failed' : step ? 'passed' : 'skipped';
     const problem = step?.problem && renamed(say(step.problem));
     return {

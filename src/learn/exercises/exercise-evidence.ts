@@ -227,9 +227,8 @@ class Probes {
   }
 
   async #ask(nodes: readonly NodeSnapshot[], line: string, kept = /(?:)/): Promise<Seen[]> {
-    const clients = new Clients(this.monitor, timeLimits.reply, NEVER);
-    const sent = nodes.map((node) => clients.send(node, existing(splitLine(line))));
-    const answers = await settleAll(sent).finally(() => clients.close());
+    using clients = new Clients(this.monitor, timeLimits.reply, NEVER);
+    const answers = await settleAll(nodes.map((node) => clients.send(node, existing(splitLine(line)))));
     return answers.map(({ seen }) => excerpt({ ...seen, reply: seen.reply.filter((one) => kept.test(one)) }));
   }
 }

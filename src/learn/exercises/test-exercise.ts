@@ -13,15 +13,9 @@ import { runChecks } from './runner/checks';
 import { answerQuestion, awaitStep, doExerciseStep, runStepActions } from './runner/runner';
 
 export interface TestedStep {
-  readonly title: Text;
   /** Undefined if it began unsolved, and its solution solved it. */
   readonly problem?: Text;
   readonly ms: number;
-}
-
-export interface TestedExercise {
-  /** Up to the first that failed. */
-  readonly steps: readonly TestedStep[];
 }
 
 /** The author needs the solutions, and how a reply differs instead of the words for the learner. */
@@ -30,30 +24,32 @@ const forAuthor = (plan: ExercisePlan): ExercisePlan => ({
   help: true,
 });
 
-/** Goes through an exercise on a topology of its own, which is then removed. @throws Failure if it cannot begin; Cancelled */
+/**
+ * Goes through an exercise up to the first step that fails, on a topology of its own, which is then removed.
+ * @throws Failure if it cannot begin; Cancelled
+ */
 export async function testExercise(
   app: Application,
   plan: ExercisePlan,
   spec: Spec,
   operation: OperationContext,
-): Promise<TestedExercise> {
+): Promise<TestedStep[]> {
   const id = await startExercise(app, spec, operation, forAuthor(plan));
   const steps: TestedStep[] = [];
   try {
     const progress = existing(app.monitor.store.get(id)?.exercise);
     for (const [index, step] of plan.steps.entries()) {
-      const title = wordsIn(progress, step.title);
-      operation.step(text('Step {0}. {1}', index + 1, title));
+      operation.step(text('Step {0}. {1}', index + 1, wordsIn(progress, step.title)));
       const from = performance.now();
       const problem = await testStep(app, id, plan, index, operation).catch((error: unknown) => {
         if (error instanceof UnexpectedReply) return error.how;
         if (!(error instanceof Failure)) throw error;
         return error.next ? text('{0}. {1}', withCause(error), error.next) : withCause(error);
       });
-      steps.push({ title, ms: performance.now() - from, ...(problem && { problem }) });
+      steps.push({ ms: performance.now() - from, ...(problem && { problem }) });
       if (problem) break;
     }
-    return { steps };
+    return steps;
   } finally {
     await discardExercise(app, id, spec.name);
   }

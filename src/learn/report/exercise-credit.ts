@@ -26,14 +26,17 @@ export const isRefusal = ({ reply }: ConsoleEntry): boolean => /^\(error\) READO
 
 const openAt = ({ step = 0 }: ConsoleEntry): number => step;
 
+/** The steps of a wiring exercise, and its nodes. */
+interface Wiring {
+  readonly ids: readonly StepId[];
+  readonly nodes: readonly NodeLayout[];
+}
+
 /** Commands that are missing from the result belong where they were typed. */
-export function creditsOf(
-  entries: readonly ConsoleEntry[],
-  ids: readonly StepId[],
-  nodes: readonly NodeLayout[],
-): ReadonlyMap<ConsoleEntry, Credit> {
+export function creditsOf(entries: readonly ConsoleEntry[], wiring: Wiring): Credits {
+  const { ids, nodes } = wiring;
   const during = entries.filter((entry) => isAccepted(entry) && openAt(entry) < ids.length);
-  const credits = new Map([...creditLinks(during, ids, nodes), ...creditStates(during, ids, nodes)]);
+  const credits = new Map([...creditLinks(during, wiring), ...creditStates(during, wiring)]);
   for (const [i, entry] of during.entries()) {
     if (!isWrite(entry)) continue;
     const follows = (later: ConsoleEntry): boolean =>
@@ -73,11 +76,7 @@ const nodeOf = ({ node, line, path }: ConsoleEntry, nodes: readonly NodeLayout[]
     : nodes.find(({ container }) => line.endsWith(` ${container}`))?.name;
 
 /** Replays who follows whom. A link takes effect once its source is a master, which may be many commands later. */
-function creditLinks(
-  entries: readonly ConsoleEntry[],
-  ids: readonly StepId[],
-  nodes: readonly NodeLayout[],
-): Credits {
+function creditLinks(entries: readonly ConsoleEntry[], { ids, nodes }: Wiring): Credits {
   const credits: Credits = new Map();
   const last = ids.findIndex((id) => id === 'secondReplica' || id === 'replicas');
   // From the failover on, the sentinels change the links.
@@ -170,11 +169,7 @@ const spelling = ({ line }: ConsoleEntry): string => line.toLowerCase().replace(
  * A command counts at the tick of its state's step, or at the next tick if it came later. If it is undone before that,
  * it is no part of the solution. The others go to their state's step, but never to one before an undoing that preceded them.
  */
-function creditStates(
-  entries: readonly ConsoleEntry[],
-  ids: readonly StepId[],
-  nodes: readonly NodeLayout[],
-): Credits {
+function creditStates(entries: readonly ConsoleEntry[], { ids, nodes }: Wiring): Credits {
   const states = STATES.filter(({ id }) => ids.includes(id));
   const isAbout = ({ since }: State, entry: ConsoleEntry): boolean =>
     !since || openAt(entry) >= ids.indexOf(since);

@@ -1,19 +1,17 @@
 import { type Cell, type Document, note, type Section, type SectionPart, stamp } from '../../core/document';
-import type { ExerciseStep } from '../../core/model/exercise-plan';
-import { type ExerciseProgress, notesOf, type Seen } from '../../core/model/exercise-progress';
+import { type ExerciseStep, wordsText } from '../../core/model/exercise-plan';
+import { type ExerciseProgress, type HELP, notesOf, type Seen } from '../../core/model/exercise-progress';
 import { builtInSteps } from '../../core/model/exercise-steps';
-import { joinTexts, nameList, type Text, text } from '../../core/model/text';
+import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { ConsoleEntry } from '../console/entry';
 import type { ExerciseWork } from '../exercises/exercise-work';
-import { planOf, wordsIn } from '../exercises/plan-of';
-import { evidenceOf } from '../exercises/runner/step-state';
+import { evidenceOf, planOf, wordsIn } from '../exercises/plan-of';
 import { containerTable, finalLayout, layoutsOf, resultParts } from './exercise-result';
 import { byStep, entryLines, isSameCommand, quoted, type Refer, stepParts } from './exercise-steps';
-import { helpParts, helpSentence, summarize } from './exercise-summary';
 import { THEORY } from './exercise-theory';
 import { verificationParts } from './exercise-verification';
-import { FORMAT, type ReportData } from './report-data';
+import { type ExerciseData, FORMAT, type ReportData } from './report-data';
 
 export interface ExerciseReport extends Document {
   readonly data: ReportData;
@@ -47,6 +45,48 @@ export function exerciseDocument(works: readonly ExerciseWork[], at: number, nam
 const isWiring = ({ progress }: ExerciseWork): boolean => builtInSteps(progress).length > 0;
 
 const titleOf = ({ progress }: ExerciseWork): Text => wordsIn(progress, planOf(progress).title);
+
+/** What is graded. The page's words are made of it too, so that the two agree. */
+function summarize({ origin, progress, entries, attempts }: ExerciseWork): ExerciseData {
+  const { title, steps } = planOf(progress);
+  const { done } = progress;
+  return {
+    exercise: render(wordsText(title)),
+    origin,
+    done,
+    steps: steps.length,
+    attempts: attempts.length,
+    answers: notesOf(progress, 'answer').map(({ step, choice }) => {
+      const right = step < done ? steps[step]?.question?.answer : undefined;
+      return { step: step + 1, choice, ...(right !== undefined && { isRight: choice === right }) };
+    }),
+    help: steps.flatMap((_, i) => {
+      const used = new Set(notesOf(progress, 'help', i).map(({ help }) => help));
+      // An exercise without notes has only its transcript.
+      if (entries.some(({ by, step = 0 }) => by === 'lab' && Math.min(step, steps.length - 1) === i))
+        used.add('doItForMe');
+      return [...used].map((help) => ({ step: i + 1, help }));
+    }),
+  };
+}
+
+const BUTTONS: Readonly<Record<(typeof HELP)[number], Text>> = {
+  hint: text('Hint'),
+  findings: text('Show Findings'),
+  solution: text('Show Commands'),
+  doItForMe: text('Do It for Me'),
+};
+
+function helpSentence(used: ExerciseData['help']): Text | undefined {
+  const names = joinTexts([...new Set(used.map(({ help }) => BUTTONS[help]))], ', ');
+  return names && text('Help used: {0}.', names);
+}
+
+/** @param number of the step, from 1 */
+function helpParts({ help }: ExerciseData, number: number): SectionPart[] {
+  const sentence = helpSentence(help.filter(({ step }) => step === number));
+  return sentence ? [note(sentence)] : [];
+}
 
 /** How far an exercise has got, with whose help, and whether its result works. */
 function summary(work: ExerciseWork): Text {

@@ -11,10 +11,10 @@ const plan: ExercisePlan = {
   steps: ['Stop <master>', 'Two', 'Three'].map((title) => ({ title, text: '' })),
 };
 const read = { file: 'a.json', plan, spec: exerciseSpec(plan, 'e', 'redis:8.0') };
-const step = { title: text(''), ms: 20 };
+const step = { ms: 20 };
 
 test('each step gets a line, also after the one that failed', () => {
-  const result = resultOf(read, { steps: [step, { ...step, problem: text('No.') }] });
+  const result = resultOf(read, [step, { ...step, problem: text('No.') }]);
   expect(resultLines(result)).toEqual([
     '✖ Mine (a.json, redis:8.8)',
     '  ✔ 1. Stop master: 20 ms',
@@ -24,7 +24,7 @@ test('each step gets a line, also after the one that failed', () => {
 });
 
 test('an exercise passes only if all its steps do', () => {
-  expect(resultOf(read, { steps: [step, step, step] }).passed).toBe(true);
+  expect(resultOf(read, [step, step, step]).passed).toBe(true);
   expect(resultOf(read, new Failure(text('Not prepared')))).toMatchObject({
     passed: false,
     problem: 'Not prepared',

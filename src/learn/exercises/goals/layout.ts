@@ -5,9 +5,10 @@ import {
   addressOf,
   hasContainer,
   masterOf,
-  nodeAt,
+  nameAt,
   observedRole,
   ownSlots,
+  replicationOf,
   viewsOf,
 } from '../../../core/model/topology';
 import { each, isString, objectWith, optional } from '../../../core/model/util/guards';
@@ -31,8 +32,8 @@ export interface NodeLayout {
 export const layoutOf = (topology: TopologySnapshot): NodeLayout[] =>
   topology.nodes.filter(hasContainer).map((node) => {
     const [view] = viewsOf(node);
-    const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
-    const master = view ? nodeAt(topology, view.masterIp, view.masterPort) : masterOf(node, topology);
+    const facts = replicationOf(node);
+    const monitored = view && nameAt(topology, view.masterIp, view.masterPort);
     const replicated = facts?.role === 'replica' ? `${facts.masterHost}:${facts.masterPort}` : '';
     return {
       name: node.name,
@@ -41,7 +42,7 @@ export const layoutOf = (topology: TopologySnapshot): NodeLayout[] =>
       address: addressOf(node) ?? '',
       publishedPort: `${node.container.publishedPort ?? ''}`,
       role: observedRole(node) ?? '',
-      master: master?.name ?? (view ? `${view.masterIp}:${view.masterPort}` : replicated),
+      master: monitored ?? masterOf(node, topology)?.name ?? replicated,
       slots: formatSlots(ownSlots(node)),
       version: 'server' in node.answer ? node.answer.server.version : undefined,
     };

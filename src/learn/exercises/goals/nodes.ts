@@ -1,5 +1,5 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { masterOf, observedRole } from '../../../core/model/topology';
+import { masterOf, observedRole, replicationOf } from '../../../core/model/topology';
 
 /** What the learner is told to configure. After a split vote, sentinels wait for twice the failover timeout. */
 export const SENTINEL_SETTINGS = { quorum: 2, downAfterMs: 5000, failoverTimeoutMs: 10_000 } as const;
@@ -18,7 +18,7 @@ export const replicasOf = (master: NodeSnapshot, snapshot: TopologySnapshot): No
 
 /** The master to which a replica is connected. */
 export function linkedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const facts = replicationOf(node);
   const master = facts?.role === 'replica' && facts.link === 'up' ? masterOf(node, snapshot) : undefined;
   return master && observedRole(master) === 'master' ? master : undefined;
 }

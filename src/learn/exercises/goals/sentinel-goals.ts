@@ -5,7 +5,7 @@ import {
   dataNodes,
   isAt,
   mastersOf,
-  nodeAt,
+  nameAt,
   observedRole,
   rightfulMaster,
   sentinelNodes,
@@ -47,7 +47,7 @@ function wrongView({ name }: NodeSnapshot, view: SentinelView, snapshot: Topolog
     return text(
       '{0} monitors {1}, but the master is {2}. Undo that with SENTINEL REMOVE, and monitor the master.',
       name,
-      nodeAt(snapshot, masterIp, masterPort)?.name ?? `${masterIp}:${masterPort}`,
+      nameAt(snapshot, masterIp, masterPort),
       master.name,
     );
   if (quorum === SENTINEL_SETTINGS.quorum) return undefined;

@@ -52,31 +52,24 @@ export class UnexpectedReply extends Failure {
 
 /** Carries out the actions of a plan, one after the other. The caller holds the topology's lock. */
 export class ActionRun {
-  readonly #clients: Clients;
-
   constructor(
     private readonly app: Application,
     private readonly topologyId: string,
     private readonly operation: OperationContext,
     private readonly options: ActionOptions,
-  ) {
-    this.#clients = new Clients(app.monitor, REPLY_MS, operation.signal);
-  }
+  ) {}
 
   /** @throws Failure, Cancelled; what has been done stays done */
   async perform(actions: readonly ExerciseAction[]): Promise<void> {
-    try {
-      for (const action of actions) {
-        throwIfCancelled(this.operation.signal);
-        await this.operation.proveLock?.();
-        const topology = await this.app.monitor.query(this.topologyId, { retry: true });
-        if ('wait' in action) await this.#wait(action.wait);
-        else if ('run' in action) await this.#run(action, topology);
-        else if ('traffic' in action) await this.#traffic(action, topology);
-        else await this.#act(action, topology);
-      }
-    } finally {
-      this.#clients.close();
+    using clients = new Clients(this.app.monitor, REPLY_MS, this.operation.signal);
+    for (const action of actions) {
+      throwIfCancelled(this.operation.signal);
+      await this.operation.proveLock?.();
+      const topology = await this.app.monitor.query(this.topologyId, { retry: true });
+      if ('wait' in action) await this.#wait(action.wait);
+      else if ('run' in action) await this.#run(action, topology, clients);
+      else if ('traffic' in action) await this.#traffic(action, topology);
+      else await this.#act(action, topology);
     }
   }
 
@@ -97,12 +90,12 @@ export class ActionRun {
     for (const one of seen) this.options.onSeen(one, false);
   }
 
-  async #run(action: ActionWith<'run'>, topology: TopologySnapshot): Promise<void> {
+  async #run(action: ActionWith<'run'>, topology: TopologySnapshot, clients: Clients): Promise<void> {
     const { on } = action;
     const lines = [action.run].flat();
     for (const node of nodesFor(on, topology))
       for (const [i, line] of lines.entries()) {
-        const answered = await sendLine({ clients: this.#clients, topology, on, isCheck: false }, node, line);
+        const answered = await sendLine({ clients, topology, on, isCheck: false }, node, line);
         const expected = i === lines.length - 1 ? action : {};
         const { seen, differs } = compare(answered, expected, topology);
         const isError = answered.reply.kind === 'error';

@@ -26,26 +26,22 @@ export async function runChecks(
   checks: readonly ExerciseCheck[],
   signal: AbortSignal,
 ): Promise<Checked> {
-  const clients = new Clients(app.monitor, timeLimits.reply, signal);
+  using clients = new Clients(app.monitor, timeLimits.reply, signal);
   const seen: Seen[] = [];
-  try {
-    for (const check of checks) {
-      const asked =
-        'finding' in check
-          ? checkFinding(app, topology, check, signal)
-          : checkReplies(clients, topology, check);
-      const result = await asked.catch(onFailure(withCause));
-      if (!Array.isArray(result))
-        return {
-          missing: check.missing ? wordsIn(existing(topology.exercise), check.missing) : result,
-          seen,
-        };
-      seen.push(...result.map(excerpt));
-    }
-    return { seen };
-  } finally {
-    clients.close();
+  for (const check of checks) {
+    const asked =
+      'finding' in check
+        ? checkFinding(app, topology, check, signal)
+        : checkReplies(clients, topology, check);
+    const result = await asked.catch(onFailure(withCause));
+    if (!Array.isArray(result))
+      return {
+        missing: check.missing ? wordsIn(existing(topology.exercise), check.missing) : result,
+        seen,
+      };
+    seen.push(...result.map(excerpt));
   }
+  return { seen };
 }
 
 /** What shows that a check passes, or else why it does not. */

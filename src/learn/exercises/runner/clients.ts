@@ -76,7 +76,7 @@ export class Clients {
     }
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     for (const connection of this.#connections.values()) connection.close();
   }
 }

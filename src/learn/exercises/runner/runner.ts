@@ -19,11 +19,10 @@ import { poll } from '../../../core/wait';
 import { runOperation } from '../../../topologies/run-operation';
 import { collectEvidence } from '../exercise-evidence';
 import { performStep } from '../perform-step';
-import { planOf, wordsIn } from '../plan-of';
+import { awaitedOf, planOf, wordsIn } from '../plan-of';
 import { transcriptOf } from '../transcript';
 import { ActionRun, WAIT_MS } from './actions';
 import { runChecks } from './checks';
-import { awaitedOf } from './step-state';
 
 interface Open {
   readonly topology: TopologySnapshot;

@@ -9,7 +9,7 @@ import { freeSpec, openWindow } from './learner';
 
 async function prove(plan: ExercisePlan, image: string): Promise<void> {
   const app = openWindow();
-  const { steps } = await testExercise(app, plan, await freeSpec(app, plan, image), work());
+  const steps = await testExercise(app, plan, await freeSpec(app, plan, image), work());
   expect(steps.map(({ problem }) => problem && render(problem))).toEqual(plan.steps.map(() => undefined));
 }
 

@@ -5,13 +5,13 @@ import { existing } from '../../../../src/core/model/failure';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import { startExercise } from '../../../../src/learn/exercises/exercise';
+import { evidenceOf } from '../../../../src/learn/exercises/plan-of';
 import {
   answerQuestion,
   askForHelp,
   doExerciseStep,
   runStepActions,
 } from '../../../../src/learn/exercises/runner/runner';
-import { evidenceOf } from '../../../../src/learn/exercises/runner/step-state';
 import { work } from '../../../fixtures/fixture';
 import { run } from '../../../lab/run';
 import { freeSpec, learnerOf, openWindow } from './learner';

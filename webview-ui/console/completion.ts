@@ -1,6 +1,6 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
+import { type NodeCompletion, nodeCompletions } from '../../src/learn/console/addresses';
 import { completions, findCommand } from '../../src/learn/console/command-list';
-import { type NodeCompletion, nodeCompletions } from '../../src/learn/console/complete-node';
 import type { Scene } from '../state/scene';
 import { announce } from './announce';
 

@@ -4,7 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isServerCommand } from '../../core/redis/open-client';
 import { selectNode } from '../../core/select-node';
-import { keepingOnWrite } from '../../learn/redis-cli/on-leftover';
+import { type CliCall, keepingOnWrite } from '../../learn/redis-cli/on-leftover';
 import { cliLoginOf, runRedisCli } from '../../learn/redis-cli/redis-cli';
 import { CliSession } from '../../learn/redis-cli/session';
 import { hasTopology } from '../../topologies/find-topologies';
@@ -31,12 +31,8 @@ export function addCommands(program: Command): void {
         const operands = { name: isCommand ? undefined : name, nodes: [node ?? []].flat() };
         return workOnNodes(invocation, operands, (_, topology, [wanted]) => {
           if (isCommand) invocation.adviseOn(topology.name);
-          return redisCli(
-            invocation,
-            topology,
-            selectNode(topology, wanted),
-            isCommand ? [name, ...args] : args,
-          );
+          const given = isCommand ? [name, ...args] : args;
+          return redisCli(invocation, topology, selectNode(topology, wanted), given);
         });
       }),
     );
@@ -72,32 +68,19 @@ async function redisCli(
   return keepingOnWrite(app, call, operation, (input) => {
     out.allowSilence();
     out.clear();
-    if (isTerminal) return onTerminal(invocation, topology, node, args);
+    if (isTerminal) return onTerminal(invocation, call);
     const streams = { stdin: input, stdout, stderr, signal: AbortSignal.any([operation.signal, out.closed]) };
     return runRedisCli(app.monitor, topology, node, stdout.isTTY ? ['--no-raw', ...args] : args, streams);
   });
 }
 
-async function onTerminal(
-  { app: { monitor, log }, operation }: Invocation,
-  topology: TopologySnapshot,
-  node: NodeSnapshot,
-  args: readonly string[],
-): Promise<number> {
+async function onTerminal({ app: { monitor, log }, operation }: Invocation, call: CliCall): Promise<number> {
   const { stdin, stdout } = process;
   const engine = await monitor.connect();
-  const entrance = await cliLoginOf(monitor, topology, node);
+  const entrance = await cliLoginOf(monitor, call.topology, call.node);
   const { promise: ended, resolve: onEnd } = Promise.withResolvers<number | undefined>();
-  const session = new CliSession({
-    engine,
-    topology,
-    node,
-    log,
-    entrance,
-    args,
-    onEnd,
-    onData: (data) => stdout.write(data),
-  });
+  const onData = (data: string) => stdout.write(data);
+  const session = new CliSession({ ...call, engine, log, entrance, onData, onEnd });
   const size = () => ({ columns: stdout.columns || 80, rows: stdout.rows || 24 });
   stdin.setRawMode(true);
   try {

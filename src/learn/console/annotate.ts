@@ -1,6 +1,6 @@
 import { decode } from '../../core/model/parse/typed-command';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { addressOf, nodeAt } from '../../core/model/topology';
+import { addressOf, clusterOf, nodeAt, runIdOf } from '../../core/model/topology';
 import { clusterIdOf } from './addresses';
 import { splitLine } from './command-line';
 
@@ -15,18 +15,13 @@ export interface ReplyPart {
 export function namesOfNodes(topology: TopologySnapshot): [string, string][] {
   const { nodes } = topology;
   const names = nodes.flatMap((node) => {
-    const { answer } = node;
-    const ids = [
-      clusterIdOf(node),
-      'server' in answer && answer.server.runId,
-      'myId' in answer && answer.myId,
-    ];
+    const ids = [clusterIdOf(node), runIdOf(node), 'myId' in node.answer && node.answer.myId];
     return [...ids, addressOf(node)].flatMap((id): [string, string][] => (id ? [[id, node.name]] : []));
   });
   // A node that is down cannot tell its id, but the others remember it.
   const known = new Set(names.map(([id]) => id));
-  const view = nodes.map(({ answer }) => answer.kind === 'data' && answer.cluster).find(Boolean);
-  for (const { id, ip, port } of view ? view.peers : []) {
+  const view = nodes.map(clusterOf).find(Boolean);
+  for (const { id, ip, port } of view?.peers ?? []) {
     const node = known.has(id) ? undefined : nodeAt(topology, ip, port);
     if (node && !clusterIdOf(node)) names.push([id, node.name]);
   }

@@ -1,10 +1,10 @@
 import { Readable, Writable } from 'node:stream';
 import { MASK, maskSecrets } from '../../core/model/mask';
 import { terminalText } from '../../core/model/quoting';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { runRedisCli } from '../redis-cli/redis-cli';
 import { type ToolCall, toolWords } from './cluster-tool-command';
+import type { Typed } from './command-line';
 
 /** `reshard` prints a line for each slot. What it did is at the start, and how it ended is at the end. */
 const KEPT_LINES = { first: 60, last: 40 };
@@ -14,10 +14,8 @@ const MAX_LINE = 500;
 /** `fix` asks up to three times, whatever the options say. The user has agreed by then. */
 const ANSWERS = 'yes\n'.repeat(3);
 
-interface ToolRun {
+interface ToolRun extends Omit<Typed, 'words'> {
   readonly call: ToolCall;
-  readonly node: NodeSnapshot;
-  readonly topology: TopologySnapshot;
   readonly passwords: ReadonlySet<string>;
   readonly signal: AbortSignal;
   /** Gets all that is shown of the output so far. */

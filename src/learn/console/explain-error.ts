@@ -4,8 +4,9 @@ import { SLOT_COUNT } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import { slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import {
+  clusterOf,
   dataNodes,
   knows,
   masterOf,
@@ -14,14 +15,13 @@ import {
   ownSlots,
   rightfulMaster,
   rootMaster,
-  selfPeer,
   sentinelNodes,
   viewsOf,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { closestWord } from '../../core/model/util/closest-word';
 import { monitorsRightly } from '../exercises/goals/sentinel-goals';
-import { addressAt, addressWords, meantNode, nodeWithId, redirectionIn } from './addresses';
+import { addressAt, addressWords, clusterIdOf, meantNode, nodeWithId, redirectionIn } from './addresses';
 import { joinWords, type Typed } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
 import { type Note, warning } from './entry';
@@ -75,7 +75,7 @@ const debug: Explanation = ({ words, error }) =>
     : undefined;
 
 const byCode: Explanation = (rejected) => {
-  const { error, node, topology, line, keys } = rejected;
+  const { error, node, topology, line } = rejected;
   const moved = redirectionIn(error, node, topology);
   if (moved) {
     const { kind, slot, to } = moved;
@@ -86,85 +86,61 @@ const byCode: Explanation = (rejected) => {
         : text('The key is in slot {0}, which belongs to {1}. Send the command to that node.', slot, there);
     return warning(what, to, kind === 'ASK' ? 'ASKING' : line);
   }
-  switch (error.split(' ', 1)[0]) {
-    case 'CROSSSLOT':
-      return crossSlot(rejected);
-    case 'CLUSTERDOWN':
-      return clusterDown(rejected);
-    case 'READONLY': {
-      const master = rootMaster(node, topology);
-      const own = masterOf(node, topology);
-      if (own && !observedRole(own))
-        return warning(
-          text(
-            '{0} is a replica, and its master {1} is not responding. Start the master, or wait for a failover.',
-            node.name,
-            own.name,
-          ),
-        );
-      return warning(
-        text('{0} is a replica, and only its master accepts writes.', node.name),
-        master === node ? undefined : master,
-        line,
-      );
-    }
-    case 'NOAUTH':
-      return warning(text('{0} requires a password: type AUTH and the password.', node.name), node, 'AUTH ');
-    case 'WRONGPASS':
-      return warning(
-        text(
-          'The password is wrong, or it belongs to a named user. In that case, type the user name before the password.',
-        ),
-      );
-    case 'NOPERM':
-      return warning(text('The user of this connection lacks a permission.'), node, 'ACL WHOAMI');
-    case 'WRONGTYPE':
-      return warning(
-        text('This command does not work on the type of value that the key holds.'),
-        node,
-        keys[0] && joinWords(['TYPE', keys[0]]),
-      );
-    case 'OOM':
-      return warning(
-        text('{0} has reached its memory limit: delete keys, or raise maxmemory.', node.name),
-        node,
-        'INFO memory',
-      );
-    case 'NOREPLICAS':
-      return warning(
-        text('Fewer replicas are in sync than min-replicas-to-write demands.'),
-        node,
-        'INFO replication',
-      );
-    case 'MASTERDOWN':
-      return warning(
-        text(
-          '{0} has lost the connection to its master, and is configured not to serve stale data.',
-          node.name,
-        ),
-        node,
-        'INFO replication',
-      );
-    case 'TRYAGAIN':
-      return warning(
-        text(
-          'The slot is being migrated, and only some of these keys have been moved so far. Try again shortly.',
-        ),
-        node,
-        line,
-      );
-    case 'EXECABORT':
-      return warning(
-        text(
-          'A command after MULTI was rejected, so no command of the transaction was executed. Begin again with MULTI.',
-        ),
-        node,
-        'MULTI',
-      );
-    default:
-      return undefined;
-  }
+  const [code = ''] = error.split(' ', 1);
+  if (code === 'CROSSSLOT') return crossSlot(rejected);
+  if (code === 'CLUSTERDOWN') return clusterDown(rejected);
+  if (code === 'READONLY') return readOnly(rejected);
+  const [what, instead] = new Map(Object.entries(plainAdvice(rejected))).get(code) ?? [];
+  return what && warning(what, node, instead);
 };
+
+/** For the codes that have a single cause: what it is, and what to type on the same node. */
+const plainAdvice = ({ node, line, keys }: Rejected): Record<string, [what: Text, instead?: string]> => ({
+  NOAUTH: [text('{0} requires a password: type AUTH and the password.', node.name), 'AUTH '],
+  WRONGPASS: [
+    text(
+      'The password is wrong, or it belongs to a named user. In that case, type the user name before the password.',
+    ),
+  ],
+  NOPERM: [text('The user of this connection lacks a permission.'), 'ACL WHOAMI'],
+  WRONGTYPE: [
+    text('This command does not work on the type of value that the key holds.'),
+    keys[0] && joinWords(['TYPE', keys[0]]),
+  ],
+  OOM: [text('{0} has reached its memory limit: delete keys, or raise maxmemory.', node.name), 'INFO memory'],
+  NOREPLICAS: [text('Fewer replicas are in sync than min-replicas-to-write demands.'), 'INFO replication'],
+  MASTERDOWN: [
+    text('{0} has lost the connection to its master, and is configured not to serve stale data.', node.name),
+    'INFO replication',
+  ],
+  TRYAGAIN: [
+    text(
+      'The slot is being migrated, and only some of these keys have been moved so far. Try again shortly.',
+    ),
+    line,
+  ],
+  EXECABORT: [
+    text(
+      'A command after MULTI was rejected, so no command of the transaction was executed. Begin again with MULTI.',
+    ),
+    'MULTI',
+  ],
+});
+
+function readOnly({ node, topology, line }: Rejected): Note {
+  const own = masterOf(node, topology);
+  if (own && !observedRole(own))
+    return warning(
+      text(
+        '{0} is a replica, and its master {1} is not responding. Start the master, or wait for a failover.',
+        node.name,
+        own.name,
+      ),
+    );
+  const master = rootMaster(node, topology);
+  const what = text('{0} is a replica, and only its master accepts writes.', node.name);
+  return warning(what, master === node ? undefined : master, line);
+}
 
 function crossSlot({ keys, words, node }: Rejected): Note {
   const found = [...new Set(keys.map(keySlot))];
@@ -186,7 +162,7 @@ function crossSlot({ keys, words, node }: Rejected): Note {
 }
 
 function clusterDown({ node, topology }: Rejected): Note {
-  const assigned = node.answer.kind === 'data' ? node.answer.cluster?.slotsAssigned : undefined;
+  const assigned = clusterOf(node)?.slotsAssigned;
   if (assigned !== undefined && assigned < SLOT_COUNT)
     return warning(
       topology.nodes.every((other) => other.id === node.id || knows(node, other))
@@ -302,28 +278,28 @@ const slots: Explanation = ({ words, error, node, topology, list }) => {
   return warning(what, node, 'CLUSTER NODES');
 };
 
+/** Undefined unless the node is known, and has told its id. */
+function replicateLine(master: NodeSnapshot | undefined): string | undefined {
+  const id = master && clusterIdOf(master);
+  return id ? `CLUSTER REPLICATE ${id}` : undefined;
+}
+
 const replicate: Explanation = ({ words, error, node, topology }) => {
   if (/not allowed in cluster mode/.test(error) && isCommand(words, 'REPLICAOF', 'SLAVEOF')) {
-    const master = meantNode(topology, words[1] ?? '', Number(words[2]));
-    const id = master && selfPeer(master)?.id;
-    return warning(
-      text('In a cluster, use CLUSTER REPLICATE with the master’s node id to make a node a replica.'),
-      node,
-      id && `CLUSTER REPLICATE ${id}`,
+    const what = text(
+      'In a cluster, use CLUSTER REPLICATE with the master’s node id to make a node a replica.',
     );
+    return warning(what, node, replicateLine(meantNode(topology, words[1] ?? '', Number(words[2]))));
   }
   const [, , given, port] = words;
   if (!isCommand(words, 'CLUSTER REPLICATE') || !given || topology.shape !== 'cluster') return undefined;
   const master = nodeWithId(topology, given);
-  if (!master) {
-    const meant = meantNode(topology, given, port ? Number(port) : undefined);
-    const id = meant && selfPeer(meant)?.id;
+  if (!master)
     return warning(
       text('No responding node has that id. Run CLUSTER MYID on the master to see its 40-character id.'),
       node,
-      id ? `CLUSTER REPLICATE ${id}` : 'CLUSTER NODES',
+      replicateLine(meantNode(topology, given, port ? Number(port) : undefined)) ?? 'CLUSTER NODES',
     );
-  }
   if (/Unknown node/.test(error))
     return warning(
       text(
@@ -336,15 +312,12 @@ const replicate: Explanation = ({ words, error, node, topology }) => {
     );
   if (/myself/.test(error))
     return warning(text('That is the id of {0} itself: type this on the future replica.', node.name));
-  if (/only replicate a/.test(error) && observedRole(master) === 'replica') {
-    const root = masterOf(master, topology);
-    const id = root && selfPeer(root)?.id;
+  if (/only replicate a/.test(error) && observedRole(master) === 'replica')
     return warning(
       text('{0} is itself a replica, and a cluster does not allow replicas of replicas.', master.name),
       node,
-      id && `CLUSTER REPLICATE ${id}`,
+      replicateLine(masterOf(master, topology)),
     );
-  }
   if (!/must be empty/.test(error) || ownSlots(node).length === 0) return undefined;
   return warning(
     text('{0} has slots, so it must stay a master. Choose a node without slots as the replica.', node.name),

@@ -7,6 +7,7 @@ import { countSlots, SLOT_COUNT } from '../../core/model/slot-ranges';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
+  clusterOf,
   knows,
   masterOf,
   mastersOf,
@@ -14,6 +15,8 @@ import {
   observedRole,
   ownSlots,
   peersOf,
+  replicationOf,
+  reportsClusterDown,
   rootMaster,
   sentinelNodes,
   sentinelsMaster,
@@ -71,8 +74,7 @@ function followUpByCommand({ words, node }: Typed): FollowUp | undefined {
 
 /** Whether a command would fail only because the nodes have not yet told each other what the commands before it did. */
 export function awaitsGossip({ words, node, topology }: Typed): boolean {
-  const cluster = node.answer.kind === 'data' ? node.answer.cluster : undefined;
-  if (!cluster || !topology.nodes.every(observedRole)) return false;
+  if (!clusterOf(node) || !topology.nodes.every(observedRole)) return false;
   if (isCommand(words, 'CLUSTER REPLICATE')) {
     const master = nodeWithId(topology, words[2]);
     const isIntroduced = (one: NodeSnapshot): boolean =>
@@ -82,10 +84,7 @@ export function awaitsGossip({ words, node, topology }: Typed): boolean {
   return (
     countSlots(mastersOf(topology).flatMap(ownSlots)) === SLOT_COUNT &&
     !isCommand(words, 'CLUSTER MEET') &&
-    topology.nodes.some(
-      ({ answer }) =>
-        answer.kind === 'data' && answer.cluster?.state === 'fail' && answer.cluster.peers.length > 1,
-    )
+    topology.nodes.some((one) => reportsClusterDown(one) && peersOf(one).length > 1)
   );
 }
 
@@ -130,7 +129,7 @@ const meet: FollowUp = (now) => {
 
 const link: FollowUp = (now) => {
   const { words, node, topology } = now;
-  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const facts = replicationOf(node);
   if (facts?.role !== 'replica')
     return pending(
       warning(text('Despite the OK, {0} is not a replica.', node.name), node, 'INFO replication'),

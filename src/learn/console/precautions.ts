@@ -1,6 +1,6 @@
 import { hasOption, isCommand } from '../../core/model/parse/typed-command';
 import { type Text, text } from '../../core/model/text';
-import { keysOf, nodeAt, observedRole, selfPeer } from '../../core/model/topology';
+import { keysOf, nodeAt, observedRole, replicationOf, selfPeer } from '../../core/model/topology';
 import { lossByFollowing } from '../../diagnosis/repair/plans/discarded-data';
 import { subcommands, type Typed } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
@@ -67,7 +67,7 @@ const CRASHES = subcommands('DEBUG', 'SEGFAULT PANIC OOM ASSERT RESTART CRASH-AN
 export function lossBy(typed: Typed): Text | undefined {
   const { words, node } = typed;
   const is = (...names: string[]): boolean => isCommand(words, ...names);
-  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const facts = replicationOf(node);
   if (is('FLUSHALL', 'FLUSHDB') && facts?.role === 'replica' && facts.readOnly)
     return text(
       '{0} is a replica, so it refuses this command. But if it becomes master in the meantime, the command deletes its keys.',

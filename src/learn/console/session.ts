@@ -372,20 +372,20 @@ export class ConsoleSession {
     const list = await this.#observer.commands(node);
     if (reply.kind === 'error') {
       const shownKeys = keys.map(decode).filter((key) => masked.words.includes(key));
+      const { topology, unfollowed } = attempt;
       const dataNode =
         node.intended === 'sentinel'
-          ? attempt.topology.nodes.find(({ answer }) => answer.kind === 'data')
+          ? topology.nodes.find(({ answer }) => answer.kind === 'data')
           : undefined;
       const note = explainError({
         ...masked,
         node,
-        topology: attempt.topology,
+        topology,
         error: reply.value,
         keys: shownKeys,
         list,
         dataCommands: dataNode && (await this.#observer.commands(dataNode)),
       });
-      const { unfollowed } = attempt;
       return this.#transcript.update(entry, {
         note: note && unfollowed ? { ...note, what: text('{0} {1}', unfollowed, note.what) } : note,
       });
@@ -473,30 +473,23 @@ function redirectionNote({ redirections, topology }: Attempt): Note | undefined 
 }
 
 function withoutReply({ words, node, isSent, redirections }: Attempt, error: unknown): Partial<ConsoleEntry> {
-  const failed = (what: Text): Partial<ConsoleEntry> => ({
-    state: 'failed',
-    reply: redirections.map(redirectionLine),
-    note: warning(what),
-  });
-  if (!isSent)
-    return failed(
-      error instanceof Cancelled ? text('Canceled, and not sent.') : text('Not sent: {0}', causeOf(error)),
-    );
-  if (error instanceof Cancelled)
-    return failed(
-      text(
-        'Canceled by closing the connection. The command may still take effect, unless it was only blocked and waiting.',
-      ),
-    );
-  if (error instanceof ConnectionLost && isCommand(words, 'SHUTDOWN'))
-    return {
-      state: 'done',
-      note: info(text('{0} closed the connection, as a server does when it shuts down.', node.name)),
-    };
-  return failed(
-    text('No reply arrived, so the command may or may not have taken effect: {0}', causeOf(error)),
-  );
+  if (isSent && error instanceof ConnectionLost && isCommand(words, 'SHUTDOWN')) {
+    const what = text('{0} closed the connection, as a server does when it shuts down.', node.name);
+    return { state: 'done', note: info(what) };
+  }
+  const why = isSent ? whyUnanswered(error) : whyUnsent(error);
+  return { state: 'failed', reply: redirections.map(redirectionLine), note: warning(why) };
 }
+
+const whyUnsent = (error: unknown): Text =>
+  error instanceof Cancelled ? text('Canceled, and not sent.') : text('Not sent: {0}', causeOf(error));
+
+const whyUnanswered = (error: unknown): Text =>
+  error instanceof Cancelled
+    ? text(
+        'Canceled by closing the connection. The command may still take effect, unless it was only blocked and waiting.',
+      )
+    : text('No reply arrived, so the command may or may not have taken effect: {0}', causeOf(error));
 
 const causeOf = (error: unknown): Text | string =>
   error instanceof Failure ? withCause(error) : errorMessage(error);

@@ -135,15 +135,11 @@ export class StreamTail {
   readonly #messages: (readonly string[])[] = [];
   #lines = 0;
   #characters = 0;
-  #count = 0;
-
   /** Of all messages, kept or not. */
-  get count(): number {
-    return this.#count;
-  }
+  count = 0;
 
   get dropped(): number {
-    return this.#count - this.#messages.length;
+    return this.count - this.#messages.length;
   }
 
   get lines(): string[] {
@@ -151,7 +147,7 @@ export class StreamTail {
   }
 
   add(message: readonly string[]): void {
-    this.#count++;
+    this.count++;
     this.#messages.push(message);
     this.#measure(message, 1);
     while (this.#messages.length > 1 && (this.#lines > KEPT.lines || this.#characters > KEPT.characters))

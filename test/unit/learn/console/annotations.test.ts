@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest';
 import { existing } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
-import { wrongAddress } from '../../../../src/learn/console/addresses';
+import { nodeCompletions, wrongAddress } from '../../../../src/learn/console/addresses';
 import { annotate, namesOfNodes } from '../../../../src/learn/console/annotate';
-import { nodeCompletions } from '../../../../src/learn/console/complete-node';
 import { maskMonitored, StreamTail } from '../../../../src/learn/console/stream';
 import { idOf, unmet } from './surroundings';
 

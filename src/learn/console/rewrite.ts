@@ -1,5 +1,7 @@
 /** Commands in the forms that only a shell or a configuration file understands. */
 
+import { isCommand } from '../../core/model/parse/typed-command';
+
 /** `sentinel down-after-milliseconds NAME 5000` of sentinel.conf as a command; undefined for other lines. */
 export function asSentinelSet(words: readonly string[]): string[] | undefined {
   const [first = '', option = '', name, ...values] = words;
@@ -10,6 +12,12 @@ export function asSentinelSet(words: readonly string[]): string[] | undefined {
     ? ['SENTINEL', 'SET', name, option, ...values]
     : undefined;
 }
+
+/** `sentinel resolve-hostnames yes` of sentinel.conf as a command; undefined for other lines. */
+export const asSentinelConfig = (words: readonly string[]): string[] | undefined =>
+  isCommand(words, 'SENTINEL') && /^(?:announce|resolve)-/i.test(words[1] ?? '')
+    ? ['SENTINEL', 'CONFIG', 'SET', ...words.slice(1)]
+    : undefined;
 
 /** The command and the first and last slots for `ADDSLOTS {0..5460}` or `0-5460`; undefined if there is no such range. */
 export function slotRangesIn(

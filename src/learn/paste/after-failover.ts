@@ -7,44 +7,33 @@ import { type Alias, DEFAULT_PORT, splitAlias } from './aliases';
 import type { Role } from './headings';
 import type { Interruption } from './interruptions';
 import { WRITE } from './line-patterns';
-import { type NodeNames, namesToRemember, type TutorialServer } from './match-servers';
-import type { Paste } from './paste';
-import type { PasteSetting } from './paste-setting';
+import { type NodeNames, namesToRemember } from './match-servers';
+import { type MatchedPaste, withServers } from './paste-setting';
 import { masterNamedBy } from './pasted-command';
 import { pauseId } from './pauses';
 
-export function afterFailover(
-  matched: readonly TutorialServer[],
-  paste: Paste,
-  setting: Required<PasteSetting>,
-): { readonly servers: readonly TutorialServer[]; readonly names: NodeNames } {
-  const { topology, remembered } = setting;
+/** @returns also the names that later pastes should remember */
+export function afterFailover(paste: MatchedPaste): { matched: MatchedPaste; names: NodeNames } {
+  const { topology, remembered } = paste;
   const ours = sentinelsMaster(topology);
   const theirs =
-    ours &&
-    hasFailedOver(topology) &&
-    observedRole(ours) === 'master' &&
-    promotedInText(matched, paste, setting, ours);
+    ours && hasFailedOver(topology) && observedRole(ours) === 'master' && promotedInText(paste, ours);
   const swap = new Map<string, NodeSnapshot>();
   if (theirs) swap.set(ours.name, theirs).set(theirs.name, ours);
-  const servers = matched.map((server) => ({
+  const servers = paste.servers.map((server) => ({
     ...server,
     node: swap.get(server.node?.name ?? '') ?? server.node,
   }));
   const earlier = Object.entries(remembered).map(([alias, name]) => [alias, swap.get(name)?.name ?? name]);
-  return { servers, names: { ...Object.fromEntries(earlier), ...namesToRemember(servers) } };
+  const names = { ...Object.fromEntries(earlier), ...namesToRemember(servers) };
+  return { matched: withServers(paste, servers), names };
 }
 
 /** The replica here whose server is the master in the text, until its next failover. */
-function promotedInText(
-  servers: readonly TutorialServer[],
-  { commands, interruptions }: Paste,
-  { topology, progress, chosen }: Required<PasteSetting>,
-  master: NodeSnapshot,
-): NodeSnapshot | undefined {
+function promotedInText(paste: MatchedPaste, master: NodeSnapshot): NodeSnapshot | undefined {
+  const { commands, interruptions, topology, progress, chosen } = paste;
   // What the user has chosen stays.
-  const nodeOf = (alias: Alias = ''): NodeSnapshot | undefined =>
-    Object.hasOwn(chosen, alias) ? undefined : servers.find(({ aliases }) => aliases.includes(alias))?.node;
+  const nodeOf = (alias: Alias = '') => (Object.hasOwn(chosen, alias) ? undefined : paste.nodeOf(alias));
   const failovers = interruptions.filter(({ action }) => action !== 'start');
   const isPast = (one: Interruption): boolean => progress.done.has(pauseId(interruptions.indexOf(one)));
   const latest = failovers.findLast(isPast);

@@ -1,5 +1,5 @@
 import { isCommand } from '../../core/model/parse/typed-command';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { ownSlots, sentinelNodes, viewsOf } from '../../core/model/topology';
 import { addressAt } from '../console/addresses';
@@ -10,8 +10,9 @@ import {
   toolCallIn,
   whyNoTool,
 } from '../console/cluster-tool-command';
-import { findCommand, type ListedCommand } from '../console/command-list';
+import { findCommand } from '../console/command-list';
 import { maskLine } from '../console/hide-passwords';
+import type { MatchedPaste } from './paste-setting';
 import { mayBeNoCommand, type PastedCommand } from './pasted-command';
 import { fits } from './split-comment';
 
@@ -34,12 +35,7 @@ export class Cautions {
 
   #previous: PastedCommand | undefined;
 
-  /** @param count how many commands the text has */
-  constructor(
-    private readonly topology: TopologySnapshot,
-    private readonly count: number,
-    private readonly list: readonly ListedCommand[],
-  ) {}
+  constructor(private readonly paste: MatchedPaste) {}
 
   noteMissingCluster(): void {
     this.#isClusterMissing = true;
@@ -75,15 +71,15 @@ export class Cautions {
   }
 
   #wrongArity({ words, expectsError }: PastedCommand): Text | undefined {
-    const listed = findCommand(this.list, words);
+    const listed = findCommand(this.paste.list, words);
     return listed && !fits(listed, words) && !expectsError
       ? text('has the wrong number of arguments')
       : undefined;
   }
 
   #wrongShape(words: readonly string[]): Text | undefined {
-    const isCluster = this.topology.shape === 'cluster';
-    if (isCommand(words, 'SENTINEL') && sentinelNodes(this.topology).length === 0)
+    const isCluster = this.paste.topology.shape === 'cluster';
+    if (isCommand(words, 'SENTINEL') && sentinelNodes(this.paste.topology).length === 0)
       return text('this topology has no sentinels');
     if (isCommand(words, 'REPLICAOF', 'SLAVEOF') && isCluster) return text('this topology is a cluster');
     return isCommand(words, 'CLUSTER') && !isCluster ? text('this topology is not a cluster') : undefined;
@@ -91,28 +87,28 @@ export class Cautions {
 
   /** @param sent what reaches the servers */
   #harm(sent: readonly string[], words: readonly string[], node: NodeSnapshot | undefined): Text | undefined {
-    const { topology } = this;
+    const { topology, commands } = this.paste;
     if (this.#hasSlots && isCommand(sent, 'CLUSTER FLUSHSLOTS', 'CLUSTER RESET'))
       return text('would take away the slots that were assigned above');
     if (DELETES.test(sent[0] ?? '') || (node && lossByLine({ words, node, topology })))
       return text('can delete data');
 
-    if (this.count > 1 && isCommand(sent, 'SHUTDOWN', 'CLUSTER FORGET'))
+    if (commands.length > 1 && isCommand(sent, 'SHUTDOWN', 'CLUSTER FORGET'))
       return text('takes a node out of service: run it by itself');
     return undefined;
   }
 
   #withoutCluster(words: readonly string[]): Text | undefined {
-    if (!this.#isClusterMissing || this.topology.shape !== 'cluster' || isCommand(words, 'CLUSTER'))
-      return undefined;
-    const hasSlots = this.#hasSlots || this.topology.nodes.some((node) => ownSlots(node).length > 0);
+    const { shape, nodes } = this.paste.topology;
+    if (!this.#isClusterMissing || shape !== 'cluster' || isCommand(words, 'CLUSTER')) return undefined;
+    const hasSlots = this.#hasSlots || nodes.some((node) => ownSlots(node).length > 0);
     return hasSlots ? undefined : text('needs the cluster above, for which this topology has too few nodes');
   }
 
   #ofTool(call: ToolCall): Text | undefined {
-    const why = whyNoTool(call, this.topology);
+    const why = whyNoTool(call, this.paste.topology);
     if (why || call.action !== 'create') return why;
-    const nodes = nodesOfCall(call, this.topology);
+    const nodes = nodesOfCall(call, this.paste.topology);
     if (
       this.#isCreated ||
       nodes.some((node) => node && (ownSlots(node).length > 0 || this.#withSlots.has(node)))

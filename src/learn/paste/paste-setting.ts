@@ -1,6 +1,8 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { ListedCommand } from '../console/command-list';
-import type { NodeNames } from './match-servers';
+import type { Alias } from './aliases';
+import type { NodeNames, TutorialServer } from './match-servers';
+import type { Paste } from './paste';
 
 /** How far a run has come, and what the user has decided. */
 export interface Progress {
@@ -17,11 +19,23 @@ export interface Progress {
 export const NOT_BEGUN: Progress = { from: 0, done: new Set(), ticks: new Map() };
 
 export interface PasteSetting {
-  readonly progress?: Progress;
+  readonly progress: Progress;
   readonly topology: TopologySnapshot;
   /** The console's node, for commands that name none. */
   readonly current: NodeSnapshot;
   readonly list: readonly ListedCommand[];
   readonly chosen: NodeNames;
   readonly remembered: NodeNames;
+}
+
+/** A paste in its setting, once its servers have been given their nodes. */
+export interface MatchedPaste extends Paste, PasteSetting {
+  readonly servers: readonly TutorialServer[];
+  serverOf(alias?: Alias): TutorialServer | undefined;
+  nodeOf(alias?: Alias): NodeSnapshot | undefined;
+}
+
+export function withServers(paste: Paste & PasteSetting, servers: readonly TutorialServer[]): MatchedPaste {
+  const serverOf = (alias = '') => servers.find(({ aliases }) => aliases.includes(alias));
+  return { ...paste, servers, serverOf, nodeOf: (alias) => serverOf(alias)?.node };
 }

@@ -8,9 +8,7 @@ import { joinWords } from '../console/command-line';
 import { type Alias, DEFAULT_PORT, isUnplaced } from './aliases';
 import { type Interruption, stoppedIn, takesDown } from './interruptions';
 import { WRITE } from './line-patterns';
-import type { TutorialServer } from './match-servers';
-import type { Paste } from './paste';
-import type { PasteSetting } from './paste-setting';
+import type { MatchedPaste } from './paste-setting';
 import type { PastedCommand } from './pasted-command';
 import type { PlannedLinks } from './planned-links';
 
@@ -47,11 +45,8 @@ function whyPaused(action: Interruption['action']): Text {
     : text('The text brings a server back here.');
 }
 
-export function nextInterruption(
-  { interruptions, commands }: Paste,
-  servers: readonly TutorialServer[],
-  { topology, progress, chosen, current }: Required<PasteSetting>,
-): Pause | undefined {
+export function nextInterruption(paste: MatchedPaste): Pause | undefined {
+  const { interruptions, commands, servers, topology, progress, chosen, current } = paste;
   const position = interruptions.findIndex((_, i) => !progress.done.has(pauseId(i)));
   const next = interruptions[position];
   if (!next) return undefined;
@@ -92,7 +87,7 @@ export function roleMismatch(
   at: number,
   node: NodeSnapshot,
   links: PlannedLinks,
-  { topology, progress }: Pick<Required<PasteSetting>, 'topology' | 'progress'>,
+  { progress }: MatchedPaste,
 ): Pause | undefined {
   const id = `?role ${at}`;
   const isRejected = links.rejects(command, node);
@@ -115,18 +110,15 @@ export function roleMismatch(
   const { server } = command;
   const master = links.masterOf(node);
   const instead = server && master && links.roleOf(master) === 'master' && { instead: { server, master } };
-  return { ...pause, why, ...roleChange(node, links, topology), ...instead };
+  return { ...pause, why, ...roleChange(node, links), ...instead };
 }
 
 const notReplica = ({ name }: NodeSnapshot): Text =>
   text('The text expects a replica here, but {0} is a master.', name);
 
 /** How a node gets the other role. */
-function roleChange(
-  node: NodeSnapshot,
-  links: PlannedLinks,
-  topology: TopologySnapshot,
-): Pick<Pause, 'node' | 'action' | 'line'> {
+function roleChange(node: NodeSnapshot, links: PlannedLinks): Pick<Pause, 'node' | 'action' | 'line'> {
+  const { topology } = links;
   const role = links.roleOf(node);
   const master = links.masterOf(node) ?? node;
   if (topology.shape === 'cluster') {

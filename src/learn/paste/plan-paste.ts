@@ -5,22 +5,21 @@ import { type Text, text } from '../../core/model/text';
 import { dataNodes, rightfulMaster, sentinelNodes } from '../../core/model/topology';
 import { toolCallIn } from '../console/cluster-tool-command';
 import { joinWords } from '../console/command-line';
-import { asSentinelSet } from '../console/rewrite';
+import { asSentinelConfig, asSentinelSet } from '../console/rewrite';
 import { afterFailover } from './after-failover';
 import { type Alias, aliasLabel, isNodeId, isUnplaced } from './aliases';
 import { Cautions, hasPassword } from './cautions';
-import { ConfiguredReplicas, type Place } from './configured-replicas';
+import { configuredReplicas, type Place } from './configured-replicas';
 import { takesDown } from './interruptions';
 import { PASTE_LIMITS } from './lines';
 import { type Mention, matchServers, type NodeNames, type TutorialServer } from './match-servers';
 import { createdFrom, idInComment, mentionsIn, mentionsOf } from './mentions';
 import type { Paste } from './paste';
-import { NOT_BEGUN, type PasteSetting, type Progress } from './paste-setting';
+import { type MatchedPaste, type PasteSetting, type Progress, withServers } from './paste-setting';
 import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';
 import { nextInterruption, type Pause, roleMismatch } from './pauses';
 import { PlannedLinks } from './planned-links';
-import { argumentIn, choose, masterNames, rewritten, rewrittenTool } from './rewrite-command';
-import { asSentinelConfig } from './sentinel-files';
+import { choose, masterNames, rewritten, rewrittenTool } from './rewrite-command';
 
 /** A pasted command as it would run here. */
 export interface PlannedCommand {
@@ -70,7 +69,7 @@ export interface PastePlan {
 
 /** Gives each pasted command its node, and replaces the tutorial's addresses and ids with ours. */
 export function planPaste(paste: Paste, setting: PasteSetting): PastePlan {
-  const { topology, progress = NOT_BEGUN } = setting;
+  const { topology, progress } = setting;
   const mentions = [
     ...mentionsOf(paste),
     ...paste.interruptions.flatMap(({ server }): Mention[] => (server ? [{ alias: server }] : [])),
@@ -93,21 +92,17 @@ export function planPaste(paste: Paste, setting: PasteSetting): PastePlan {
   const hasUnnamedReplicas = paste.commands.some(
     (one) => masterNamedBy(one) && !one.server && one.form === 'config',
   );
-  const matched = matchServers(
-    { ...setting, remembered: withConsoleNode(paste, setting), mentions, facts, created, hasUnnamedReplicas },
-    topology,
-  );
-  const { servers, names } = afterFailover(matched, paste, { ...setting, progress });
-  const serverOf = (alias: Alias) => servers.find(({ aliases }) => aliases.includes(alias));
-  const nodeOf = (alias: Alias): NodeSnapshot | undefined => serverOf(alias)?.node;
+  const remembered = withConsoleNode(paste, setting);
+  const clues = { ...setting, remembered, mentions, facts, created, hasUnnamedReplicas };
+  const proposed = withServers({ ...paste, ...setting }, matchServers(clues, topology));
+  const { matched, names } = afterFailover(proposed);
+  const { servers, nodeOf } = matched;
   const nameOf = masterNames(paste.commands, topology);
-  const named = paste.commands.flatMap((one) => nodeOf(masterNamedBy(one) ?? '') ?? []);
+  const named = paste.commands.flatMap((one) => nodeOf(masterNamedBy(one)) ?? []);
   const links = new PlannedLinks(topology, named);
-  let pause = nextInterruption(paste, servers, { ...setting, progress });
-  const cautions = new Cautions(topology, paste.commands.length, setting.list);
-  const replicas = new ConfiguredReplicas(paste, servers, setting, (words) =>
-    nodeOf(argumentIn(words)?.alias ?? ''),
-  );
+  let pause = nextInterruption(matched);
+  const cautions = new Cautions(matched);
+  const replicas = configuredReplicas(matched);
   const lacksNodes = servers.some(
     ({ aliases, isSurplus }) =>
       isSurplus && mentions.some(({ alias, isOfCluster }) => isOfCluster && aliases.includes(alias)),
@@ -117,9 +112,9 @@ export function planPaste(paste: Paste, setting: PasteSetting): PastePlan {
     if (takesDown(command, paste.commands.length)) return [];
     const call = toolCallIn(command.words);
     const { words, replaced, obstacle, target, runsOn } = call
-      ? rewrittenTool(call, nodeOf, topology)
-      : rewritten(command, nodeOf, nameOf, setting.list);
-    const byRole = nodeOf(command.server ?? '')
+      ? rewrittenTool(call, matched)
+      : rewritten(command, matched, nameOf);
+    const byRole = nodeOf(command.server)
       ? []
       : links.nodesByRole(command, paste.commands, i === progress.from ? progress.started : undefined);
     const unmatched = mentionsIn(command)
@@ -127,11 +122,11 @@ export function planPaste(paste: Paste, setting: PasteSetting): PastePlan {
       .filter((alias) => !nodeOf(alias))
       .filter((alias) => alias !== command.server || !(command.isForAllSentinels || byRole.length > 0));
     const isTooMany = (call?.addresses.length ?? 0) > topology.nodes.length;
-    const missing = isTooMany ? tooManyServers() : whyMissing(unmatched, serverOf, lacksNodes);
+    const missing = isTooMany ? tooManyServers() : whyMissing(unmatched, matched, lacksNodes);
     const places: readonly Place[] = call
       ? [{ node: runsOn ?? setting.current }]
-      : (replicas.placesOf(command) ??
-        (byRole.length > 0 ? byRole : nodesFor(command, nodeOf, setting)).map((node) => ({ node })));
+      : (replicas.places.get(command) ??
+        (byRole.length > 0 ? byRole : nodesFor(command, matched)).map((node) => ({ node })));
     // It may work here, and would then stand in the way of the one that the text goes on with.
     const retried =
       call?.action === 'create' && command.expectsError && i < lastCreate
@@ -148,7 +143,7 @@ export function planPaste(paste: Paste, setting: PasteSetting): PastePlan {
       const isNext = (): boolean =>
         i >= progress.from && !progress.done.has(id) && (!pause || i < pause.before);
       if (node && isNext() && (progress.ticks.get(id) ?? !doubt))
-        pause = roleMismatch(command, i, node, links, { topology, progress }) ?? pause;
+        pause = roleMismatch(command, i, node, links, matched) ?? pause;
       if (isTicked && isNext()) links.noteTicked(command, node, target);
       return {
         id,
@@ -192,12 +187,8 @@ const tooManyServers = (): Text => text('the text has more servers than this top
  * Why a command whose servers have no nodes is not ticked; undefined if the user only has to choose them.
  * @param lacksNodes whether the text's cluster has more servers than ours
  */
-function whyMissing(
-  unmatched: readonly Alias[],
-  serverOf: (alias: Alias) => TutorialServer | undefined,
-  lacksNodes: boolean,
-): Text | undefined {
-  if (unmatched.some((alias) => serverOf(alias)?.isSurplus)) return tooManyServers();
+function whyMissing(unmatched: readonly Alias[], paste: MatchedPaste, lacksNodes: boolean): Text | undefined {
+  if (unmatched.some((alias) => paste.serverOf(alias)?.isSurplus)) return tooManyServers();
   const id = lacksNodes ? unmatched.find(isNodeId) : undefined;
   if (id) return text('{0} may be a server for which this topology has no node', aliasLabel(id));
   const unplaced = unmatched.find(isUnplaced);
@@ -247,8 +238,7 @@ function remarkOn(command: PastedCommand): Text | undefined {
 
 function nodesFor(
   { server, words, form, isForAllSentinels }: PastedCommand,
-  nodeOf: (alias: Alias) => NodeSnapshot | undefined,
-  { topology, current }: PasteSetting,
+  { topology, current, nodeOf }: MatchedPaste,
 ): readonly (NodeSnapshot | undefined)[] {
   const node = server ? nodeOf(server) : current;
   const sentinels = sentinelNodes(topology);

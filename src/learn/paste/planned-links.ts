@@ -22,7 +22,7 @@ export class PlannedLinks {
 
   /** @param named the nodes that the text names as masters */
   constructor(
-    private readonly topology: TopologySnapshot,
+    readonly topology: TopologySnapshot,
     private readonly named: readonly NodeSnapshot[],
   ) {
     for (const node of topology.nodes)

@@ -7,11 +7,10 @@ import { type Text, text } from '../../core/model/text';
 import { dataNodes, viewsOf } from '../../core/model/topology';
 import { addressAt, addressWords, clusterIdOf, idAt } from '../console/addresses';
 import { type ToolCall, toolWords, withIds } from '../console/cluster-tool-command';
-import type { ListedCommand } from '../console/command-list';
-import { asSentinelSet, slotRangesIn } from '../console/rewrite';
+import { asSentinelConfig, asSentinelSet, slotRangesIn } from '../console/rewrite';
 import { type Alias, addressAlias, aliasLabel, aliasOfAddress } from './aliases';
+import type { MatchedPaste } from './paste-setting';
 import type { PastedCommand } from './pasted-command';
-import { asSentinelConfig } from './sentinel-files';
 import { expandBraces } from './shell-line';
 
 export const choose = (alias: Alias): Text => text('choose the node for {0}', aliasLabel(alias));
@@ -43,11 +42,7 @@ interface Rewritten {
   readonly runsOn?: NodeSnapshot | undefined;
 }
 
-export function rewrittenTool(
-  call: ToolCall,
-  nodeOf: (alias: Alias) => NodeSnapshot | undefined,
-  topology: TopologySnapshot,
-): Rewritten {
+export function rewrittenTool(call: ToolCall, { nodeOf, topology }: MatchedPaste): Rewritten {
   const obstacles: Text[] = [];
   const ours = (alias: Alias, theirs: string, of: (node: NodeSnapshot) => string | undefined): string => {
     const node = nodeOf(alias);
@@ -69,12 +64,8 @@ export function rewrittenTool(
 const NAMES_MASTER =
   /^(?:set|monitor|master|primary|replicas|slaves|sentinels|ckquorum|failover|get-(?:master|primary)-addr-by-name)$/i;
 
-export function rewritten(
-  command: PastedCommand,
-  nodeOf: (alias: Alias) => NodeSnapshot | undefined,
-  nameOf: MasterNames,
-  list: readonly ListedCommand[],
-): Rewritten {
+export function rewritten(command: PastedCommand, paste: MatchedPaste, nameOf: MasterNames): Rewritten {
+  const { nodeOf, list } = paste;
   const given = asSentinelSet(command.words) ?? asSentinelConfig(command.words) ?? command.words;
   const [, subcommand = '', name] = given;
   const hasName = name !== undefined && isCommand(given, 'SENTINEL') && NAMES_MASTER.test(subcommand);

@@ -11,12 +11,6 @@ export const suitsSentinel = ([name = '']: readonly string[]): boolean =>
     name,
   );
 
-/** `sentinel resolve-hostnames yes` of sentinel.conf as a command; undefined for other lines. */
-export const asSentinelConfig = (words: readonly string[]): string[] | undefined =>
-  isCommand(words, 'SENTINEL') && /^(?:announce|resolve)-/i.test(words[1] ?? '')
-    ? ['SENTINEL', 'CONFIG', 'SET', ...words.slice(1)]
-    : undefined;
-
 const isSentinelSetting = ({ form, words }: PastedCommand): boolean =>
   form === 'config' && isCommand(words, 'SENTINEL');
 

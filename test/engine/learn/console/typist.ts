@@ -7,6 +7,7 @@ import { type ConsoleEntry, hasWorked } from '../../../../src/learn/console/entr
 import { ConsoleSession } from '../../../../src/learn/console/session';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
 import type { NodeNames } from '../../../../src/learn/paste/match-servers';
+import { NOT_BEGUN } from '../../../../src/learn/paste/paste-setting';
 import { stepsOf } from '../../../../src/learn/paste/paste-steps';
 import { planPaste } from '../../../../src/learn/paste/plan-paste';
 import { readPaste } from '../../../../src/learn/paste/read-paste';
@@ -62,7 +63,7 @@ export class Typist {
     const topology = await this.app.monitor.query(this.id);
     const current = existing(topology.nodes.find(({ answer }) => answer.kind === 'data'));
     const list = await this.session.commands(current.id);
-    const setting = { topology, current, list, chosen: {}, remembered: this.remembered };
+    const setting = { topology, current, list, chosen: {}, remembered: this.remembered, progress: NOT_BEGUN };
     const { commands, names } = planPaste(readPaste(text, list), setting);
     expect(commands.flatMap(({ obstacle }) => obstacle ?? [])).toEqual([]);
     this.remembered = names;

@@ -1,7 +1,7 @@
 import { existing } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import type { PasteSetting } from '../../../../src/learn/paste/paste-setting';
+import { NOT_BEGUN, type PasteSetting } from '../../../../src/learn/paste/paste-setting';
 import { planPaste } from '../../../../src/learn/paste/plan-paste';
 import { readPaste } from '../../../../src/learn/paste/read-paste';
 import { LIST, withSentinels } from '../console/surroundings';
@@ -14,6 +14,7 @@ export function plan(text: string, topology: TopologySnapshot, change: Partial<P
     list: LIST,
     chosen: {},
     remembered: {},
+    progress: NOT_BEGUN,
     ...change,
   };
   return planPaste(readPaste(text, setting.list), setting);

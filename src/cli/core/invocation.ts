@@ -146,16 +146,10 @@ export async function perform(
   } catch (error) {
     process.exitCode = exitCodeAfter(interrupted.signal);
     if (!(error instanceof Cancelled)) out.failure(error, advised);
-    else if (deadline?.aborted)
-      out.failure(
-        new Failure(
-          text('“{0}” did not finish in time and was canceled', wordsOfCommand(command).join(' ')),
-          {
-            why: lastStep && say(lastStep),
-          },
-        ),
-        advised,
-      );
+    else if (deadline?.aborted) {
+      const what = text('“{0}” did not finish in time and was canceled', wordsOfCommand(command).join(' '));
+      out.failure(new Failure(what, { why: lastStep && say(lastStep) }), advised);
+    }
   } finally {
     out.allowSilence();
     out.clear();

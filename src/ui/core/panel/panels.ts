@@ -3,7 +3,7 @@ import { errorMessage } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { isString } from '../../../core/model/util/guards';
 import { isRecord } from '../../../core/model/util/json';
-import type { EngineSession, EngineSessions, Session } from '../../../core/monitor/engine-sessions';
+import type { EngineSessions, Session } from '../../../core/monitor/engine-sessions';
 import type { TopologySource } from '../../../core/monitor/roles';
 import type { Store } from '../../../core/monitor/store';
 import type { WantedView } from '../../../protocol';
@@ -30,20 +30,18 @@ interface OpenPanel {
 /** The open dashboards, at most one per topology, including those that VS Code restores after a reload. */
 export class Panels implements vscode.Disposable {
   readonly #parts: Omit<PanelOptions, keyof Home>;
-  readonly #homes: Homes;
   readonly #open = new Map<string, OpenPanel>();
   readonly #serializer: vscode.Disposable;
   readonly #unsubscribe: () => void;
 
   constructor(
     context: vscode.ExtensionContext,
-    homes: Homes,
+    private readonly homes: Homes,
     runPageCall: PanelOptions['runPageCall'],
     log: Log,
   ) {
     const { extensionUri, workspaceState } = context;
     this.#parts = { extension: extensionUri, workspaceState, log, runPageCall };
-    this.#homes = homes;
     this.#unsubscribe = homes.onChange(() => this.#moveHome());
     this.#serializer = vscode.window.registerWebviewPanelSerializer(VIEW_TYPE, {
       deserializeWebviewPanel: async (panel, state) => this.#restore(panel, state),
@@ -85,7 +83,7 @@ export class Panels implements vscode.Disposable {
   }
 
   #create(topologyId: string, preserveFocus: boolean): void {
-    const home = this.#homes.of(topologyId);
+    const home = this.homes.of(topologyId);
     const title = home.monitor.store.get(topologyId)?.name ?? t('Topology');
     const place = { viewColumn: vscode.ViewColumn.Active, preserveFocus };
     const panel = vscode.window.createWebviewPanel(VIEW_TYPE, title, place, OPTIONS);
@@ -103,7 +101,7 @@ export class Panels implements vscode.Disposable {
     const watching = panel.onDidDispose(() => {
       closed = true;
     });
-    const home = await this.#homes.find(id);
+    const home = await this.homes.find(id);
     watching.dispose();
     if (closed) return;
     // The user has opened the dashboard meanwhile.
@@ -121,7 +119,7 @@ export class Panels implements vscode.Disposable {
    */
   #moveHome(): void {
     for (const [id, { panel, home, parts }] of [...this.#open]) {
-      const now = this.#homes.of(id);
+      const now = this.homes.of(id);
       // If the topology was removed, its dashboard stays with the old engine, where it is most likely to be created again.
       if (now.monitor === home.monitor || !now.monitor.store.get(id)) continue;
       parts.dispose();
@@ -197,10 +195,7 @@ function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.Webvie
 }
 
 /** The monitor of the engine that a topology is on, and the topology's records. */
-interface Home {
-  readonly monitor: TopologySource;
-  readonly records: Records;
-}
+type Home = Pick<PanelOptions, 'monitor' | 'records'>;
 
 /** Finds the engine that a topology is on. */
 interface Homes {
@@ -228,19 +223,23 @@ export function homesOn(
   return {
     of,
     async find(id) {
+      const warnOn = (monitor: TopologySource) => (error: unknown) =>
+        monitor.log.warn(`restored panel ${id}: ${errorMessage(error)}`);
       const addresses = sessions.byAddress(id);
       if (addresses) {
         const { monitor } = addresses;
-        await monitor
-          .relist()
-          .catch((error: unknown) => monitor.log.warn(`restored panel ${id}: ${errorMessage(error)}`));
+        await monitor.relist().catch(warnOn(monitor));
         // The topologies of a namespace are not known until its pods have answered.
         if (!monitor.store.get(id)) await monitor.askAll(id);
         return homeOn(addresses);
       }
-      const asking = sessions.all.map((session) => holds(session, id));
+      const found = Promise.withResolvers<void>();
+      const asking = sessions.all.map(async ({ monitor }) => {
+        await monitor.connect().catch(warnOn(monitor));
+        if (monitor.store.get(id)) found.resolve();
+      });
       // With only one engine, the page need not wait for its answer.
-      if (sessions.several) await Promise.race([firstTrue(asking), Promise.all(asking)]);
+      if (sessions.several) await Promise.race([found.promise, Promise.all(asking)]);
       return of(id);
     },
     onChange: (listener) =>
@@ -249,18 +248,3 @@ export function homesOn(
       }),
   };
 }
-
-async function holds({ monitor }: EngineSession, id: string): Promise<boolean> {
-  try {
-    await monitor.connect();
-  } catch (error) {
-    monitor.log.warn(`restored panel ${id}: ${errorMessage(error)}`);
-  }
-  return monitor.store.get(id) !== undefined;
-}
-
-/** Resolves as soon as one of the promises resolves to true; never resolves if none does. */
-const firstTrue = (some: readonly Promise<boolean>[]) =>
-  new Promise<void>((resolve) => {
-    for (const one of some) void one.then((is) => is && resolve());
-  });

@@ -65,13 +65,16 @@ export async function follow(follower: Follower, master: NodeSnapshot): Promise<
   return [[node.id, demote]];
 }
 
-/** For a replica that is paused, and may obey an outdated order to become master when it wakes up. */
-export function followIfPromoted(follower: Follower, master: NodeSnapshot): AfterStart {
-  const { monitor, node } = follower;
-  const demote = async (): Promise<Text | undefined> => {
-    if ((await readInfo(monitor, node, 'replication')).get('role') !== 'master') return undefined;
-    const [act] = await follow(follower, master);
-    return act?.[1]();
+/**
+ * For a paused replica that may obey an outdated order to become master when it wakes up. It needs no backup: that order also
+ * disconnects its clients, and no sentinel sends any to it.
+ */
+export function followIfPromoted({ monitor, topology, node }: Follower, master: NodeSnapshot): AfterStart {
+  const demote = async (): Promise<undefined> => {
+    const connection = await monitor.connectionTo(node.id);
+    if (parseInfo(String(await connection.run(['INFO', 'replication']))).get('role') !== 'master') return;
+    const saving = topology.origin === 'created' ? [REWRITE] : [];
+    await connection.runAll([replicaOfCommand(placeOf(topology, master)), ...saving]);
   };
   return [node.id, demote];
 }

@@ -54,24 +54,22 @@ export async function moveSlots(
   const budgetMs = options.budgetMs ?? DEFAULT_BUDGET_MS;
   operation.step(text('Moving {0} slots of {1}', slots, topology.name));
   const size = { method, slots, keys: keysIn(counted) };
-  let moved: readonly Move[] = [];
+  let moved = (): readonly Move[] => [];
   const move = async (migration: MigrationContext): Promise<number | undefined> => {
+    // A cancellation can end this function after some slots have moved.
+    moved = () => migration.counter.moved;
     if (isForced) migration.counter.remark(why);
     const carrying = await planForMoves(migration.nodes, moves, method);
     await prepareMoves(migration, counted, carrying);
     const left = method === 'atomic' ? await moveWithIndexes(migration, counted, carrying) : counted;
-    let longestMs: number | undefined;
-    if (left.length > 0) {
-      await assertAcceptWrites(migration.nodes, left, 'keyByKey');
-      migration.counter.method = 'keyByKey';
-      longestMs = await moveKeyByKey(migration, left, 'new');
-    }
-    moved = migration.counter.moved;
-    return longestMs;
+    if (left.length === 0) return undefined;
+    await assertAcceptWrites(migration.nodes, left, 'keyByKey');
+    migration.counter.method = 'keyByKey';
+    return moveKeyByKey(migration, left, 'new');
   };
   const result = await migrate(monitor, migrations, topology, size, budgetMs, operation, move);
   const faults = await searchFaults(monitor, monitor.store.get(topologyId) ?? topology);
-  return { ...result, moves: moved, remarks: [...result.remarks, ...faults] };
+  return { ...result, moves: moved(), remarks: [...result.remarks, ...faults] };
 }
 
 /** @returns the moves that are left to be made key by key. @throws LossRefused, Failure, Cancelled */

@@ -22,13 +22,9 @@ export function publishedAt(engine: string, container: PublishedPort | undefined
   if (publishedPort === undefined) return undefined;
   const anyAddress = ['', '0.0.0.0', '::'].includes(publishedOn);
   const loopback = anyAddress ? machine === undefined : isLoopback(publishedOn);
-  const host = loopback ? '127.0.0.1' : anyAddress ? (machine ?? '') : publishedOn;
-  return {
-    host: host.replace(/^\[|\]$/g, ''),
-    port: publishedPort,
-    address: `${host}:${publishedPort}`,
-    onlyOn: loopback ? machine : undefined,
-  };
+  const host = (loopback ? '127.0.0.1' : anyAddress ? (machine ?? '') : publishedOn).replace(/^\[|\]$/g, '');
+  const address = `${host.includes(':') ? `[${host}]` : host}:${publishedPort}`;
+  return { host, port: publishedPort, address, onlyOn: loopback ? machine : undefined };
 }
 
 /** The host of a remote engine; undefined for one on this machine. */

@@ -10,7 +10,7 @@ import { type AppRights, type Shape, USER_NAMES, type UserName, type UserPasswor
  */
 export const USERS_FILE = '.topology-users';
 
-/** One line per user: name, space, password. Also read by shells inside the container (topologies/connection-code/program-access.ts). */
+/** One line per user: name, space, password. Also read by shells inside the container (topologies/nodes/cli-command.ts). */
 export function usersFile(passwords: UserPasswords): string {
   return USER_NAMES.map((name) => `${name} ${passwords[name]}\n`).join('');
 }

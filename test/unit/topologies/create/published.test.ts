@@ -22,5 +22,6 @@ test('on another machine its name leads there, but nobody outside reaches its lo
     expect(at(engine, '127.0.0.1')).toMatchObject({ address: '127.0.0.1:7000', onlyOn: 'far' });
   }
   expect(at('tcp://[fd00::7]:2376', '0.0.0.0')).toMatchObject({ host: 'fd00::7', address: '[fd00::7]:7000' });
+  expect(at('ssh://far', 'fd00::1')).toMatchObject({ host: 'fd00::1', address: '[fd00::1]:7000' });
   expect(publishedAt('ssh://far', { publishedPort: undefined })).toBeUndefined();
 });

@@ -11,8 +11,7 @@ import { driftedAddress, misannounced } from './cluster/cluster-addresses';
 import { cutPeers, deafBus } from './cluster/cluster-bus';
 import { equalEpochs, leftovers, lostMajority, sameNodeId, strangers } from './cluster/cluster-membership';
 import * as slotRules from './cluster/cluster-slots';
-import { openSlotsRule } from './cluster/open-slots';
-import { strandedKeysRule } from './cluster/stranded-keys';
+import { openSlotsRule, strandedKeysRule } from './cluster/open-slots';
 import { timeSeriesOneShard } from './cluster/time-series';
 import * as containerRules from './containers/containers';
 import { exited, notListening, restarting } from './containers/exits';
@@ -20,14 +19,21 @@ import { machineAway, machineStopped, vitalMachine } from './containers/machines
 import { MISSING_PARTS } from './containers/missing-parts';
 import { partitioned } from './containers/partition';
 import { sharedData } from './containers/shared-data';
-import { unfinishedAddition, unfinishedChange, unfinishedCreation } from './containers/unfinished-work';
 import { expectedFindings } from './expected-in-exercise';
 import { runnableRules } from './inputs';
 import * as readinessRules from './outlook/failover-readiness';
-import { PODS, podsUnwell } from './pods/pods';
+import { podNotChecked, podNotReady, podNotRunning, podsUnwell } from './pods/pods';
+import { serviceMissesMaster } from './pods/services';
 import { sentinelsWithMaster, slowLookups } from './replication/master-loss';
-import { demotedMaster, noMaster, twoMasters, upstreamAway } from './replication/masters';
-import { NEVER_CONNECTED } from './replication/never-connected';
+import {
+  demotedMaster,
+  masterLacksPassword,
+  noMaster,
+  twoMasters,
+  upstreamAway,
+} from './replication/masters';
+import * as setupRules from './replication/never-connected';
+import { announcesMaster, seenAtGateway } from './replication/replica-announcements';
 import { replicaBehind, syncLoop } from './replication/replica-sync';
 import * as replicationRules from './replication/replication';
 import * as linkRules from './replication/replication-links';
@@ -39,8 +45,8 @@ import * as viewRules from './sentinel/sentinel-views';
 import { staleReplicas, staleSentinels } from './sentinel/silent-peers';
 import { blockedCommands, renamedSentinel } from './servers/blocked-commands';
 import { settingsDiffer } from './servers/differing-settings';
-import { IDENTITY } from './servers/identity';
-import { heldBack, setAside } from './servers/left-behind';
+import { possibleFragment, serverDown, sharedAddress } from './servers/identity';
+import * as leftBehind from './servers/left-behind';
 import * as connectionRules from './servers/refused-connections';
 import { cannotSave, memoryFull, writesDenied, writesPaused } from './servers/refused-writes';
 import { searchCutOff } from './servers/search';
@@ -54,11 +60,11 @@ import { wrongClients } from './servers/wrong-clients';
 export const RULES: Readonly<Record<string, readonly Rule[]>> = {
   containers: [
     ...MISSING_PARTS,
-    unfinishedCreation,
-    unfinishedAddition,
-    unfinishedChange,
+    leftBehind.unfinishedCreation,
+    leftBehind.unfinishedAddition,
+    leftBehind.unfinishedChange,
     partitioned,
-    setAside,
+    leftBehind.setAside,
     exited,
     restarting,
     notListening,
@@ -74,7 +80,7 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     unreadConfig,
     sharedData,
   ],
-  pods: PODS,
+  pods: [podNotRunning, podNotReady, podNotChecked, serviceMissesMaster, podsUnwell],
   machines: [machineAway, machineStopped, vitalMachine],
   clients: [
     connectionRules.loopbackOnly,
@@ -90,7 +96,21 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     connectionRules.noHostname,
     wrongClients,
   ],
-  setup: [...NEVER_CONNECTED, ...IDENTITY],
+  setup: [
+    setupRules.clusterNeverCreated,
+    // Repaired first: sentinels with one id would not find each other at the right address either.
+    setupRules.sameSentinelId,
+    setupRules.sentinelOtherNetwork,
+    setupRules.sentinelWrongAddress,
+    setupRules.sentinelsApart,
+    setupRules.linkToLoopback,
+    announcesMaster,
+    seenAtGateway,
+    masterLacksPassword,
+    possibleFragment,
+    sharedAddress,
+    serverDown,
+  ],
   // First membership, then slot ownership, then the consequences.
   cluster: [
     sameNodeId,
@@ -166,7 +186,7 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     replicationRules.writableReplica,
   ],
   failover: [
-    heldBack,
+    leftBehind.heldBack,
     blockedCommands,
     readinessRules.failoverLogin,
     readinessRules.failoverWrites,
@@ -226,14 +246,8 @@ export function evaluateRules(
       seen.set(id, first);
       if (now - first >= rule.afterMs) due.add(id);
       const { severity = rule.severities[0] } = found;
-      findings.push({
-        ...found,
-        evidence: withoutRepeats(withStoppedNodes(found, snapshot)),
-        severity,
-        id,
-        rule: rule.id,
-        since: first,
-      });
+      const evidence = withoutRepeats(withStoppedNodes(found, snapshot));
+      findings.push({ ...found, evidence, severity, id, rule: rule.id, since: first });
     }
   }
   const isExplained = findings.some(({ rule, severity }) => rule !== podsUnwell.id && severity !== 'info');
@@ -268,12 +282,9 @@ function possibleNow(remedy: Remedy, snapshot: TopologySnapshot): Pick<Match, 'r
   if (!refusal) return { remedy };
   const commands = commandsOf(refusal, snapshot);
   const next = adviceOf(refusal, commands);
-  return {
-    remedy: advise(
-      (next && joinTexts([refusal.why, next], refusal.why.key.endsWith('.') ? ' ' : '. ')) ?? refusal.why,
-    ),
-    ...(commands.length > 0 && { commands }),
-  };
+  const separator = refusal.why.key.endsWith('.') ? ' ' : '. ';
+  const advice = next ? joinTexts([refusal.why, next], separator) : refusal.why;
+  return { remedy: advise(advice), ...(commands.length > 0 && { commands }) };
 }
 
 /**
@@ -285,7 +296,8 @@ function applicable(rules: readonly Rule[], snapshot: TopologySnapshot): readonl
   const { state, nodes } = snapshot;
   const among = (some: readonly Rule[]): Rule[] =>
     rules.filter(({ id }) => some.some((one) => one.id === id));
-  if (state !== 'complete') return among(state === 'partial' ? MISSING_PARTS : [unfinishedCreation]);
+  if (state !== 'complete')
+    return among(state === 'partial' ? MISSING_PARTS : [leftBehind.unfinishedCreation]);
   if (splitOf(snapshot))
     return [
       RULES.containers ?? [],
@@ -298,7 +310,7 @@ function applicable(rules: readonly Rule[], snapshot: TopologySnapshot): readonl
   const ifFatal = nodes.some(({ evidence }) => evidence?.fatalLine) ? [containerRules.portTaken] : [];
   return [
     MISSING_PARTS,
-    [setAside, exited, containerRules.modulesTwice, containerRules.outOfMemory],
+    [leftBehind.setAside, exited, containerRules.modulesTwice, containerRules.outOfMemory],
     ifFatal,
   ].flatMap(among);
 }

@@ -5,9 +5,8 @@ import { isListed } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { logLine, podClientLine } from '../kubernetes/kubectl-lines';
-import { isOwnHost, type Listener, listenersOf, setting, usesTls } from '../links/ends';
+import { isOwnHost, type Link, type Listener, listenersOf, setting, usesTls } from '../links/ends';
 import { isLoginAccepted } from '../links/handshake';
-import type { Link } from '../links/link';
 import { clientProgram } from '../repair/plans/by-hand';
 import { type Conditional, thatApply } from './define-rule';
 

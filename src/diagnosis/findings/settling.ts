@@ -1,8 +1,9 @@
 import { FAR_BEHIND_MS, lastingLag } from '../../core/model/health/replica-lag';
-import { causesIn, type Finding, replicasIn } from '../../core/model/rules/rule';
+import { causesIn, type Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { lagBytes } from '../../core/model/topology';
 import { ALL_RULES } from './evaluate-rules';
+import { replicasIn } from './roles';
 
 /**
  * How long after the first sample a single diagnosis should keep sampling, given the latest one. 0 if there is nothing

@@ -1,13 +1,54 @@
-// What each end of a link is configured to do.
+// The links between nodes, and what each end is configured to do.
 
 import { isAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
-import type { SettingName } from '../../core/model/observed/evidence';
+import type { LoginFault, SettingName } from '../../core/model/observed/evidence';
 import { isPodHost } from '../../core/model/observed/pod-facts';
 import { networksOf } from '../../core/model/rules/networks';
-import { type EvidenceLine, evidenceLine, observation } from '../../core/model/rules/rule';
+import type { RepairOrAdvice } from '../../core/model/rules/remedy';
+import { type EvidenceLine, evidenceLine, type Input, observation } from '../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../core/model/snapshot';
+import type { Text } from '../../core/model/text';
 import { hostOf, isAt, observedRole } from '../../core/model/topology';
-import type { Link } from './link';
+
+/** What a rule reads by checking a link. */
+export const LINK_INPUTS: readonly Input[] = ['container', 'config', 'acl', 'file', 'log'];
+
+/** A connection that one node should have to another. */
+export interface Link {
+  /**
+   * `replication`: replica to master. `monitoring`: sentinel to data node. `voting`: sentinel to sentinel. `bus`: between
+   * cluster nodes. `redirection`: a client that one cluster node sends to another.
+   */
+  readonly kind: 'replication' | 'monitoring' | 'voting' | 'bus' | 'redirection';
+  readonly from: NodeSnapshot;
+  readonly to: NodeSnapshot;
+  /** Where `from` has tried in vain; undefined if it has not learned of `to`. */
+  readonly dialed?: { readonly host: string; readonly port: number } | undefined;
+}
+
+/** What the two ends of a link disagree about. */
+export interface Mismatch {
+  readonly aspect:
+    | 'network'
+    | 'mode'
+    | 'source'
+    | 'names'
+    | 'announcement'
+    | 'port'
+    | 'publication'
+    | 'bind'
+    | 'tls'
+    | 'protectedMode'
+    | 'unwantedPassword'
+    | LoginFault;
+  /** Follows “A cannot reach B:”, and names the directive. */
+  readonly cause: Text;
+  /** The user whose password is sent without its name. */
+  readonly unnamedUser?: string | undefined;
+  /** The settings of both ends. */
+  readonly evidence: readonly EvidenceLine[];
+  readonly remedy: RepairOrAdvice;
+}
 
 export const BUS_OFFSET = 10_000;
 

@@ -20,13 +20,14 @@ import { ALLOW_PLAIN_BUS, protectsBus } from '../../topologies/create/cluster-bu
 import {
   haveOwnLoopbacks,
   isOwnHost,
+  type Link,
   listenersOf,
+  type Mismatch,
   setting,
   settingLine,
   tlsDirectiveOf,
   usesTls,
 } from './ends';
-import type { Link, Mismatch } from './link';
 
 export function modeMismatch({ kind, to }: Link): Mismatch | undefined {
   if (kind !== 'bus' || setting(to, 'cluster-enabled') !== 'no') return undefined;

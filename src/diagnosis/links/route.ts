@@ -15,11 +15,12 @@ import {
   boundAddresses,
   haveOwnLoopbacks,
   isOwnHost,
+  type Link,
   listenersOf,
+  type Mismatch,
   setting,
   settingLine,
 } from './ends';
-import type { Link, Mismatch } from './link';
 
 const goesThroughHost = ({ dialed }: Link, snapshot: TopologySnapshot): boolean =>
   dialed !== undefined && placeOf(dialed.host, snapshot) === 'host';

@@ -1,6 +1,6 @@
 import { existing } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
-import { type Finding, mastersIn } from '../../core/model/rules/rule';
+import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { Diagnoser } from '../../core/monitor/diagnoser';
@@ -8,6 +8,7 @@ import type { TopologyReader } from '../../core/monitor/roles';
 import { rest } from '../../core/wait';
 import { ALL_RULES, evaluateNow } from '../findings/evaluate-rules';
 import { type Recheck, recheck, settlingTime } from '../findings/repairs/remaining';
+import { mastersIn } from '../findings/roles';
 import { stateOf } from './plans/rounds';
 
 interface CheckContext {

@@ -1,14 +1,6 @@
 import { maskSecrets } from '../mask';
-import type {
-  MasterFacts,
-  NodeSnapshot,
-  ReplicaFacts,
-  SentinelAnswer,
-  SentinelView,
-  TopologySnapshot,
-} from '../snapshot';
+import type { NodeSnapshot, ReplicaFacts, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { membersOf, replicationOf, type Shard, topologyStructure } from '../topology';
 import { userAction } from '../user-actions';
 import { oncePer } from '../util/cache';
 import { type Remedy, type Repair, type RepairKind, type RepairOrAdvice, repairWith } from './remedy';
@@ -164,11 +156,6 @@ export const downOrMoved = (names: string): Text =>
 export const oncePerSnapshot: <T>(workOut: (s: TopologySnapshot) => T) => (s: TopologySnapshot) => T =
   oncePer;
 
-/** The shards, each with all of its nodes, master first. */
-export const shardsIn = oncePerSnapshot((snapshot): readonly (Shard & { nodes: readonly NodeSnapshot[] })[] =>
-  topologyStructure(snapshot).shards.map((shard) => ({ ...shard, nodes: membersOf(shard) })),
-);
-
 /** What a match for several nodes is about, in place of all their ids, which would be too long to type. */
 export const SEVERAL_NODES = 'nodes';
 
@@ -177,41 +164,6 @@ const withParts = <F extends Finding>(found: readonly F[]): F[] =>
     f,
     ...(f.parts ?? []).map((part) => ({ ...f, withheld: undefined, ...part, id: `${f.rule}/${part.about}` })),
   ]);
-
-interface MasterNode {
-  readonly node: NodeSnapshot;
-  readonly facts: MasterFacts;
-}
-
-export interface ReplicaNode {
-  readonly node: NodeSnapshot;
-  readonly facts: ReplicaFacts;
-}
-
-export interface SentinelNode {
-  readonly node: NodeSnapshot;
-  readonly answer: SentinelAnswer;
-  /** What it reports about the topology's master; undefined if it monitors nothing. */
-  readonly view: SentinelView | undefined;
-}
-
-export const mastersIn = ({ nodes }: TopologySnapshot): MasterNode[] =>
-  nodes.flatMap((node) => {
-    const facts = replicationOf(node);
-    return facts?.role === 'master' ? { node, facts } : [];
-  });
-
-export const replicasIn = ({ nodes }: TopologySnapshot): ReplicaNode[] =>
-  nodes.flatMap((node) => {
-    const facts = replicationOf(node);
-    return facts?.role === 'replica' ? { node, facts } : [];
-  });
-
-export function sentinelsIn({ nodes }: TopologySnapshot): SentinelNode[] {
-  return nodes.flatMap((node) =>
-    node.answer.kind === 'sentinel' ? [{ node, answer: node.answer, view: node.answer.views[0] }] : [],
-  );
-}
 
 /** A finding that this extension can repair. */
 export type RepairableFinding = Finding & {

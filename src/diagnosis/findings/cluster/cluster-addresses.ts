@@ -2,13 +2,7 @@ import { isLoopback } from '../../../core/model/addresses/addresses';
 import type { MisannouncedEvidence } from '../../../core/model/observed/evidence';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart, hasFixedAddress } from '../../../core/model/rules/networks';
-import {
-  evidenceLine,
-  idsOf,
-  observation,
-  oncePerSnapshot,
-  replicasIn,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation, oncePerSnapshot } from '../../../core/model/rules/rule';
 import { DISCONNECTED, NOT_JOINED } from '../../../core/model/rules/symptoms';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { homeOf, isListed } from '../../../core/model/sources';
@@ -19,6 +13,7 @@ import { announcesPublishedPort } from '../../repair/plans/announcements';
 import { clusteredIn, wrongAnnouncement } from '../../repair/plans/cluster';
 import { staleLinks } from '../../repair/plans/meet';
 import { defineRule, type Found } from '../define-rule';
+import { replicasIn } from '../roles';
 import { type ClusterMember, distinctEntries, membersIn, parties, peerLine, saidOf } from './cluster-views';
 
 interface Drifted {
@@ -188,6 +183,7 @@ function unreachableAnnouncements(
   const nodes = idsOf(all.map(({ node }) => node));
   const address = `${first.ip}:${first.port}`;
   const repair = { kind: 'correctAnnouncement', nodes } as const;
+  const isUpToOwner = all.every(({ node }) => awaitsAddress(node));
   return {
     what:
       all.length > 1
@@ -206,14 +202,12 @@ function unreachableAnnouncements(
         observation(node, `${ip}:${port}: ${met}`),
       ]),
     explains: [...DISCONNECTED, NOT_JOINED, 'bus-unreachable'],
-    ...(all.every(({ node }) => awaitsAddress(node))
-      ? {
-          remedy: text(
-            'The files announce this address for clients outside Docker. Change it to an address of the Docker host that both the containers and your clients can reach, and start the project again.',
-          ),
-          withheld: repair,
-        }
-      : { remedy: repair }),
+    remedy: isUpToOwner
+      ? text(
+          'The files announce this address for clients outside Docker. Change it to an address of the Docker host that both the containers and your clients can reach, and start the project again.',
+        )
+      : repair,
+    ...(isUpToOwner && { withheld: repair }),
     ...(all.length > 1 && { parts: all.flatMap((one) => unreachableAnnouncements([one])) }),
   };
 }

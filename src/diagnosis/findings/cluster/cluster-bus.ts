@@ -5,8 +5,6 @@ import { DISCONNECTED, NOT_JOINED } from '../../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { clusterOf, isAt, isReached, peersById } from '../../../core/model/topology';
-import { LINK_INPUTS } from '../../links/link';
-import { joinRemedy } from '../../links/route';
 import {
   alsoUnreached,
   type DownLink,
@@ -14,7 +12,9 @@ import {
   isRunning,
   sharedRemedy,
   unreachedNodes,
-} from '../../links/unreached';
+} from '../../links/check-link';
+import { LINK_INPUTS } from '../../links/ends';
+import { joinRemedy } from '../../links/route';
 import { defineRule, type Found, quoteSome } from '../define-rule';
 import { driftedIn } from './cluster-addresses';
 import {

@@ -1,7 +1,7 @@
 import { turnsUsAway } from '../../../core/model/answers/refusals';
 import { namesOf } from '../../../core/model/node-names';
 import { mayBeOutOfSight } from '../../../core/model/rules/address-place';
-import { downOrMoved, evidenceLine, idsOf, replicasIn, wakeNodes } from '../../../core/model/rules/rule';
+import { downOrMoved, evidenceLine, idsOf, wakeNodes } from '../../../core/model/rules/rule';
 import { DISCONNECTED } from '../../../core/model/rules/symptoms';
 import { formatSlots } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -15,6 +15,7 @@ import { clusteredIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
 import { defineRule, type Found } from '../define-rule';
 import { checkItsMachine, unlessOutOfSight } from '../out-of-sight';
+import { replicasIn } from '../roles';
 import {
   type ClusterMember,
   isMaster,
@@ -137,6 +138,12 @@ export function isGone(peer: ClusterPeer, { nodes, absentMachines }: TopologySna
   });
 }
 
+/** Whether a master that does not answer us shows signs of life. */
+export function mayServeOthers({ ip, port }: ClusterPeer, snapshot: TopologySnapshot): boolean {
+  const node = nodeAt(snapshot, ip, port);
+  return turnsUsAway(node) || isMasterElsewhere(node, snapshot);
+}
+
 interface Electorate {
   /** Masters with slots, as a responding member lists them. */
   readonly voters: readonly ClusterPeer[];
@@ -148,11 +155,7 @@ export function lostElectorate(snapshot: TopologySnapshot): Electorate | undefin
   const members = membersIn(snapshot);
   const voters = members[0]?.view.peers.filter((p) => isMaster(p) && p.slots.length > 0) ?? [];
   const answering = new Set(members.map((m) => m.view.myId));
-  const isAway = ({ id, ip, port }: ClusterPeer) =>
-    !answering.has(id) &&
-    !turnsUsAway(nodeAt(snapshot, ip, port)) &&
-    !isMasterElsewhere(nodeAt(snapshot, ip, port), snapshot);
-  const away = voters.filter(isAway);
+  const away = voters.filter((peer) => !answering.has(peer.id) && !mayServeOthers(peer, snapshot));
   return away.length > 0 && away.length * 2 >= voters.length ? { voters, away } : undefined;
 }
 

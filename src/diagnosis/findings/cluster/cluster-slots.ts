@@ -1,14 +1,13 @@
-import { turnsUsAway } from '../../../core/model/answers/refusals';
 import { namesOf } from '../../../core/model/node-names';
 import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
 import { countSlots, formatSlots, includesSlot, rangesWhere } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { isAloneByChoice, isMasterElsewhere, nodeAt } from '../../../core/model/topology';
+import { isAloneByChoice, nodeAt } from '../../../core/model/topology';
 import { distinctBy, groupBy } from '../../../core/model/util/group-by';
 import { defineRule, type Found, quoteSome } from '../define-rule';
 import { unlessOutOfSight } from '../out-of-sight';
-import { isGone, lostElectorate } from './cluster-membership';
+import { isGone, lostElectorate, mayServeOthers } from './cluster-membership';
 import {
   type ClusterMember,
   claimedAt,
@@ -41,8 +40,7 @@ export const ownerAway = defineRule({
       view.peers.filter((peer) => peer.slots.length > 0 && !answering.has(peer.id)),
     );
     return distinctBy(away, ({ id }) => id)
-      .filter(({ ip, port }) => !isMasterElsewhere(nodeAt(snapshot, ip, port), snapshot))
-      .filter(({ ip, port }) => !turnsUsAway(nodeAt(snapshot, ip, port)))
+      .filter((peer) => !mayServeOthers(peer, snapshot))
       .map((peer) => awayOwner(snapshot, members, peer));
   },
 });

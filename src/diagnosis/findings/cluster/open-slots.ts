@@ -1,12 +1,15 @@
+// What a move of slots can leave behind: open slots, and keys on a master that does not own them.
+
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
 import { type EvidenceLine, evidenceLine, observation } from '../../../core/model/rules/rule';
 import { formatSlots, rangesOf } from '../../../core/model/slot-ranges';
+import { strandedOn } from '../../../core/model/slots/stranded-keys';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { getOrCreate } from '../../../core/model/util/cache';
 import { groupBy } from '../../../core/model/util/group-by';
-import { defineRule, type Found } from '../define-rule';
-import { type ClusterMember, claimedAt, membersIn, slotClaims } from './cluster-views';
+import { defineRule, type Found, onEach } from '../define-rule';
+import { type ClusterMember, claimedAt, membersIn, slotClaims, unownedSlots } from './cluster-views';
 
 /**
  * Slots whose migration started but never finished. Slots that are open in the same way between the same nodes share a
@@ -134,3 +137,31 @@ function wordsFor(open: OpenedSlot, ranges: string): Text {
       return text('{1} is migrating slots {0}, which it does not own', ranges, from);
   }
 }
+
+export const strandedKeysRule = defineRule({
+  id: 'stranded-keys',
+  needs: ['cluster', 'keys'],
+  summary: 'A master has keys in slots that it does not own',
+  severities: ['error'],
+  repairs: ['returnKeys'],
+  afterMs: 5000,
+  find: onEach(membersIn, ({ node }, snapshot) => {
+    const stranded = strandedOn(node);
+    // Hidden keys may be those of the unassigned slots, which have a finding of their own.
+    if (!stranded || (!stranded.slots && unownedSlots(snapshot).length > 0)) return undefined;
+    const { keys, slots } = stranded;
+    const ranges = slots && formatSlots(rangesOf(slots.map(({ slot }) => slot)));
+    return {
+      what: ranges
+        ? text('{0} has {1} keys in slots that it does not own: {2}', node.name, keys, ranges)
+        : text('{0} has {1} keys in slots that it does not own', node.name, keys),
+      why: text(
+        'Clients are sent to the owner of a slot, so they do not find these keys. Valkey and newer versions of Redis delete them when the master restarts, and Valkey 9 also at a failover.',
+      ),
+      evidence: slots
+        ? slots.slice(0, 6).map((one) => observation(node, `keys in slot ${one.slot}: ${one.keys}`))
+        : [observation(node, `INFO keyspace counts ${keys} keys more than CLUSTER SLOT-STATS`)],
+      remedy: { kind: 'returnKeys', node: node.id },
+    };
+  }),
+});

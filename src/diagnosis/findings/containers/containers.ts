@@ -131,11 +131,10 @@ export const hanging = defineRule({
   }),
 });
 
-const isBusy = ({ container, answer, evidence }: NodeSnapshot): boolean =>
-  container?.state === 'running' &&
-  answer.kind === 'unreachable' &&
-  answer.reason === 'timeout' &&
-  (evidence?.coreShare ?? 0) >= BUSY;
+export const timesOut = ({ container, answer }: NodeSnapshot): boolean =>
+  container?.state === 'running' && answer.kind === 'unreachable' && answer.reason === 'timeout';
+
+const isBusy = (node: NodeSnapshot): boolean => timesOut(node) && (node.evidence?.coreShare ?? 0) >= BUSY;
 
 interface Affected {
   readonly node: NodeSnapshot;

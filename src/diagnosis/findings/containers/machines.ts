@@ -11,6 +11,7 @@ import { userAction } from '../../../core/model/user-actions';
 import { vitalMachines } from '../../../topologies/create/placement';
 import { unseenMachinesOf } from '../../../topologies/create/unseen-machines';
 import { defineRule, type Found } from '../define-rule';
+import { shardsIn } from '../roles';
 
 export const machineAway = defineRule({
   id: 'machine-away',
@@ -110,30 +111,23 @@ const match = (
 
 /** Shards with replicas, all of which are on the machine of their master. */
 function shardsOnOne(machines: readonly string[], snapshot: TopologySnapshot): Found[] {
-  const shards = topologyStructure(snapshot).shards.flatMap(({ master, replicas }) =>
-    master && replicas.length > 0 ? [{ master, nodes: [master, ...replicas] }] : [],
+  const shards = shardsIn(snapshot).flatMap(({ master, replicas, nodes }) =>
+    master && replicas.length > 0 ? [{ master, nodes }] : [],
   );
   return machines.flatMap((machine) => {
     const there = shards.filter(({ nodes }) => nodes.every(isOn(machine)));
     if (there.length === 0) return [];
     const slots = there.reduce<SlotRange[]>((all, { master }) => uniteSlots(all, ownSlots(master)), []);
     if (snapshot.shape === 'cluster' && slots.length === 0) return [];
-    return match(
-      machine,
-      'shards',
-      there.flatMap(({ nodes }) => nodes),
-      {
-        what:
-          snapshot.shape === 'cluster'
-            ? text('If {0} fails, slots {1} are not served', machine, formatSlots(slots))
-            : text('If {0} fails, no replica can take over', machine),
-        why: text('The master and all its replicas are on this machine.'),
-        remedy: text(
-          'Use {0}. The new replica will be created on another machine.',
-          userAction('addReplica'),
-        ),
-      },
-    );
+    const nodes = there.flatMap((shard) => shard.nodes);
+    return match(machine, 'shards', nodes, {
+      what:
+        snapshot.shape === 'cluster'
+          ? text('If {0} fails, slots {1} are not served', machine, formatSlots(slots))
+          : text('If {0} fails, no replica can take over', machine),
+      why: text('The master and all its replicas are on this machine.'),
+      remedy: text('Use {0}. The new replica will be created on another machine.', userAction('addReplica')),
+    });
   });
 }
 

@@ -23,16 +23,10 @@ export const partitioned = defineRule({
         splitConsequence(split, snapshot),
       ),
       nodes: idsOf(split.sides[0].nodes),
-      evidence: split.sides.flatMap(({ nodes, masters, down }) =>
-        nodes
-          .slice(0, 1)
-          .map((node) =>
-            observation(
-              node,
-              `on its side, master: ${namesOf(masters) || 'none'}; considered down: ${namesOf(down) || 'none'}`,
-            ),
-          ),
-      ),
+      evidence: split.sides.map(({ nodes: [node], masters, down }) => {
+        const words = `on its side, master: ${namesOf(masters) || 'none'}; considered down: ${namesOf(down) || 'none'}`;
+        return node && observation(node, words);
+      }),
       remedy: text('Use {0}.', userAction('heal')),
       explains: ['too-few-good-replicas'],
     };

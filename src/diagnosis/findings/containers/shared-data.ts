@@ -52,6 +52,7 @@ export const sharedData = defineRule({
       const [servers] = files;
       const ids = servers.flatMap(({ id }) => id ?? []);
       const settings = files.map(([{ setting }]) => setting);
+      const consequences = settings.map((setting) => CONSEQUENCES[setting]);
       return {
         about: [...ids, ...settings].join(' '),
         what: text(
@@ -60,11 +61,7 @@ export const sharedData = defineRule({
           files.map(([{ place }]) => place).join(', '),
         ),
         brief: text('shares its data files with another server'),
-        why:
-          joinTexts(
-            settings.map((setting) => CONSEQUENCES[setting]),
-            ' ',
-          ) ?? text(''),
+        why: joinTexts(consequences, ' ') ?? text(''),
         nodes: ids,
         evidence: quoteSome(files.flat(), ({ name, setting, place }) => ({
           node: name,

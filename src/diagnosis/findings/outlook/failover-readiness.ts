@@ -1,16 +1,17 @@
 import { someNames } from '../../../core/model/node-names';
 import { isWritten } from '../../../core/model/rules/owners-choice';
-import { evidenceLine, idsOf, shardsIn } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { sourceCan } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { dataNodes, hasChosenNodes, ownSlots, selfPeer } from '../../../core/model/topology';
 import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
+import { LINK_INPUTS } from '../../links/ends';
 import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
-import { LINK_INPUTS } from '../../links/link';
 import { membersIn } from '../cluster/cluster-views';
 import { defineRule, type Found, foundOnce, onNodesThat, quoteSome, splitByChoice } from '../define-rule';
 import { brokenLinks } from '../replication/replication-links';
+import { shardsIn } from '../roles';
 import { opinionsIn } from '../sentinel/sentinel-views';
 
 // What works today, but would make a failover fail or leave a node behind.

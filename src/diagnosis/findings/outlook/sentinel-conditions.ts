@@ -1,11 +1,12 @@
 import { isAddress } from '../../../core/model/addresses/addresses';
 import { isDown } from '../../../core/model/answers/peer-reports';
 import { isWaitingToRetry } from '../../../core/model/health/failover-progress';
-import { type Finding, replicasIn } from '../../../core/model/rules/rule';
+import type { Finding } from '../../../core/model/rules/rule';
 import { isMajority } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, nodeAt, observedRole, sentinelNodes } from '../../../core/model/topology';
+import { replicasIn } from '../roles';
 import { knownSentinels, type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
 import { commandsFor, usersOn } from '../servers/blocked-commands';
 import {
@@ -39,8 +40,11 @@ const withoutSentinels = (snapshot: TopologySnapshot): Doubt =>
     ? undefined
     : (unanswered(sentinelNodes(snapshot)) ?? notChecked(text('no sentinel was queried')));
 
-const canLead = ({ answer, view }: MonitoringSentinel): boolean =>
-  !answer.tilt && view.quorumVerdict.startsWith('OK');
+const hasQuorum = ({ view }: MonitoringSentinel): boolean => view.quorumVerdict.startsWith('OK');
+
+const lacksQuorum = ({ view }: MonitoringSentinel): boolean => view.quorumVerdict.startsWith('NOQUORUM');
+
+const canLead = (one: MonitoringSentinel): boolean => !one.answer.tilt && hasQuorum(one);
 
 const leadsAndSeesMaster = (one: MonitoringSentinel, against: readonly Finding[]): boolean =>
   canLead(one) && !isDown(one.view.flags) && !against.some(({ nodes }) => nodes.includes(one.node.id));
@@ -80,6 +84,9 @@ function severalMasters(snapshot: TopologySnapshot): Doubt {
   );
 }
 
+const monitorsReplica = ({ view, monitored }: MonitoringSentinel): boolean =>
+  monitored !== undefined && observedRole(monitored) === 'replica' && !view.failoverState;
+
 const monitoring: Definition = {
   id: 'monitoring',
   what: text('The sentinels reach the master, and agree on which node is master'),
@@ -94,25 +101,20 @@ const monitoring: Definition = {
   ],
   // Every failover begins with a master that is down.
   isSurvivable: (against, snapshot) =>
-    against.length === 0 || sentinelsThat(snapshot, (one) => leadsAndSeesMaster(one, against)).length > 0,
-  doubt: (snapshot) =>
-    (isWaitingToRetry(snapshot) ? WAITING_TO_RETRY : undefined) ??
-    violatedOn(
-      sentinelsThat(snapshot, ({ view }) => isDown(view.flags)),
-      (names) => text('the master does not answer {0}', names),
-    ) ??
-    violatedOn(
-      sentinelsThat(
-        snapshot,
-        ({ view, monitored }) =>
-          monitored !== undefined && observedRole(monitored) === 'replica' && !view.failoverState,
-      ),
-      (names) => text('a replica is taken for the master by {0}', names),
-    ) ??
-    severalMasters(snapshot) ??
-    (isMasterHalted(snapshot) ? MASTER_HALTED : undefined) ??
-    unanswered(sentinelNodes(snapshot)) ??
-    withoutSentinels(snapshot),
+    against.length === 0 || opinionsIn(snapshot).some((one) => leadsAndSeesMaster(one, against)),
+  doubt: (snapshot) => {
+    if (isWaitingToRetry(snapshot)) return WAITING_TO_RETRY;
+    const cutOff = sentinelsThat(snapshot, ({ view }) => isDown(view.flags));
+    const misled = sentinelsThat(snapshot, monitorsReplica);
+    return (
+      violatedOn(cutOff, (names) => text('the master does not answer {0}', names)) ??
+      violatedOn(misled, (names) => text('a replica is taken for the master by {0}', names)) ??
+      severalMasters(snapshot) ??
+      (isMasterHalted(snapshot) ? MASTER_HALTED : undefined) ??
+      unanswered(sentinelNodes(snapshot)) ??
+      withoutSentinels(snapshot)
+    );
+  },
 };
 
 const quorum: Definition = {
@@ -130,24 +132,20 @@ const quorum: Definition = {
   isSurvivable: (against, snapshot) =>
     against.every(({ rule }) => rule === 'no-quorum') &&
     missingVoters(snapshot).length === 0 &&
-    sentinelsThat(snapshot, ({ view }) => view.quorumVerdict.startsWith('NOQUORUM')).length > 0 &&
-    sentinelsThat(snapshot, canLead).length > 0,
+    opinionsIn(snapshot).some(lacksQuorum) &&
+    opinionsIn(snapshot).some(canLead),
   doubt: (snapshot) => {
     const inTilt = sentinelsThat(snapshot, ({ answer }) => answer.tilt);
+    const withoutQuorum = sentinelsThat(snapshot, lacksQuorum);
+    const unsure = sentinelsThat(snapshot, (one) => !hasQuorum(one));
     const canAct = opinionsIn(snapshot).some(
       ({ answer, view }) => !answer.tilt && knownSentinels(view) - inTilt.length >= view.quorum,
     );
     return (
       violatedOn(missingVoters(snapshot), (names) => text('too few sentinels can vote without {0}', names)) ??
       violatedOn(canAct ? [] : inTilt, (names) => text('TILT mode on {0}', names)) ??
-      violatedOn(
-        sentinelsThat(snapshot, ({ view }) => view.quorumVerdict.startsWith('NOQUORUM')),
-        (names) => text('the quorum cannot be reached on {0}', names),
-      ) ??
-      unknownOn(
-        sentinelsThat(snapshot, ({ view }) => !view.quorumVerdict.startsWith('OK')),
-        (names) => text('{0} is not available on {1}', 'SENTINEL CKQUORUM', names),
-      ) ??
+      violatedOn(withoutQuorum, (names) => text('the quorum cannot be reached on {0}', names)) ??
+      unknownOn(unsure, (names) => text('{0} is not available on {1}', 'SENTINEL CKQUORUM', names)) ??
       withoutSentinels(snapshot)
     );
   },

@@ -4,7 +4,7 @@ import { topologyHealth } from '../../../core/model/health/topology-health';
 import { maskSecrets } from '../../../core/model/mask';
 import { someNames } from '../../../core/model/node-names';
 import { shortStatus } from '../../../core/model/observed/pod-facts';
-import { evidenceLine, idsOf, observation, type Rule } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence } from '../../../core/model/rules/symptoms';
 import { render, type Text, text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
@@ -13,9 +13,9 @@ import { describeLine, logLine } from '../../kubernetes/kubectl-lines';
 import { isRestarting } from '../containers/exits';
 import { defineRule, type Explained, type Found, quoteSome } from '../define-rule';
 import { tryCommand } from '../next-step';
-import { type InPod, inPods, podNames, serviceMissesMaster } from './services';
+import { type InPod, inPods, podNames } from './services';
 
-const podNotRunning = defineRule({
+export const podNotRunning = defineRule({
   id: 'pod-not-running',
   uses: ['log'],
   summary: 'A pod is pending, cannot start its container, or has failed',
@@ -48,7 +48,7 @@ const podNotRunning = defineRule({
     }),
 });
 
-const podNotReady = defineRule({
+export const podNotReady = defineRule({
   id: 'pod-not-ready',
   summary: 'A server responds, but its pod is not ready',
   severities: ['warning'],
@@ -123,7 +123,7 @@ function whatIsUnchecked(same: readonly [InPod, ...InPod[]]): Text {
 }
 
 /** The pod is there, so a verdict without it would be one on a part of the topology. */
-const podNotChecked = defineRule({
+export const podNotChecked = defineRule({
   id: 'pod-not-checked',
   summary: 'The server in a running pod could not be queried',
   severities: ['warning'],
@@ -171,11 +171,3 @@ export const podsUnwell = defineRule({
     };
   },
 });
-
-export const PODS: readonly Rule[] = [
-  podNotRunning,
-  podNotReady,
-  podNotChecked,
-  serviceMissesMaster,
-  podsUnwell,
-];

@@ -1,9 +1,9 @@
 import { backupNotice } from '../../../core/model/copies/compare-replies';
-import { configWord, shellWord } from '../../../core/model/quoting';
+import { configWord, shellLine, shellWord } from '../../../core/model/quoting';
 import { advise, type Repair } from '../../../core/model/rules/remedy';
 import { repairText } from '../../../core/model/rules/repair-text';
 import type { Finding } from '../../../core/model/rules/rule';
-import type { TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, type TextArg, text } from '../../../core/model/text';
 import { addressOf, mastersOf, observedRole } from '../../../core/model/topology';
 import { type UserAction, userAction } from '../../../core/model/user-actions';
@@ -24,13 +24,16 @@ const OPEN_SLOT = 'CLUSTER SETSLOT slot IMPORTING owner-id';
 
 /** Turns the repair of a finding into advice, with the commands that the user can run. */
 export function asCommands(finding: Finding, topology: TopologySnapshot, optionsOf: ClientOptions): Finding {
-  const advised = withoutOwnActions(asAdvice(finding, topology, optionsOf));
-  const { remedy, commands = [] } = advised;
-  const warning = remedy.kind === 'advice' && !finding.causedBy && whatUndoes(commands, topology);
+  const { withheld: _, remedy, ...rest } = finding;
+  const { advice, commands = finding.commands }: Advised =
+    remedy.kind === 'advice' ? { advice: remedy.text } : adviceFor(remedy.repair, topology, optionsOf);
+  const said = withoutOwnActions(advice);
+  const advised = { ...rest, remedy: advise(said), ...(commands && { commands }) };
+  const warning = !finding.causedBy && whatUndoes(commands ?? [], topology);
   if (!warning) return advised;
   // The advice of a refusal ends by leading up to its commands.
-  const parts = finding.remedy.kind === 'advice' ? [warning, remedy.text] : [remedy.text, warning];
-  return { ...advised, remedy: advise(joinTexts(parts, ' ') ?? warning) };
+  const both = remedy.kind === 'advice' ? joinTexts([warning, said], ' ') : joinTexts([said, warning], ' ');
+  return { ...advised, remedy: advise(both) };
 }
 
 /** Our own actions refuse servers that we only read. */
@@ -39,44 +42,39 @@ const INSTEAD: Partial<Record<UserAction, TextArg>> = {
   repair: userAction('showStatus'),
 };
 
-function withoutOwnActions(finding: Finding): Finding {
-  const replaced = (said: Text): Text => ({
-    ...said,
-    args: said.args.map((arg) =>
-      typeof arg === 'object' ? (INSTEAD[arg.action as UserAction] ?? replaced(arg)) : arg,
-    ),
-  });
-  const { remedy } = finding;
-  return remedy.kind === 'advice' ? { ...finding, remedy: advise(replaced(remedy.text)) } : finding;
+const withoutOwnActions = (said: Text): Text => ({
+  ...said,
+  args: said.args.map((arg) =>
+    typeof arg === 'object' ? (INSTEAD[arg.action as UserAction] ?? withoutOwnActions(arg)) : arg,
+  ),
+});
+
+interface Advised {
+  readonly advice: Text;
+  readonly commands?: readonly string[];
 }
 
-function asAdvice(finding: Finding, topology: TopologySnapshot, optionsOf: ClientOptions): Finding {
-  const { withheld: _, remedy, ...rest } = finding;
-  if (remedy.kind === 'advice') return { ...rest, remedy };
-  const said = startFirst(remedy.repair, topology) ?? repairText(remedy.repair, topology.nodes);
+function adviceFor(repair: Repair, topology: TopologySnapshot, optionsOf: ClientOptions): Advised {
+  const said = startFirst(repair, topology) ?? repairText(repair, topology.nodes);
   // Sentinels would undo a change of roles that goes behind their backs.
-  if (topology.maybeSentinels && ['takeOver', 'repoint'].includes(remedy.repair.kind))
-    return { ...rest, remedy: advise(said) };
-  const planned = planRepair(remedy.repair, topology, keyCounts(topology));
+  if (topology.maybeSentinels && ['takeOver', 'repoint'].includes(repair.kind)) return { advice: said };
+  const planned = planRepair(repair, topology, keyCounts(topology));
   const plan =
     planned.kind === 'choose' ? planned.ways.find(({ name }) => name === planned.preferred)?.plan : planned;
-  if (plan?.kind === 'cannot') return { ...rest, remedy: advise(plan.why) };
+  if (plan?.kind === 'cannot') return { advice: plan.why };
   const steps = plan?.steps.map((step) => linesOf(step, topology, optionsOf)) ?? [undefined];
   // Who gets a slot depends on who has its keys.
   const isGuess =
-    'slots' in remedy.repair &&
+    'slots' in repair &&
     topology.nodes.some(({ intended, evidence }) => intended === 'master' && !evidence?.strayKeys);
   // Half of a repair can do harm.
-  if (plan && !isGuess && !needsComparison(plan) && steps.every((lines) => lines !== undefined))
-    return {
-      ...rest,
-      remedy: advise(
-        joinTexts([said, joinTexts(plan.givesUp.map(withoutBackup), '; ') ?? []].flat(), ' ') ?? said,
-      ),
-      commands: [...questionsFor(steps.flat(), topology), ...steps.flat()],
-    };
-  const next = slotAdvice(remedy.repair, topology);
-  return { ...rest, remedy: advise(joinTexts([said, ...next], ' ') ?? said) };
+  if (!plan || isGuess || needsComparison(plan) || !steps.every((lines) => lines !== undefined))
+    return { advice: joinTexts([said, ...slotAdvice(repair, topology)], ' ') };
+  const costs = joinTexts(plan.givesUp.map(withoutBackup), '; ');
+  return {
+    advice: joinTexts([said, ...(costs ? [costs] : [])], ' '),
+    commands: [...questionsFor(steps.flat(), topology), ...steps.flat()],
+  };
 }
 
 /**
@@ -164,19 +162,15 @@ function linesOf(
     const node = nodes.find((one) => one.id === id);
     return node?.pod
       ? podClientLine(node.pod, node, [clientProgram(node)], readsInput)
-      : ['redis-cli', ...optionsOf(id)].map(shellWord).join(' ');
+      : shellLine('redis-cli', ...optionsOf(id));
   };
   const cli = client(step.node.id);
   const reading = client(step.node.id, true);
   if (step.kind === 'takeOver' && shape !== 'sentinel') {
     // A master that we merely cannot reach may still be serving clients.
-    if (
-      nodes.some(
-        ({ answer }) =>
-          answer.kind !== 'data' && !(answer.kind === 'unreachable' && answer.reason === 'refused'),
-      )
-    )
-      return undefined;
+    const isAccountedFor = ({ answer }: NodeSnapshot): boolean =>
+      answer.kind === 'data' || (answer.kind === 'unreachable' && answer.reason === 'refused');
+    if (!nodes.every(isAccountedFor)) return undefined;
     if (shape === 'cluster') {
       const promotion = step.shown.find((command) => command.startsWith('CLUSTER FAILOVER'));
       return promotion === undefined ? undefined : [`${cli} ${promotion}`];
@@ -204,10 +198,7 @@ function linesOf(
 
 /** A password comes last, and goes through standard input, where other users cannot see it. */
 function commandLine(cli: string, words: readonly string[]): string {
-  const rest = words
-    .filter((word) => word !== PASSWORD)
-    .map(shellWord)
-    .join(' ');
+  const rest = shellLine(...words.filter((word) => word !== PASSWORD));
   return words.includes(PASSWORD)
     ? `${HAS_PASSWORD} && printf %s "$PASSWORD" | ${cli} -x ${rest}`
     : `${cli} ${rest}`;

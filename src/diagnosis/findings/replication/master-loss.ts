@@ -1,11 +1,12 @@
 import { someNames } from '../../../core/model/node-names';
-import { evidenceLine, idsOf, observation, replicasIn, shardsIn } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 import { hasName } from '../../links/ends';
 import { defineRule } from '../define-rule';
+import { replicasIn, shardsIn } from '../roles';
 import { knownSentinels, opinionsIn } from '../sentinel/sentinel-views';
 
 // What stops with the master's container, and is needed to replace it.

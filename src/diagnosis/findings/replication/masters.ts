@@ -4,15 +4,7 @@ import { formatCount } from '../../../core/model/format';
 import { isBeingChecked, isBeingDemoted, isSilent } from '../../../core/model/health/node-health';
 import { namesOf, someNames } from '../../../core/model/node-names';
 import { isOutOfSight, placeOf } from '../../../core/model/rules/address-place';
-import {
-  evidenceLine,
-  idsOf,
-  linkFields,
-  mastersIn,
-  observation,
-  replicasIn,
-  wakeNodes,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, linkFields, observation, wakeNodes } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
@@ -27,12 +19,12 @@ import {
 import { groupBy } from '../../../core/model/util/group-by';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';
-import { boundAddresses } from '../../links/ends';
+import { boundAddresses, LINK_INPUTS } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
-import { LINK_INPUTS } from '../../links/link';
 import { masterPlace } from '../../repair/plans/repair-plan';
 import { defineRule, type Found, quoteSome } from '../define-rule';
 import { unlessOutOfSight } from '../out-of-sight';
+import { mastersIn, replicasIn } from '../roles';
 import { masterLine, opinionsIn } from '../sentinel/sentinel-views';
 import { failoverEvidence, stalledFailover } from '../sentinel/stalled-failover';
 import { brokenLinks, isInRing, onlyMaster } from './replication-links';

@@ -1,32 +1,25 @@
+// Nodes that were meant to form a topology, but have not connected.
+
 import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { hasLostEveryone } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart, commonNetwork, networkWords } from '../../../core/model/rules/networks';
-import {
-  evidenceLine,
-  idsOf,
-  linkFields,
-  mastersIn,
-  observation,
-  type Rule,
-  replicasIn,
-  sentinelsIn,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, linkFields, observation } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { homeOf, isListed } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { addressOf, hostOf, isAt, keysOf, masterOf, nodeAt, onlyMaster } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
-import { isOwnHost } from '../../links/ends';
-import { LINK_INPUTS, type Mismatch } from '../../links/link';
+import { isOwnHost, LINK_INPUTS, type Mismatch } from '../../links/ends';
 import { bindMismatch, portMismatch } from '../../links/route';
 import { clusteredIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
 import { extentLine } from '../cluster/cluster-views';
 import { defineRule, type Found, onEach, quoteSome } from '../define-rule';
 import { commandOn } from '../next-step';
+import { mastersIn, replicasIn, sentinelsIn } from '../roles';
 import {
   addressIn,
   idsOfSentinels,
@@ -37,7 +30,7 @@ import {
   viewLine,
 } from '../sentinel/sentinel-views';
 
-const clusterNeverCreated = defineRule({
+export const clusterNeverCreated = defineRule({
   id: 'cluster-never-created',
   needs: ['cluster'],
   summary: 'Cluster nodes are running, but do not form a cluster',
@@ -130,7 +123,7 @@ const isAbandoned = (
   view.flags.includes('s_down') &&
   replicasIn(snapshot).every(({ node }) => masterOf(node, snapshot) === master);
 
-const sentinelWrongAddress = defineRule({
+export const sentinelWrongAddress = defineRule({
   id: 'sentinel-wrong-address',
   uses: LINK_INPUTS,
   summary: 'Sentinels monitor an address that is not the master’s, such as 127.0.0.1',
@@ -222,7 +215,7 @@ function mismatchAtMaster(
   return portMismatch(link) ?? bindMismatch(link);
 }
 
-const sentinelOtherNetwork = defineRule({
+export const sentinelOtherNetwork = defineRule({
   id: 'sentinel-other-network',
   needs: ['container'],
   summary: 'Sentinels share no network with their master',
@@ -254,7 +247,7 @@ const sentinelOtherNetwork = defineRule({
   },
 });
 
-const sameSentinelId = defineRule({
+export const sameSentinelId = defineRule({
   id: 'same-sentinel-id',
   summary: 'Sentinels have the same id, because sentinel.conf was copied or is shared',
   severities: ['error'],
@@ -281,7 +274,7 @@ const sameSentinelId = defineRule({
     }),
 });
 
-const sentinelsApart = defineRule({
+export const sentinelsApart = defineRule({
   id: 'sentinels-apart',
   uses: LINK_INPUTS,
   summary: 'Sentinels monitor the same master, but have not found each other',
@@ -318,7 +311,7 @@ const sentinelsApart = defineRule({
 });
 
 /** With its own port, the replica replicates itself, which `link-to-itself` reports. */
-const linkToLoopback = defineRule({
+export const linkToLoopback = defineRule({
   id: 'link-to-loopback',
   needs: ['members'],
   uses: ['container'],
@@ -366,14 +359,3 @@ const linkToLoopback = defineRule({
     };
   }),
 });
-
-/** Nodes that were meant to form a topology, but have not connected. */
-export const NEVER_CONNECTED: readonly Rule[] = [
-  clusterNeverCreated,
-  // Repaired first: sentinels with one id would not find each other at the right address either.
-  sameSentinelId,
-  sentinelOtherNetwork,
-  sentinelWrongAddress,
-  sentinelsApart,
-  linkToLoopback,
-];

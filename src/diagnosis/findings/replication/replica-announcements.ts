@@ -3,20 +3,13 @@ import { someNames } from '../../../core/model/node-names';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { networksOf } from '../../../core/model/rules/networks';
 import { adviseRestart, withRecreation } from '../../../core/model/rules/restart-advice';
-import {
-  evidenceLine,
-  idsOf,
-  linkFields,
-  observation,
-  type ReplicaNode,
-  replicasIn,
-  sentinelsIn,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, linkFields, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { isAt, masterOf, observedRole } from '../../../core/model/topology';
 import { announcementOf, isOwnHost, setting, settingLine } from '../../links/ends';
 import { defineRule, type Found, onEach } from '../define-rule';
+import { type ReplicaNode, replicasIn, sentinelsIn } from '../roles';
 
 /**
  * A connection through a published port seems to come from the network's gateway. There, the port that a replica tells its

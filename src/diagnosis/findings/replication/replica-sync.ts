@@ -2,13 +2,14 @@ import { bufferOverflows } from '../../../core/logs/log-causes';
 import { formatBytes } from '../../../core/model/format';
 import { lastingLag } from '../../../core/model/health/replica-lag';
 import type { LogEntry } from '../../../core/model/observed/evidence';
-import { evidenceLine, mastersIn, replicasIn } from '../../../core/model/rules/rule';
+import { evidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 import { defineRule, onEach } from '../define-rule';
 import { commandOn, logCommand, nextStep, tryCommand } from '../next-step';
+import { mastersIn, replicasIn } from '../roles';
 
 export const replicaBehind = defineRule({
   id: 'replica-behind',

@@ -9,9 +9,7 @@ import {
   idsOf,
   linkFields,
   observation,
-  type ReplicaNode,
   type Rule,
-  replicasIn,
 } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import { recordLines } from '../../../core/model/rules/server-records';
@@ -33,21 +31,28 @@ import {
 } from '../../../core/model/topology';
 import { only } from '../../../core/model/util/group-by';
 import { mayBeOver, missingName, whyUnresolved } from '../../kubernetes/pod-names';
-import { checkLink } from '../../links/check-link';
-import { boundAddresses, isOwnHost, isOwnLoopback } from '../../links/ends';
-import { LINK_INPUTS, type Link, type Mismatch } from '../../links/link';
+import { checkLink, isRunning } from '../../links/check-link';
+import {
+  boundAddresses,
+  isOwnHost,
+  isOwnLoopback,
+  LINK_INPUTS,
+  type Link,
+  type Mismatch,
+} from '../../links/ends';
 import { joinRemedy } from '../../links/route';
-import { isRunning } from '../../links/unreached';
 import {
   type Conditional,
   type Cure,
   defineRule,
   type Explained,
   type Found,
+  onEach,
   type RuleDefinition,
 } from '../define-rule';
 import { commandOn, unexplainedLink } from '../next-step';
 import { checkItsMachine } from '../out-of-sight';
+import { type ReplicaNode, replicasIn } from '../roles';
 import { breakLoop } from './replica-loop';
 
 /** The rule that reports a broken link. */
@@ -225,17 +230,16 @@ function linkRule({ what, why, hint, remedy, byHand, ...rule }: LinkRule): Rule 
     uses: LINK_INPUTS,
     severities: ['error'],
     afterMs: 8000,
-    find: (snapshot) =>
-      brokenLinks(snapshot)
-        .filter((link) => link.cause === rule.id)
-        .map((link) => ({
-          what: what(link, snapshot),
-          why: withHint(why, hint?.(link)),
-          nodes: [link.node.id],
-          evidence: linkEvidence(link),
-          ...(byHand?.(link, snapshot) ?? { remedy: remedy(link, onlyMaster(snapshot)) }),
-          explains: symptomsOf(link, snapshot),
-        })),
+    find: onEach(brokenLinks, (link, snapshot) => {
+      if (link.cause !== rule.id) return undefined;
+      return {
+        what: what(link, snapshot),
+        why: withHint(why, hint?.(link)),
+        evidence: linkEvidence(link),
+        ...(byHand?.(link, snapshot) ?? { remedy: remedy(link, onlyMaster(snapshot)) }),
+        explains: symptomsOf(link, snapshot),
+      };
+    }),
   });
 }
 

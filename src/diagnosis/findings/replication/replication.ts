@@ -2,22 +2,15 @@ import { formatBytes } from '../../../core/model/format';
 import { namesOf, someNames } from '../../../core/model/node-names';
 import { isWritten } from '../../../core/model/rules/owners-choice';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
-import {
-  evidenceLine,
-  idsOf,
-  linkFields,
-  mastersIn,
-  observation,
-  type ReplicaNode,
-  replicasIn,
-} from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, linkFields, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, ServerFacts } from '../../../core/model/snapshot';
 import { processOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
 import { offsetRate } from '../../../core/monitor/history/replication-history';
-import { LINK_INPUTS } from '../../links/link';
+import { LINK_INPUTS } from '../../links/ends';
 import { defineRule, type Found, foundOnce, onEach, quoteSome, splitByChoice } from '../define-rule';
+import { mastersIn, type ReplicaNode, replicasIn } from '../roles';
 import { brokenLinks, onlyMaster } from './replication-links';
 
 export const chainedReplica = defineRule({

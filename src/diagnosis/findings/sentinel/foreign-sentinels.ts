@@ -1,13 +1,14 @@
 import { isDown } from '../../../core/model/answers/peer-reports';
 import { someNames } from '../../../core/model/node-names';
 import type { ForeignSentinel } from '../../../core/model/observed/evidence';
-import { evidenceLine, mastersIn, observation } from '../../../core/model/rules/rule';
+import { evidenceLine, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
 import { resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { defineRule } from '../define-rule';
+import { mastersIn } from '../roles';
 import { addressIn, idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
 const hasLiveMaster = ({ masterRunId, flags }: SentinelView): boolean =>

@@ -31,17 +31,17 @@ import {
 } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
 import { mayBeOver, whyUnresolved } from '../../kubernetes/pod-names';
-import { cannotComeUp, checkLink } from '../../links/check-link';
-import { announcementOf, hasName } from '../../links/ends';
-import { LINK_INPUTS, type Link } from '../../links/link';
 import {
   alsoUnreached,
+  cannotComeUp,
+  checkLink,
   type DownLink,
   describeUnreached,
   isRunning,
   type Unreached,
   unreachedNodes,
-} from '../../links/unreached';
+} from '../../links/check-link';
+import { announcementOf, hasName, LINK_INPUTS, type Link } from '../../links/ends';
 import { defineRule, type Found, quoteSome } from '../define-rule';
 import { unexplainedLink } from '../next-step';
 import { onlyMaster } from '../replication/replication-links';
@@ -221,7 +221,7 @@ function findUnreached(snapshot: TopologySnapshot, peers: Peers, why: Text): Fou
       ],
     };
   });
-  return [...here, ...runningButUnreached(snapshot, peers, all)].map((found) => ({ ...found, why }));
+  return [...here, runningButUnreached(snapshot, peers, all)].flat().map((found) => ({ ...found, why }));
 }
 
 export const sentinelCannotReach = defineRule({
@@ -268,6 +268,7 @@ export const monitorsReplica = defineRule({
     const [named, ...others] = new Set(opinions.map(({ monitored }) => monitored));
     const master = onlyMaster(snapshot);
     if (!master || !named || others.length > 0 || observedRole(named) !== 'replica') return [];
+    const sentinels = idsOfSentinels(opinions);
     return {
       about: named.id,
       what: text(
@@ -276,13 +277,9 @@ export const monitorsReplica = defineRule({
         master.name,
       ),
       why: text('Writes fail with READONLY, and nothing monitors the real master.'),
-      nodes: idsOfSentinels(opinions),
+      nodes: sentinels,
       evidence: [evidenceLine(named, 'role:slave'), ...opinions.map(masterLine)],
-      remedy: {
-        kind: 'monitorMaster',
-        sentinels: idsOfSentinels(opinions),
-        masterName: opinions[0]?.view.masterName ?? '',
-      },
+      remedy: { kind: 'monitorMaster', sentinels, masterName: opinions[0]?.view.masterName ?? '' },
       explains: [SENTINELS_WITHOUT_MASTER, 'two-addresses'],
     };
   },

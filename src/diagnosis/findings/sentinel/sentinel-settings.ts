@@ -3,17 +3,18 @@ import { formatDuration } from '../../../core/model/format';
 import { namesOf } from '../../../core/model/node-names';
 import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
 import type { Repair } from '../../../core/model/rules/remedy';
-import { evidenceLine, idsOf, replicasIn, sentinelsIn, wakeNodes } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, wakeNodes } from '../../../core/model/rules/rule';
 import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import type { SentinelSpec } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, sentinelNodes } from '../../../core/model/topology';
+import type { Mismatch } from '../../links/ends';
 import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
-import type { Mismatch } from '../../links/link';
 import { defineRule, type Found, onEach } from '../define-rule';
 import { commandOn } from '../next-step';
+import { replicasIn, sentinelsIn } from '../roles';
 import {
   idsOfSentinels,
   knownSentinels,
@@ -196,6 +197,9 @@ export const oddTimes = defineRule({
     const isChosen = odd.every(
       ({ m }) => m.downAfterMs === spec?.downAfterMs && m.failoverTimeoutMs === spec.failoverTimeoutMs,
     );
+    const isExtreme = odd.some(
+      ({ m }) => m.downAfterMs < DOWN_AFTER.least || m.downAfterMs > DOWN_AFTER.most,
+    );
     const repair: Repair = {
       kind: 'setSentinelTimes',
       sentinels: odd.map((o) => o.node.id),
@@ -216,18 +220,9 @@ export const oddTimes = defineRule({
           `down-after-milliseconds ${m.downAfterMs}, failover-timeout ${m.failoverTimeoutMs}`,
         ),
       ),
-      ...(isChosen
-        ? {
-            severity: 'info',
-            remedy: text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.'),
-            withheld: repair,
-          }
-        : {
-            severity: odd.some(({ m }) => m.downAfterMs < DOWN_AFTER.least || m.downAfterMs > DOWN_AFTER.most)
-              ? 'warning'
-              : 'info',
-            remedy: repair,
-          }),
+      severity: isExtreme && !isChosen ? 'warning' : 'info',
+      remedy: isChosen ? text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.') : repair,
+      ...(isChosen && { withheld: repair }),
       // A sentinel saves every SENTINEL SET in its file, so its timeouts are always written.
       isChoice:
         isChosen || (snapshot.origin === 'discovered' && !odd.some(({ node }) => node.evidence?.hold)),

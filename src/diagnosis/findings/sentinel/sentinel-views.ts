@@ -2,16 +2,7 @@ import { isAddress } from '../../../core/model/addresses/addresses';
 import { MASTER_NAME } from '../../../core/model/exercise-steps';
 import { namesOf } from '../../../core/model/node-names';
 import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
-import {
-  type EvidenceLine,
-  evidenceLine,
-  linkFields,
-  mastersIn,
-  observation,
-  replicasIn,
-  type SentinelNode,
-  sentinelsIn,
-} from '../../../core/model/rules/rule';
+import { type EvidenceLine, evidenceLine, linkFields, observation } from '../../../core/model/rules/rule';
 import { exitsOf, MISSING_SENTINELS } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -19,9 +10,10 @@ import { hostOf, nodeAt, observedRole, onlyMaster } from '../../../core/model/to
 import { groupBy } from '../../../core/model/util/group-by';
 import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
-import { LINK_INPUTS, type Link } from '../../links/link';
-import { defineRule, type Found, onEachNode } from '../define-rule';
+import { LINK_INPUTS, type Link } from '../../links/ends';
+import { defineRule, type Found, onEach, onEachNode } from '../define-rule';
 import { unexplainedLink } from '../next-step';
+import { mastersIn, replicasIn, type SentinelNode, sentinelsIn } from '../roles';
 
 /** A responding sentinel that monitors a master. */
 export interface MonitoringSentinel extends SentinelNode {
@@ -127,20 +119,18 @@ export const idleSentinel = defineRule({
   severities: ['error'],
   repairs: ['monitorMaster'],
   afterMs: 10_000,
-  find: (snapshot) => {
+  find: onEach(sentinelsIn, ({ node, answer }, snapshot) => {
+    if ((node.evidence?.monitored ?? answer.views).length > 0) return undefined;
     const [model] = opinionsIn(snapshot);
-    return sentinelsIn(snapshot)
-      .filter(({ node, answer }) => (node.evidence?.monitored ?? answer.views).length === 0)
-      .map(({ node }) => ({
-        what: text('{0} does not monitor any master', node.name),
-        why: text('It does not vote. If one more sentinel fails, there may be no majority for a failover.'),
-        nodes: [node.id],
-        evidence: [observation(node, 'lists no master')],
-        remedy: model
-          ? { kind: 'monitorMaster', sentinels: [node.id], masterName: model.view.masterName }
-          : text('First decide which node should be master, and which master name the sentinels should use.'),
-      }));
-  },
+    return {
+      what: text('{0} does not monitor any master', node.name),
+      why: text('It does not vote. If one more sentinel fails, there may be no majority for a failover.'),
+      evidence: [observation(node, 'lists no master')],
+      remedy: model
+        ? { kind: 'monitorMaster', sentinels: [node.id], masterName: model.view.masterName }
+        : text('First decide which node should be master, and which master name the sentinels should use.'),
+    };
+  }),
 });
 
 export const mastersDiffer = defineRule({
@@ -161,6 +151,7 @@ export const mastersDiffer = defineRule({
     if (groups.size < 2) return [];
     const wrong = astray(snapshot, [...groups.values()]);
     const nodes = wrong.map((o) => o.node);
+    const masterName = opinions[0]?.view.masterName ?? '';
     return {
       about: [...groups.keys()].sort().join(' '),
       what: text('Sentinels disagree about the master: {0}', [...groups.keys()].join(', ')),
@@ -171,11 +162,7 @@ export const mastersDiffer = defineRule({
       evidence: opinions.map(masterLine),
       remedy:
         mastersIn(snapshot).length === 1 && nodes.length > 0
-          ? {
-              kind: 'monitorMaster',
-              sentinels: idsOfSentinels(wrong),
-              masterName: opinions[0]?.view.masterName ?? '',
-            }
+          ? { kind: 'monitorMaster', sentinels: idsOfSentinels(wrong), masterName }
           : text('First decide which node should be master. Sentinels that disagree: {0}', namesOf(nodes)),
       explains: [MISSING_SENTINELS, { rules: ['settings-differ'], on: idsOfSentinels(wrong) }],
     };

@@ -17,7 +17,7 @@ import { type Text, text } from '../../../core/model/text';
 import { isAt, sentinelNodes } from '../../../core/model/topology';
 import { lacksContext, mayBeOurs } from '../../../topologies/create/unseen-machines';
 import { resetCommand } from '../../../topologies/failover/sentinel-reset';
-import type { Unreached } from '../../links/unreached';
+import type { Unreached } from '../../links/check-link';
 import { defineRule, type Found, foundOnce } from '../define-rule';
 import { idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
 
@@ -109,7 +109,7 @@ export function runningButUnreached(
   snapshot: TopologySnapshot,
   peers: Peers,
   known: readonly Unreached[],
-): Omit<Found, 'why'>[] {
+): Omit<Found, 'why'> | [] {
   const dialed = known.flatMap(({ links }) => links.flatMap((link) => link.dialed ?? []));
   const running = silentPeers(snapshot, peers).filter(
     ({ peer, signOfLife }) =>
@@ -122,28 +122,26 @@ export function runningButUnreached(
   const settings = isSentinel
     ? ['sentinel announce-ip', 'sentinel announce-port']
     : ['replica-announce-ip', 'replica-announce-port'];
-  return [
-    {
-      about: first.key,
-      what: isSentinel
-        ? text(
-            'The sentinel at {0} is running, but the others cannot reach it at that address',
-            addressesOf(running),
-          )
-        : text(
-            'The replica at {0} is running, but the sentinels cannot reach it at that address',
-            addressesOf(running),
-          ),
-      nodes: idsOfSentinels(listersOf(running)),
-      evidence: [observation(lister.node, `${addressOf(first)}: ${first.signOfLife}`), ...listings(running)],
-      remedy: text(
-        'Each machine must be able to reach that address. In every such container, publish the port, and set “{0}” to the address of its machine and “{1}” to the published port, or use the host’s network. Check that no firewall blocks the port. Then send “{2}” to one sentinel at a time.',
-        ...settings,
-        resetCommand(lister.view.masterName).join(' '),
-      ),
-      explains: [isSentinel ? 'no-quorum' : 'no-candidate'],
-    },
-  ];
+  return {
+    about: first.key,
+    what: isSentinel
+      ? text(
+          'The sentinel at {0} is running, but the others cannot reach it at that address',
+          addressesOf(running),
+        )
+      : text(
+          'The replica at {0} is running, but the sentinels cannot reach it at that address',
+          addressesOf(running),
+        ),
+    nodes: idsOfSentinels(listersOf(running)),
+    evidence: [observation(lister.node, `${addressOf(first)}: ${first.signOfLife}`), ...listings(running)],
+    remedy: text(
+      'Each machine must be able to reach that address. In every such container, publish the port, and set “{0}” to the address of its machine and “{1}” to the published port, or use the host’s network. Check that no firewall blocks the port. Then send “{2}” to one sentinel at a time.',
+      ...settings,
+      resetCommand(lister.view.masterName).join(' '),
+    ),
+    explains: [isSentinel ? 'no-quorum' : 'no-candidate'],
+  };
 }
 
 function stale(

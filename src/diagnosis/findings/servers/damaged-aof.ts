@@ -21,16 +21,8 @@ function withFile(pod: PodFacts, file: string, script: string, ...options: strin
     ['/', '/*/'].map((between) => `${shellWord(folder)}${between}${file}`),
   );
   const find = `for f in ${places.join(' ')}; do [ -f "$f" ] && break; done`;
-  return shellLine(
-    ...pod.kubectl,
-    'exec',
-    ...options,
-    rescueName(pod),
-    '--',
-    'sh',
-    '-c',
-    `${find}; ${script}`,
-  );
+  const shell = ['sh', '-c', `${find}; ${script}`];
+  return shellLine(...pod.kubectl, 'exec', ...options, rescueName(pod), '--', ...shell);
 }
 
 /**
@@ -77,18 +69,9 @@ export function mendInPod(node: NodeSnapshot, snapshot: TopologySnapshot): Cure 
   if (!mend) return undefined;
   const { kubectl, name, image, rescueSpec } = pod;
   const rescue = rescueName(pod);
+  const overrides = JSON.stringify({ spec: rescueSpec });
   const steps = [
-    shellLine(
-      ...kubectl,
-      'run',
-      rescue,
-      '--image',
-      image,
-      '--restart',
-      'Never',
-      '--overrides',
-      JSON.stringify({ spec: rescueSpec }),
-    ),
+    shellLine(...kubectl, 'run', rescue, '--image', image, '--restart', 'Never', '--overrides', overrides),
     shellLine(...kubectl, 'wait', '--for', 'condition=Ready', `pod/${rescue}`, '--timeout', '2m'),
     `${withFile(pod, file, 'cat "$f"')} > ./${name}-${file}."$(date +%s)"`,
     ...mend,

@@ -1,11 +1,12 @@
 import { someNames } from '../../../core/model/node-names';
 import type { SettingName } from '../../../core/model/observed/evidence';
-import { evidenceLine, idsOf, shardsIn } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/group-by';
 import { defineRule, type Found, quoteSome } from '../define-rule';
+import { shardsIn } from '../roles';
 import { monitoredIn } from '../sentinel/sentinel-views';
 
 /** A setting that should be the same on several nodes. */

@@ -1,3 +1,5 @@
+// Who is a server, and what belongs together.
+
 import { isAddress } from '../../../core/model/addresses/addresses';
 import { clientRefusal } from '../../../core/model/answers/refusals';
 import { someNames } from '../../../core/model/node-names';
@@ -6,9 +8,7 @@ import {
   type EvidenceLine,
   evidenceLine,
   idsOf,
-  mastersIn,
   observation,
-  type Rule,
 } from '../../../core/model/rules/rule';
 import type { Doubt, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { sourceCan } from '../../../core/model/sources';
@@ -19,8 +19,7 @@ import { extentLine } from '../cluster/cluster-views';
 import { isRestarting } from '../containers/exits';
 import { defineRule, type Found, onEachNode } from '../define-rule';
 import { logCommand, tryCommand } from '../next-step';
-import { masterLacksPassword } from '../replication/masters';
-import { announcesMaster, seenAtGateway } from '../replication/replica-announcements';
+import { mastersIn } from '../roles';
 import { masterLine } from '../sentinel/sentinel-views';
 import { hasRenamedSentinel } from './blocked-commands';
 
@@ -54,7 +53,7 @@ function stateLine(node: NodeSnapshot): EvidenceLine[] {
   ];
 }
 
-const possibleFragment = defineRule({
+export const possibleFragment = defineRule({
   id: 'possible-fragment',
   summary: 'Other, unconnected servers may belong to this topology',
   severities: ['warning', 'info'],
@@ -76,7 +75,7 @@ const possibleFragment = defineRule({
   },
 });
 
-const sharedAddress = defineRule({
+export const sharedAddress = defineRule({
   id: 'shared-address',
   summary: 'An address is a load balancer or DNS name for several servers',
   severities: ['info'],
@@ -162,7 +161,7 @@ function unmatchedMaster(
 }
 
 /** For a server in a container, the engine says more (exits.ts). */
-const serverDown = defineRule({
+export const serverDown = defineRule({
   id: 'server-down',
   summary: 'A server outside Docker is not responding',
   severities: ['warning'],
@@ -183,13 +182,3 @@ const serverDown = defineRule({
     };
   }),
 });
-
-/** Who is a server, and what belongs together. */
-export const IDENTITY: readonly Rule[] = [
-  announcesMaster,
-  seenAtGateway,
-  masterLacksPassword,
-  possibleFragment,
-  sharedAddress,
-  serverDown,
-];

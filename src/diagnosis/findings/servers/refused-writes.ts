@@ -2,10 +2,11 @@ import { DISK_MESSAGES, meaningOf } from '../../../core/logs/known-messages';
 import { saveErrorLine } from '../../../core/logs/log-causes';
 import { memoryPressure } from '../../../core/model/answers/refusals';
 import { WRITE_COMMANDS } from '../../../core/model/observed/evidence';
-import { evidenceLine, mastersIn, observation } from '../../../core/model/rules/rule';
+import { evidenceLine, observation } from '../../../core/model/rules/rule';
 import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
 import { defineRule, onEach, onEachNode, quoteSome } from '../define-rule';
+import { mastersIn } from '../roles';
 
 // Why a server that responds does not accept writes (processCommand in server.c). NOREPLICAS and CLUSTERDOWN are with
 // the rules for replication and slots.

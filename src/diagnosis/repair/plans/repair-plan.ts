@@ -9,7 +9,6 @@ import { MASK, maskCommand } from '../../../core/model/mask';
 import type { NodeRef } from '../../../core/model/node-ref';
 import type { BundledModules } from '../../../core/model/observed/evidence';
 import type { Repair, RepairKind } from '../../../core/model/rules/remedy';
-import { replicasIn } from '../../../core/model/rules/rule';
 import { formatSlots, type SlotRange } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -22,6 +21,7 @@ import {
   type RedisCommand,
   type SwitchPlan,
 } from '../../../topologies/failover/failover-plan';
+import { replicasIn } from '../../findings/roles';
 
 export type RepairOf<Kind extends RepairKind> = Extract<Repair, { kind: Kind }>;
 

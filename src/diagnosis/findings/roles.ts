@@ -1,0 +1,52 @@
+// The responding nodes of each role, with what they report.
+
+import { oncePerSnapshot } from '../../core/model/rules/rule';
+import type {
+  MasterFacts,
+  NodeSnapshot,
+  ReplicaFacts,
+  SentinelAnswer,
+  SentinelView,
+  TopologySnapshot,
+} from '../../core/model/snapshot';
+import { membersOf, replicationOf, type Shard, topologyStructure } from '../../core/model/topology';
+
+/** The shards, each with all of its nodes, master first. */
+export const shardsIn = oncePerSnapshot((snapshot): readonly (Shard & { nodes: readonly NodeSnapshot[] })[] =>
+  topologyStructure(snapshot).shards.map((shard) => ({ ...shard, nodes: membersOf(shard) })),
+);
+
+interface MasterNode {
+  readonly node: NodeSnapshot;
+  readonly facts: MasterFacts;
+}
+
+export interface ReplicaNode {
+  readonly node: NodeSnapshot;
+  readonly facts: ReplicaFacts;
+}
+
+export interface SentinelNode {
+  readonly node: NodeSnapshot;
+  readonly answer: SentinelAnswer;
+  /** What it reports about the topology's master; undefined if it monitors nothing. */
+  readonly view: SentinelView | undefined;
+}
+
+export const mastersIn = ({ nodes }: TopologySnapshot): MasterNode[] =>
+  nodes.flatMap((node) => {
+    const facts = replicationOf(node);
+    return facts?.role === 'master' ? { node, facts } : [];
+  });
+
+export const replicasIn = ({ nodes }: TopologySnapshot): ReplicaNode[] =>
+  nodes.flatMap((node) => {
+    const facts = replicationOf(node);
+    return facts?.role === 'replica' ? { node, facts } : [];
+  });
+
+export function sentinelsIn({ nodes }: TopologySnapshot): SentinelNode[] {
+  return nodes.flatMap((node) =>
+    node.answer.kind === 'sentinel' ? [{ node, answer: node.answer, view: node.answer.views[0] }] : [],
+  );
+}

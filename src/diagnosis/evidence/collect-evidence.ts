@@ -14,7 +14,6 @@ import {
 import { readSentinelFile } from '../../core/model/parse/sentinel';
 import { startsWithIn } from '../../core/model/rules/owners-choice';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { sourceCan } from '../../core/model/sources';
 import {
   containerOf,
   masterOf,
@@ -28,6 +27,7 @@ import { leftContainerOf } from '../../core/monitor/listing/left-containers';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
 import { readStartup, type Startup } from '../../core/startup/read-startup';
 import { areNeighbors } from '../discovery/grouping/compose';
+import { timesOut } from '../findings/containers/containers';
 import { foreignSentinels } from '../findings/sentinel/foreign-sentinels';
 import { createsOnlyMasters } from '../repair/plans/create-cluster';
 import { clientEvidence } from './client-evidence';
@@ -42,6 +42,8 @@ import { hasNoLink, logEvidence, needsLog, readLogFile, readOutput } from './log
 import { lookupEvidence } from './lookup-evidence';
 import { type Inspected, otherServer, serversNear, unreadConfig } from './mount-evidence';
 import { probeWrites, risenErrors, serverEvidence, strandedKeysOf } from './server-evidence';
+
+const UNKNOWN: StrandedKeys = { kind: 'unknown' };
 
 /** Makes a failed question leave out its own piece of evidence, and no other. */
 function tryingFor(node: NodeSnapshot, round: EvidenceRound) {
@@ -67,22 +69,15 @@ export async function gatherEvidence(
   const trying = tryingFor(node, round);
   const { engine, topology } = round;
   const isMaster = observedRole(node) === 'master';
-  const mayProbe = sourceCan(topology, 'probe');
   const askStartup = (from: Engine) => trying('startup', () => readStartup(from, containerOf(node).id));
   // Reading a container's files is the slowest part, so it begins at once if it is certain to be needed.
   const startupOfMaster = engine && isMaster ? askStartup(engine) : undefined;
   const [inspected, server, writesPaused, strandedKeys] = await Promise.all([
     engine && trying('container', () => inspectContainer(engine, containerOf(node).id)),
     trying('server', () => serverEvidence(node, before, round)),
-    isMaster
-      ? mayProbe
-        ? trying('pause', () => probeWrites(node, round))
-        : ('unknown' as const)
-      : undefined,
+    isMaster ? trying('pause', () => probeWrites(node, round)) : undefined,
     isMaster && selfPeer(node)
-      ? trying('keys', async () => (mayProbe ? strandedKeysOf(node, before, round) : undefined)).then(
-          (found): StrandedKeys => found ?? { kind: 'unknown' },
-        )
+      ? trying('keys', () => strandedKeysOf(node, before, round)).then((found) => found ?? UNKNOWN)
       : undefined,
   ]);
   const client = await trying('client', () => clientEvidence(node, server?.evidence.settings, round));
@@ -131,7 +126,7 @@ export async function gatherEvidence(
     certificate: round.certified
       ? await trying('certificate', () => certificateEvidence(engine, containerOf(node).id))
       : undefined,
-    coreShare: isSilent(node)
+    coreShare: timesOut(node)
       ? await trying('processor', () => processorUse(engine, node, round))
       : undefined,
   };
@@ -189,9 +184,6 @@ const otherNodes = ({ allNodes, topology }: EvidenceRound): NodeSnapshot[] =>
     ({ container, port }) =>
       !topology.nodes.some((own) => own.container?.id === container?.id && own.port === port),
   );
-
-const isSilent = ({ container, answer }: NodeSnapshot): boolean =>
-  container?.state === 'running' && answer.kind === 'unreachable' && answer.reason === 'timeout';
 
 /** Measuring takes two seconds, so it is left out if name lookups explain the silence. */
 async function processorUse(engine: Engine, node: NodeSnapshot, { connectionTo }: EvidenceRound) {

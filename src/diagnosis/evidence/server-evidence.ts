@@ -38,6 +38,7 @@ export async function probeWrites(
   node: NodeSnapshot,
   round: EvidenceRound,
 ): Promise<NodeEvidence['writesPaused']> {
+  if (!sourceCan(round.topology, 'probe')) return 'unknown';
   const target = round.targetTo(node.id);
   const slots = selfPeer(node) && ownSlots(node);
   if (!target || slots?.length === 0) return undefined;
@@ -171,12 +172,14 @@ async function misannounced(
 /**
  * The count takes a command per slot before Redis 8.2, and a move that is under way causes a round every two seconds. So
  * routine rounds leave it until the slots are closed; until then, the open slots are reported.
+ * @returns undefined if the source must not put load on its servers
  */
 export async function strandedKeysOf(
   node: NodeSnapshot,
   before: NodeEvidence | undefined,
   { isRoutine, topology, connectionTo }: EvidenceRound,
-): Promise<StrandedKeys> {
+): Promise<StrandedKeys | undefined> {
+  if (!sourceCan(topology, 'probe')) return undefined;
   const known = before?.strandedKeys;
   if (isRoutine && known?.kind === 'none' && openSlots(topology).length > 0) return known;
   return askStrandedKeys(await connectionTo(node.id));

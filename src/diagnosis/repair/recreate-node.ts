@@ -65,13 +65,7 @@ export async function recreateNode(
 async function changesFor(engine: Engine, node: NodeSnapshot, { change }: RecreateStep): Promise<Changes> {
   const oldId = containerOf(node).id;
   const folder = node.evidence?.config?.dir || OWN_FOLDER;
-  const copy = (newId: string, signal: AbortSignal) =>
-    copyFile(
-      engine,
-      { container: oldId, path: folder },
-      { container: newId, folder: posix.dirname(folder) },
-      signal,
-    );
+  const copy = (newId: string, signal: AbortSignal) => copyOver(engine, oldId, newId, folder, signal);
   // Newer official images declare no volume, so the data may be in the container itself and would be lost with it.
   const keep = async (newId: string, signal: AbortSignal) => {
     const { Mounts } = await inspectContainer(engine, oldId, signal);
@@ -114,9 +108,12 @@ async function keepFile(
   signal: AbortSignal,
 ): Promise<void> {
   if (!container || evidence?.container?.mounts.some((m) => path.startsWith(`${m.destination}/`))) return;
-  const to = { container: newId, folder: posix.dirname(path) };
-  await copyFile(engine, { container: container.id, path }, to, signal);
+  await copyOver(engine, container.id, newId, path, signal);
 }
+
+/** Copies a file or folder to the same place in the new container. */
+const copyOver = (engine: Engine, oldId: string, newId: string, path: string, signal: AbortSignal) =>
+  copyFile(engine, { container: oldId, path }, { container: newId, folder: posix.dirname(path) }, signal);
 
 /**
  * Moves the configuration file, completed with what the sentinel could not save, to the server's own folder on a

@@ -221,7 +221,7 @@ async function tryRound(
 function explanationOf({ what, why, next }: Failure, separator = '. '): Text {
   const cause = withCause({ what: withoutClaim(what) ?? what, why });
   const advice = withoutClaim(next);
-  return (advice && joinTexts([cause, advice], separator)) ?? cause;
+  return advice ? joinTexts([cause, advice], separator) : cause;
 }
 
 /** Plans for problems that no preview has shown. */
@@ -371,12 +371,8 @@ async function finishChange(
   await app.monitor.relist();
   const planned = await prepareRepair(app, before.id, repair);
   if (planned.kind === 'cannot') throw new Failure(planned.why);
-  const proposal = await proposeApply(
-    app,
-    existing(app.monitor.store.get(before.id)),
-    repair.request,
-    operation,
-  );
+  const topology = existing(app.monitor.store.get(before.id));
+  const proposal = await proposeApply(app, topology, repair.request, operation);
   // The plan of the repair has shown no loss, so none was accepted.
   const applied = await proposal.run({ ...operation, acceptLoss: false }).catch((error: unknown) => {
     if (!(error instanceof LossRefused)) throw error;
@@ -394,10 +390,8 @@ async function carryOut(
 ): Promise<RepairResult> {
   const { app, before, decide } = run;
   const findings = findingsOf(applied);
-  const ended = ({ resolved, summary }: RepairResult) => ({
-    severity: resolved ? ('good' as const) : ('warning' as const),
-    what: summary,
-  });
+  const ended = ({ resolved, summary }: RepairResult) =>
+    ({ severity: resolved ? 'good' : 'warning', what: summary }) as const;
   const shown = {
     doing: text('Repairing {0}', before.name),
     entry: { nodes: [...new Set(findings.flatMap(({ nodes }) => nodes))], gathers: [], ended },

@@ -3,7 +3,7 @@ import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { peersById, usesTls } from '../../../core/model/topology';
 import { REWRITE, type RedisCommand } from '../../../topologies/failover/failover-plan';
-import { setting } from '../../links/ends';
+import { BUS_OFFSET, setting } from '../../links/ends';
 import { type Clustered, clusteredIn, wrongAnnouncement } from './cluster';
 import { contestedKeys, meet } from './meet';
 import {
@@ -40,15 +40,11 @@ export function planCorrectAnnouncement(
     return guests.length > 0 ? meet(host, guests) : [];
   });
   const outward = wrong.filter(announcesPublishedPort).map(({ node }) => node.name);
-  const remarks =
-    outward.length === 0
-      ? []
-      : [
-          text(
-            'Clients outside the container network are now redirected to the container addresses of {0}. If they need the published ports, set cluster-announce-ip to the present address of the host in your files.',
-            outward.join(', '),
-          ),
-        ];
+  const remark = text(
+    'Clients outside the container network are now redirected to the container addresses of {0}. If they need the published ports, set cluster-announce-ip to the present address of the host in your files.',
+    outward.join(', '),
+  );
+  const remarks = outward.length > 0 ? [remark] : [];
   return {
     ...plan(repair, waitAtEnd([...changes, ...meetings], noneListedAsBefore(wrong)), remarks),
     remarks,
@@ -104,7 +100,7 @@ function rightAnnouncement({ node, self }: Clustered, tls: boolean): [name: stri
   // A port that is the node's own does no harm, and clients need it again once the address is corrected.
   const own: Readonly<Record<string, string>> = {
     [tls ? 'cluster-announce-tls-port' : 'cluster-announce-port']: String(node.port),
-    'cluster-announce-bus-port': setting(node, 'cluster-port') ?? String(node.port + 10_000),
+    'cluster-announce-bus-port': setting(node, 'cluster-port') ?? String(node.port + BUS_OFFSET),
   };
   const announced: Readonly<Record<string, string | undefined>> = {
     'cluster-announce-bus-port': setting(node, 'cluster-announce-bus-port'),

@@ -189,11 +189,8 @@ function creationSteps(
   const ranges = newSlots(masters);
   const pairs = new Map(copies);
   const load = (master: Clustered): number => [...pairs.values()].filter((one) => one === master).length;
-  for (const replica of replicas.filter((one) => !copies.has(one)))
-    pairs.set(
-      replica,
-      masters.reduce((least, one) => (load(one) < load(least) ? one : least)),
-    );
+  const leastLoaded = () => masters.reduce((least, one) => (load(one) < load(least) ? one : least));
+  for (const replica of replicas.filter((one) => !copies.has(one))) pairs.set(replica, leastLoaded());
   return [
     ...(replicas.length > 0 ? nodes.flatMap(({ node }) => masterPasswordSteps(node, node)) : []),
     ...meetSteps(nodes, []),

@@ -15,7 +15,7 @@ import type { ConfigSource } from '../../../core/startup/container';
 import { imageNamed } from '../../../core/startup/images';
 import { setting as settingOf } from '../../links/ends';
 import { LastingAddresses, type Link, type NodeEdit, type Surroundings } from './lasting-addresses';
-import { settingsOfStep } from './planned-settings';
+import { type PlannedSetting, settingsOfStep } from './planned-settings';
 import {
   type ContainerChange,
   type RepairPlan,
@@ -27,11 +27,7 @@ import {
 type Sources = ReadonlyMap<string, ConfigSource>;
 
 /** A configuration line: the words that identify it, and its values. Without values, the line is to be removed. */
-interface Setting {
-  readonly name: string;
-  readonly values?: readonly string[] | undefined;
-  readonly isPassword?: boolean;
-}
+type Setting = Pick<PlannedSetting, 'name'> & Partial<Pick<PlannedSetting, 'values' | 'isPassword'>>;
 
 export interface LastingEdit {
   readonly what: Text;

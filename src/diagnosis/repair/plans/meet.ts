@@ -5,7 +5,7 @@ import { isReadOnly } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { keysOf, peersById } from '../../../core/model/topology';
 import type { RedisCommand } from '../../../topologies/failover/failover-plan';
-import { setting } from '../../links/ends';
+import { BUS_OFFSET, setting } from '../../links/ends';
 import { wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn } from './cluster';
 import {
@@ -25,13 +25,9 @@ export function planMeetAgain(repair: RepairOf<'reintroduceNodes'>, snapshot: To
   const homeless = nodes.find((n) => n.place.ip === '');
   const [member] = nodes.filter(({ place, view }) => place.ip !== '' && view.peers.length > 1);
   // Behind a port forward, a new node has no known address, but it can go to the others.
-  if (
-    homeless &&
-    member &&
-    homeless.view.peers.length === 1 &&
-    keysOf(homeless.node) === 0 &&
-    homeless.self.slots.length === 0
-  )
+  const isNew = ({ node, view, self }: Clustered): boolean =>
+    view.peers.length === 1 && keysOf(node) === 0 && self.slots.length === 0;
+  if (homeless && member && isNew(homeless))
     return plan(repair, waitAtEnd([meet(homeless, [member])], ALL_LINKED));
   if (homeless) return unknownAddress(homeless.node.name);
   if (nodes.length === 0)
@@ -120,13 +116,8 @@ export const meet = (host: Clustered, guests: readonly Clustered[]): CommandStep
     const busPort = setting(node, 'cluster-announce-bus-port')
       ? Number(setting(node, 'cluster-port') ?? 0)
       : self.busPort;
-    return [
-      'CLUSTER',
-      'MEET',
-      ip,
-      String(port),
-      ...(busPort > 0 && busPort !== port + 10_000 ? [String(busPort)] : []),
-    ];
+    const isUnusual = busPort > 0 && busPort !== port + BUS_OFFSET;
+    return ['CLUSTER', 'MEET', ip, String(port), ...(isUnusual ? [String(busPort)] : [])];
   }),
 });
 

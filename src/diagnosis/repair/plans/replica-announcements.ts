@@ -102,15 +102,11 @@ export function planAnnouncePublishedPorts(
   if (refusal) return noRepair(refusal);
   const replicas = snapshot.nodes.filter(({ id }) => repair.replicas.includes(id));
   const views = snapshot.nodes.flatMap((node) => viewsOf(node).map((view) => ({ node, view })));
-  const announce = (node: NodeSnapshot): RepairStep =>
-    announcing(
-      node,
-      text('{0} announces itself as {1}', node.name, `${host}:${node.container?.publishedPort}`),
-      {
-        'replica-announce-ip': host,
-        'replica-announce-port': String(node.container?.publishedPort),
-      },
-    );
+  const announce = (node: NodeSnapshot): RepairStep => {
+    const published = String(node.container?.publishedPort);
+    const what = text('{0} announces itself as {1}', node.name, `${host}:${published}`);
+    return announcing(node, what, { 'replica-announce-ip': host, 'replica-announce-port': published });
+  };
   const at = { ...nodeRef(master), ip: host, port };
   const learn = views.map(({ node, view }) => monitoring(node, view.masterName, at, view, snapshot));
   return plan(

@@ -100,14 +100,10 @@ function completesAgreedLinks(
   );
 }
 
-const keyOf = (step: RepairStep): string =>
-  JSON.stringify([
-    step.kind,
-    step.node.id,
-    step.what.key,
-    'how' in step && step.how,
-    'kills' in step && step.kills,
-  ]);
+function keyOf(step: RepairStep): string {
+  const { kind, node, what } = step;
+  return JSON.stringify([kind, node.id, what.key, 'how' in step && step.how, 'kills' in step && step.kills]);
+}
 
 /** Whether a plan that was made anew has no step, cost or loss that the confirmed ones did not have. */
 export function isCoveredBy(plan: RepairPlan, confirmed: readonly RepairPlan[]): boolean {

@@ -282,12 +282,10 @@ function knowsAll(
   master: NodeRef,
   snapshot: TopologySnapshot,
 ): Condition {
-  const isKeptFrom = (to: NodeSnapshot): boolean =>
-    to.id !== sentinel.id &&
-    cannotComeUp(
-      { kind: to.intended === 'sentinel' ? 'voting' : 'monitoring', from: sentinel, to },
-      snapshot,
-    );
+  const isKeptFrom = (to: NodeSnapshot): boolean => {
+    const kind = to.intended === 'sentinel' ? 'voting' : 'monitoring';
+    return to.id !== sentinel.id && cannotComeUp({ kind, from: sentinel, to }, snapshot);
+  };
   const keptFrom = new Set(snapshot.nodes.filter(isKeptFrom).map(({ id }) => id));
   return {
     what: text('{0} knows the master, all replicas and all sentinels', sentinel.name),

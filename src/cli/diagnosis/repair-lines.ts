@@ -13,7 +13,7 @@ import { isAboutSaving } from '../../core/model/config/saving';
 import { failureSentence } from '../../core/model/failure';
 import type { Patch } from '../../core/model/observed/next-start';
 import { shellWord } from '../../core/model/quoting';
-import { groupAlike, sayOnce } from '../../core/model/rules/alike';
+import { groupAlike, sayOnce, withoutSymptoms } from '../../core/model/rules/alike';
 import type { Finding } from '../../core/model/rules/rule';
 import type { Level, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
@@ -23,6 +23,7 @@ import {
   type FindingPlan,
   guessedEdits,
   type RepairPreview,
+  type RepairRequest,
   shownSteps,
 } from '../../diagnosis/repair/preview-repairs';
 import type { RepairResult } from '../../diagnosis/repair/repair';
@@ -35,11 +36,8 @@ import { sentenceLines } from '../core/wrap-lines';
 import { findingLines } from './finding-lines';
 
 /** What the user has typed, as far as the next command has to repeat it. */
-export interface RepairCall {
+export interface RepairCall extends Pick<RepairRequest, 'finding' | 'strategy' | 'ignore'> {
   readonly name: string;
-  readonly finding?: string | undefined;
-  readonly strategy?: string | number | undefined;
-  readonly ignore?: readonly string[] | undefined;
   readonly isBrief: boolean;
   /** Whether long plans are shortened. */
   readonly cutsPlans: boolean;
@@ -49,9 +47,6 @@ const MAX_BRIEF_STEPS = 6;
 
 const ignoring = ({ ignore = [] }: RepairCall): string[] =>
   ignore.length > 0 ? ['--ignore', ignore.join()] : [];
-
-const withoutSymptoms = (findings: readonly Finding[]): Finding[] =>
-  findings.filter(({ causedBy }) => !findings.some(({ id }) => id === causedBy));
 
 const outcomeLines = (level: Level, words: string): string[] => sentenceLines(words, `${SIGNS[level]} `);
 
@@ -147,13 +142,10 @@ function fileLines({ files, call: { isBrief } }: Aftermath): string[] {
     ];
   }
   const { patch } = next;
-  if (!patch)
-    return [
-      ...startWarningLines(next, isBrief),
-      ...(writes && files.isDone ? ['The files need no patch.'] : []),
-    ];
+  const warnings = startWarningLines(next, isBrief);
+  if (!patch) return [...warnings, ...(writes && files.isDone ? ['The files need no patch.'] : [])];
   return [
-    ...startWarningLines(next, isBrief),
+    ...warnings,
     ...patchLines(patch),
     ...(failure
       ? outcomeLines('error', failureSentence(failure, inCommands))

@@ -8,8 +8,7 @@ import { someNames } from '../../core/model/node-names';
 import { CLIENT_PLACES, type ClientAccess, type ClientPlace } from '../../core/model/observed/client-access';
 import type { NextStart } from '../../core/model/observed/next-start';
 import type { FailoverCondition } from '../../core/model/rules/examination';
-import type { Finding } from '../../core/model/rules/rule';
-import type { Health, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, sourceCan } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/group-by';
@@ -22,6 +21,7 @@ import {
   failingPlace,
   SHUT_OUT,
 } from '../../diagnosis/client-access/client-access';
+import type { Diagnosis } from '../../diagnosis/findings/diagnose';
 import { findingsToRepair } from '../../diagnosis/repair/plans/rounds';
 import { nextStartLines, startWarningLines } from '../compose/next-start-lines';
 import { nextCommand } from '../core/advice';
@@ -33,14 +33,10 @@ import { PASSWORD_SOURCES } from '../topologies/arguments/password';
 import { failoverLines, headline, outlookLines } from '../topologies/failover-lines';
 import { findingParagraphs } from './finding-lines';
 
-export interface Status {
-  readonly topology: TopologySnapshot;
+export interface Status extends Pick<Diagnosis, 'topology' | 'health' | 'findings' | 'access'> {
   /** What the next command has to call it. */
   readonly name: string;
-  readonly health: Health;
-  readonly findings: readonly Finding[];
   readonly conditions: readonly FailoverCondition[];
-  readonly access?: ClientAccess | undefined;
   /** Where the user's client is, if they have said so. */
   readonly client?: ClientPlace | undefined;
   readonly notChecked?: Text | undefined;
@@ -165,7 +161,8 @@ export function nodeLines(
   isExplained: (node: NodeSnapshot) => boolean = () => false,
 ): string[] {
   const { nodes } = topology;
-  const head = sourceCan(topology, 'containers') ? ['Node', 'State', 'Port'] : ['Node', 'State'];
+  const hasPorts = sourceCan(topology, 'containers');
+  const head = hasPorts ? ['Node', 'State', 'Port'] : ['Node', 'State'];
   const nameWidth = Math.max(0, ...nodes.map(({ name }) => name.length));
   const room = Math.max(MIN_STATE_WIDTH, columns() - nameWidth - '    65535'.length);
   const described = nodes.map((node) => ({ node, state: say(describeNode(node, topology)) }));
@@ -174,17 +171,14 @@ export function nodeLines(
     state.length <= room
       ? state
       : `${say(describeInRow(node) ?? text('sentinel'))}${isExplained(node) ? '' : ' …'}`,
-    `${node.container?.publishedPort ?? '–'}`,
+    ...(hasPorts ? [`${node.container?.publishedPort ?? '–'}`] : []),
   ]);
   const shortened = groupBy(
     described.filter(({ node, state }) => state.length > room && !isExplained(node)),
     ({ state }) => state,
   );
   return [
-    ...table(
-      head,
-      rows.map((row) => row.slice(0, head.length)),
-    ),
+    ...table(head, rows),
     ...shortened.flatMap((same) =>
       sentenceLines(`${someNames(same.map(({ node }) => node))}: ${same[0].state}`, '… '),
     ),

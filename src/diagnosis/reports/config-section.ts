@@ -41,14 +41,8 @@ export function changedSince(file: string, running: ReadonlyMap<string, string>)
   return [...new Map([...defaults, ...inFile])].flatMap(([directive, value]) => {
     const answer = running.get(directive);
     if (value === undefined || answer === undefined || normal(value) === normal(answer)) return [];
-    return [
-      {
-        directive,
-        inFile: inFile.has(directive),
-        expected: maskValue(directive, value) || '""',
-        running: maskValue(directive, answer) || '""',
-      },
-    ];
+    const shown = (one: string): string => maskValue(directive, one) || '""';
+    return { directive, inFile: inFile.has(directive), expected: shown(value), running: shown(answer) };
   });
 }
 

@@ -13,7 +13,7 @@ import { userAction } from '../../core/model/user-actions';
 import { withMissingNodes } from '../../topologies/export/current-spec';
 import type { Wiring } from '../../topologies/export/wiring';
 import { explainedConfig, type ReadNode } from './explained-config';
-import { checksVerdict, checkTitle, conditionSections } from './verify-report';
+import { checksVerdict, checkTitle, conditionSections, evidenceOf } from './verify-report';
 
 /** How a topology is set up at one time. */
 export interface Setup {
@@ -134,7 +134,7 @@ function wiringSection({ isCurrent, steps }: Wiring): Section {
 
 const checkParts = (check: Check): SectionPart[] => [
   { kind: 'heading', title: checkTitle(check) },
-  { kind: 'lines', lines: check.evidence },
+  evidenceOf(check),
   ...quotedReplies(check),
 ];
 

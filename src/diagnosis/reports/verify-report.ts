@@ -1,4 +1,4 @@
-import { type Document, type Section, stamp } from '../../core/document';
+import { type Document, type Section, type SectionPart, stamp } from '../../core/document';
 import type { Check } from '../../core/model/checks';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import { type Text, text } from '../../core/model/text';
@@ -16,12 +16,7 @@ export function verifyDocument(
     heading: topologyName,
     lead: [...checksVerdict(checks, writes), text('Verified {0}.', stamp(at))],
     sections: [
-      ...checks.map(
-        (check): Section => ({
-          title: checkTitle(check),
-          parts: [{ kind: 'lines', lines: check.evidence }],
-        }),
-      ),
+      ...checks.map((check): Section => ({ title: checkTitle(check), parts: [evidenceOf(check)] })),
       ...conditionSections(conditions),
     ],
   };
@@ -35,6 +30,8 @@ export function checksVerdict(checks: readonly Check[], writes: boolean): Text[]
       : text('{0} of {1} checks failed.', failed, checks.length);
   return [verdict, ...(writes ? [] : [text('Writes were not checked.')])];
 }
+
+export const evidenceOf = ({ evidence }: Check): SectionPart => ({ kind: 'lines', lines: evidence });
 
 export const checkTitle = ({ what, outcome }: Check): Text =>
   text('{0} {1}', outcome === 'passed' ? '✔' : '✖', what);

@@ -39,15 +39,13 @@ export function sayOnce(
   return others.length === 0 ? first.what : text('{0} (likewise {1})', first.what, shortNameList(others));
 }
 
+/** Leaves out the findings whose cause is among them. */
+export const withoutSymptoms = (findings: readonly Finding[]): Finding[] =>
+  findings.filter(({ causedBy }) => !findings.some(({ id }) => id === causedBy));
+
 /** Each group of causes, with the groups of their symptoms. */
 export const groupWithSymptoms = (findings: readonly Finding[], nodes: readonly NodeSnapshot[]) =>
-  groupAlike(
-    findings.filter(({ causedBy }) => !findings.some(({ id }) => id === causedBy)),
-    nodes,
-  ).map((causes) => ({
-    causes,
-    symptoms: groupAlike(
-      findings.filter(({ causedBy }) => causes.some(({ id }) => id === causedBy)),
-      nodes,
-    ),
-  }));
+  groupAlike(withoutSymptoms(findings), nodes).map((causes) => {
+    const symptoms = findings.filter(({ causedBy }) => causes.some(({ id }) => id === causedBy));
+    return { causes, symptoms: groupAlike(symptoms, nodes) };
+  });

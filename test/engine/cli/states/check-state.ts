@@ -20,6 +20,9 @@ const NEVER_PRINTED = {
   'an empty list or value': /known: *(\.|$)|\bundefined\b|\bNaN\b|\b[Aa]ll 0 |\b0 of 0\b/m,
 };
 
+/** These do not end the lockout of a killed restore, as the first command about its topology does. */
+const ABOUT_NO_TOPOLOGY = ['run', 'remove-engine', 'ls'];
+
 /** For cells that need a topology of their own. The smallest shape has most turns, to save time. */
 const ROTATION: readonly Shape[] = ['replication', 'sentinel', 'replication', 'cluster', 'replication'];
 
@@ -152,7 +155,7 @@ function checkCells(name: StateName, all: readonly Cell[], suffix: string): void
       else expect(left?.temporary, 'no run will empty or remove it').toBeUndefined();
     }
     if (changes && command.changes !== 'data') await expectKeysKept(subject);
-    else if (!changes) await subject.expectKeysUntouched();
+    else if (!changes) await subject.expectKeysUntouched(ABOUT_NO_TOPOLOGY.includes(cell.name));
   }
 
   beforeAll(() => {

@@ -89,8 +89,8 @@ export class Subject {
   }
 
   /** A restore that the worker is in the middle of has locked us out, and puts the rules back when it ends. */
-  async #keysOn(node: NodeSnapshot): Promise<unknown> {
-    const users = this.worker ? String(await this.send(node, 'ACL', 'USERS')) : '';
+  async #keysOn(node: NodeSnapshot, mayBeLockedOut = false): Promise<unknown> {
+    const users = this.worker || mayBeLockedOut ? String(await this.send(node, 'ACL', 'USERS')) : '';
     if (users.includes(LOCKOUT_PREFIX))
       await this.send(node, 'ACL', 'SETUSER', String(await this.send(node, 'ACL', 'WHOAMI')), '+keys');
     return this.send(node, 'KEYS', '*');
@@ -111,9 +111,9 @@ export class Subject {
   }
 
   /** Asks only the nodes that were masters when it was last looked at, which is enough if nothing has changed. */
-  async expectKeysUntouched(): Promise<void> {
+  async expectKeysUntouched(mayBeLockedOut: boolean): Promise<void> {
     const masters = this.#listed?.nodes.filter((node) => observedRole(node) === 'master') ?? [];
-    const keys = await Promise.all(masters.map((node) => this.#keysOn(node)));
+    const keys = await Promise.all(masters.map((node) => this.#keysOn(node, mayBeLockedOut)));
     if (masters.length > 0) expect(keys.flat()).toEqual(expect.arrayContaining([...this.keys]));
   }
 

@@ -76,7 +76,7 @@ remove-backup    | ok      ok      ok        ok     ok      ok    ok   ok    ok 
 export           | ok      no      no        ok     no      no    warn ok    ok     ok          ok        ok         warn     ok        no      no
 export --format  | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        no      ok
 explain          | ok      ok      ok        ok     warn    warn  warn ok    ok     ok          ok        ok         ok       ok        no      warn
-report           | ok      fail    fail      ok     fail    fail  fail ok    ok     warn        fail      fail       fail     ok        no      fail
+report           | ok      fail    fail      ok     fail    fail  fail ok    ok     fail        fail      fail       fail     ok        no      fail
 exercise test    | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
 completion       | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
 mcp              | ok      warn    warn      ok     warn    warn  warn ok    ok     warn        ok        warn       warn     ok        ok      warn

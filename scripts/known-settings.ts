@@ -1,7 +1,7 @@
 // Writes the table of settings that `lint` knows, from real servers: npx tsx scripts/known-settings.ts
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { groupBy } from '../src/core/model/util/group-by';
+import { groupBy } from '../src/core/model/util/collections';
 import { ensureImages } from '../test/lab/images';
 import { PROBED_IMAGES, settingsOf, unite } from '../test/lab/probe-settings';
 

@@ -1,8 +1,7 @@
 /** What the page may ask of the extension. The page imports only the types, and the extension loads zod for the first call. */
 import * as z from 'zod/mini';
 import { FAULTS } from './core/model/observed/drill-report';
-import type { MoveMethod } from './core/model/slots/migration-progress';
-import { areMoves, type Move } from './core/model/slots/move';
+import { areMoves, type Move, type MoveMethod } from './core/model/slots/migration-progress';
 
 /** Actions on a running or interrupted migration; each is also a command. */
 const MIGRATION_ACTIONS = ['pause', 'continue', 'cancel', 'finish', 'undo'] as const;

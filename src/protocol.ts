@@ -1,8 +1,7 @@
 import type { TimelineChange, TimelineEntry } from './core/activity/entry';
 import type { ClientAccess } from './core/model/observed/client-access';
 import type { ShownStart } from './core/model/observed/next-start';
-import type { FailoverCondition } from './core/model/rules/examination';
-import type { Finding } from './core/model/rules/rule';
+import type { FailoverCondition, Finding } from './core/model/rules/rule';
 import type { MigrationEnd, MigrationProgress } from './core/model/slots/migration-progress';
 import type { Answer, ClusterView, DataAnswer, NodeSnapshot, TopologySnapshot } from './core/model/snapshot';
 import type { Text } from './core/model/text';
@@ -20,9 +19,8 @@ import { isRecord, isStrings } from './core/model/util/json';
 import type { OutagePeriod } from './core/monitor/history/outage-log';
 import type { HistoryData } from './core/monitor/history/replication-history';
 import { isTimelineEntry } from './core/stored/activity';
-import { isRunningDrill, type RunningDrill } from './drills/drill/running-drill';
-import { areConnectedPrograms } from './drills/programs/program-guards';
-import type { ConnectedProgram } from './drills/programs/program-identity';
+import { isRunningDrill, type RunningDrill } from './drills/drill/running-drills';
+import { areConnectedPrograms, type ConnectedProgram } from './drills/programs/program-identity';
 import { type ConsoleNews, isConsoleEntry } from './learn/console/entry';
 import type { PageCall } from './protocol-calls';
 

@@ -12,7 +12,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
     'topologies/backup/ cli/seed topologies/data-safety/standing-still',
     'saved-data',
   ],
-  ['cluster-check|recorder|run-check|monitor-parser|forwarder', 'drills/cluster-check/', 'cluster-check'],
+  ['cluster-check|recorder|run-check|command-feed|forwarder', 'drills/cluster-check/', 'cluster-check'],
   ['compose|next-start|file-outcome|fix-files', 'compose/ core/stored/compose', 'compose lint main-button'],
   ['lint', 'compose/ cli/mcp', 'lint'],
   [
@@ -69,7 +69,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
     'reshard unfinished interrupted-move',
   ],
   ['partition|network-faults', 'topologies/partition/ cli/states/partitioned'],
-  ['programs|forwarder|monitor-parser', 'drills/programs/', 'endpoint'],
+  ['programs|forwarder|command-feed', 'drills/programs/', 'endpoint'],
   ['pull-image|registry-prefix', 'topologies/create/registry-prefix topologies/create/bad-days', 'mirror'],
   ['rebuild', 'topologies/rebuild/ cli/states/'],
   ['redis-cli', 'cli/redirections', 'node-tools'],

@@ -8,11 +8,10 @@ import { inspectContainer, listedContainer } from './container-views';
 import { type Containers, endpointFor } from './containers';
 import type { Events } from './events';
 import type { Execs, ExecWish } from './execs';
-import { API_VERSION, type Call, type Route, readJson, route } from './http';
+import { API_VERSION, type Call, conflict, Refusal, type Route, readJson, route, unsupported } from './http';
 import { type Images, inspectImage, listedImage } from './images';
 import { sendLog, startOfTail } from './log-file';
 import { gatewayOf, type Network, type Networks, type NetworkWish } from './networks';
-import { conflict, Refusal, unsupported } from './refusal';
 import { inspectVolume, type Volumes } from './volumes';
 
 export interface Parts {

@@ -4,8 +4,8 @@ import { lstatSync, readlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { notFound, Refusal } from './http';
 import { isPrivileged, SERVER } from './programs';
-import { notFound, Refusal } from './refusal';
 import { pathIn } from './root-folder';
 
 /** Without root, everything unpacked belongs to the current user. */

@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
+import { Refusal, unsupported } from './http';
 import type { ImageConfig } from './image-config';
-import { Refusal, unsupported } from './refusal';
 
 export interface Mount {
   readonly name: string;

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { HostConfig } from 'dockerode';
 import type { ContainerConfig, Mount } from './container-options';
+import { conflict, Refusal } from './http';
 import { launch, type Program, type Running, type Traces, watch } from './launch';
 import { killOthersInSession, processorTime, signalFirst, signalSession } from './processes';
 import { type PublishedPort, publish } from './published-ports';
 import { writeRecord } from './records';
-import { conflict, Refusal } from './refusal';
 import { hasProgram, pathIn, userIn } from './root-folder';
 import { writeServerAddress } from './server-address';
 

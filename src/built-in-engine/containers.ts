@@ -12,11 +12,11 @@ import {
 } from './container';
 import { containerConfig, mountsOf, refuseUnsupported } from './container-options';
 import type { Events } from './events';
+import { conflict, notFound, Refusal, unsupported } from './http';
 import type { Images } from './images';
 import { freeAddress, type Networks } from './networks';
 import { publishedPorts } from './published-ports';
 import { newId, readRecords } from './records';
-import { conflict, notFound, Refusal, unsupported } from './refusal';
 import { copyRoot, pathIn } from './root-folder';
 import type { Volumes } from './volumes';
 

@@ -1,12 +1,11 @@
 import { constants } from 'node:os';
 import { finished } from 'node:stream/promises';
 import type { Container } from './container';
-import { type Conversation, frame, framing } from './http';
+import { type Conversation, conflict, frame, framing, notFound, Refusal } from './http';
 import { launchBeside } from './launch';
 import { terminalBelow } from './processes';
 import { run } from './programs';
 import { newId } from './records';
-import { conflict, notFound, Refusal } from './refusal';
 
 export interface ExecWish {
   readonly Cmd: readonly string[];

@@ -1,4 +1,4 @@
-import { unsupported } from './refusal';
+import { unsupported } from './http';
 
 /** How an image is run, in the field names of Docker's API. */
 export interface ImageConfig {

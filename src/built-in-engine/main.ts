@@ -20,12 +20,11 @@ import { routesOf } from './api';
 import { Containers } from './containers';
 import { Events } from './events';
 import { Execs } from './execs';
-import { type Route, route, serve } from './http';
+import { Refusal, type Route, route, serve } from './http';
 import { Images } from './images';
 import { assertProgramsInstalled } from './launch';
 import { Networks } from './networks';
 import { programPath } from './programs';
-import { Refusal } from './refusal';
 import { Volumes } from './volumes';
 
 /** `main FOLDER`: runs an engine that keeps its state and its socket, `engine.sock`, in that folder. */

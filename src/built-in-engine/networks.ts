@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { conflict, notFound, Refusal, unsupported } from './http';
 import { newId, readRecords, writeRecord } from './records';
-import { conflict, notFound, Refusal, unsupported } from './refusal';
 
 export interface Network {
   readonly id: string;

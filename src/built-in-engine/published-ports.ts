@@ -1,6 +1,6 @@
 import { connect, createServer, type Server } from 'node:net';
 import type { HostConfig } from 'dockerode';
-import { Refusal, unsupported } from './refusal';
+import { Refusal, unsupported } from './http';
 
 export interface PublishedPort {
   readonly inside: number;

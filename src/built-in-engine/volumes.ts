@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { notFound, Refusal } from './http';
 import { readRecords, writeRecord } from './records';
-import { notFound, Refusal } from './refusal';
 
 export interface Volume {
   readonly name: string;

@@ -1,6 +1,5 @@
 /** The files that a Dockerfile copies into an image. `up` overlooks their changes unless it is told to build. */
-import { mountAt as presentMountAt } from '../core/model/config/data-files';
-import { keptInVolume } from '../core/model/config/file-in-volume';
+import { keptInVolume, mountAt as presentMountAt } from '../core/model/config/data-files';
 import { isBelow, type Mount } from '../core/model/observed/evidence';
 import { type Text, text } from '../core/model/text';
 import { baseName } from '../core/startup/container';

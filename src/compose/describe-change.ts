@@ -1,6 +1,6 @@
 import { isSecretName } from '../core/model/mask';
 import { type Text, text } from '../core/model/text';
-import { groupBy } from '../core/model/util/group-by';
+import { groupBy } from '../core/model/util/collections';
 import { placeOf, type Span, spanOf, spansOf, textOf, type Word } from '../core/startup/traced';
 import { type Change, plainValue, type SettingChange, type Value } from './change';
 import { stepsFor } from './edit/apply-changes';

@@ -2,7 +2,7 @@
 
 import type { Patch } from '../core/model/observed/next-start';
 import { render, type Text, text } from '../core/model/text';
-import { groupBy } from '../core/model/util/group-by';
+import { groupBy } from '../core/model/util/collections';
 import type { Span } from '../core/startup/traced';
 import { afterEditOf } from './built-files';
 import type { Change } from './change';

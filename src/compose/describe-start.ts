@@ -2,7 +2,7 @@
 import { namesOf } from '../core/model/node-names';
 import type { NextStart, NextStep, Patch, StartProblem } from '../core/model/observed/next-start';
 import { joinTexts, render, type Text, text } from '../core/model/text';
-import { groupBy } from '../core/model/util/group-by';
+import { groupBy } from '../core/model/util/collections';
 
 export const BACKED_UP_FIRST = text('Topology Lab backs that data up before it changes the files.');
 

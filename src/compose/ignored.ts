@@ -1,8 +1,7 @@
 /** Problems that the user has accepted, by an option or by a comment such as `# topology-lab-ignore masterauth, bind`. */
 
 import type { PatchedFile } from '../core/model/observed/next-start';
-import { getOrCreate, oncePer } from '../core/model/util/cache';
-import { groupBy } from '../core/model/util/group-by';
+import { getOrCreate, groupBy, oncePer } from '../core/model/util/collections';
 import type { Span } from '../core/startup/traced';
 import type { Problem } from './checks/check-context';
 import { indentAt, lineBreakOf, lineEnd, lineStart, withEdits } from './edit/text-edit';

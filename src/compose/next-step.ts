@@ -6,8 +6,7 @@
  * - It removes the containers that a service has beyond its scale.
  */
 
-import { mountAt } from '../core/model/config/data-files';
-import { isAnonymous } from '../core/model/config/file-in-volume';
+import { isAnonymous, mountAt } from '../core/model/config/data-files';
 import { isBelow } from '../core/model/observed/evidence';
 import type { DataKeeping, NextStep, Patch } from '../core/model/observed/next-start';
 import { slashed, volumeOfFile } from './built-files';

@@ -2,7 +2,7 @@
 import { isSecretName } from '../core/model/mask';
 import { isOrdinaryWord, patternFor, valueMask, wordsIn } from '../core/model/mask-values';
 import type { Text } from '../core/model/text';
-import { oncePer } from '../core/model/util/cache';
+import { oncePer } from '../core/model/util/collections';
 import { spansOf, type Traced, textOf, untraced, type Word } from '../core/startup/traced';
 import { meantSetting, partsOf } from './checks/setting-forms';
 import { type Directive, directivesNamed } from './read/service-start';

@@ -1,7 +1,7 @@
 import type { NextStart, Patch, StartProblem } from '../core/model/observed/next-start';
 import { causesIn, type Finding } from '../core/model/rules/rule';
 import { render, type Text, text } from '../core/model/text';
-import { groupBy } from '../core/model/util/group-by';
+import { groupBy } from '../core/model/util/collections';
 import { placeOf } from '../core/startup/traced';
 import { type Difference, differenceIn } from './changed-since';
 import { isOneOf, keyOf, type LiveState, type Problem } from './checks/check-context';

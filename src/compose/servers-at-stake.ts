@@ -1,8 +1,8 @@
 /** The servers whose data an edit of Compose files may cost at the next `up`, and where they would have saved it. */
 
 import type { DataFolder, ServerAtStake } from '../core/model/observed/next-start';
+import { groupBy } from '../core/model/util/collections';
 import { deepEqual } from '../core/model/util/deep-equal';
-import { groupBy } from '../core/model/util/group-by';
 import { containerPath } from '../core/startup/container';
 import { isRedis } from './checks/groups';
 import { changedMembers } from './edit/edit-effects';

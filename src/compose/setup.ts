@@ -2,8 +2,7 @@
 
 import type { NodeSnapshot } from '../core/model/snapshot';
 import { type Text, text } from '../core/model/text';
-import { getOrCreate, oncePer } from '../core/model/util/cache';
-import { groupBy } from '../core/model/util/group-by';
+import { getOrCreate, groupBy, oncePer } from '../core/model/util/collections';
 import type { Directive } from '../core/startup/directives';
 import type { ImageDefaults } from '../core/startup/images';
 import { mountAt } from './read/container-files';

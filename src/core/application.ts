@@ -4,13 +4,12 @@ import type { TopologyLocks } from './locks/topology-locks';
 import type { Log } from './model/log';
 import type { NextStart } from './model/observed/next-start';
 import type { OperationContext } from './model/operation-context';
-import type { Examination } from './model/rules/examination';
-import type { Finding } from './model/rules/rule';
+import type { Examination, Finding } from './model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from './model/snapshot';
 import type { Text } from './model/text';
-import type { Diagnoser } from './monitor/diagnoser';
 import type { EngineMonitor } from './monitor/engine-monitor';
 import type { EngineSessions } from './monitor/engine-sessions';
+import type { Diagnoser } from './monitor/roles';
 
 /** What use cases need of folders that they may not import. src/features.ts hands it in. */
 export interface Features {

@@ -2,7 +2,6 @@
 // into many small files.
 
 export { importIntoTopology } from './backup/backup';
-export { findData } from './backup/data-sources';
-export { imageForSources } from './backup/image-for-sources';
+export { findData, imageForSources } from './backup/data-sources';
 export { endLeftLockouts } from './backup/lockout/admit-clients';
 export { loadTopologyFile } from './topology-file/load-topology-file';

@@ -1,5 +1,4 @@
-import { LossRefused } from '../core/model/loss';
-import type { OperationContext } from '../core/model/operation-context';
+import { LossRefused, type OperationContext } from '../core/model/operation-context';
 import type { Text } from '../core/model/text';
 
 /** What a user reads before agreeing to a change. */

@@ -16,11 +16,10 @@ import { type Text, text } from '../core/model/text';
 import type { NodeControl } from '../core/monitor/roles';
 import { rest } from '../core/wait';
 import { endLeftLockouts } from './backup/lockout/admit-clients';
+import { refreshTimeSeries } from './nodes/modules';
 import { warnOf } from './nodes/node-handle';
-import { refreshTimeSeries } from './nodes/refresh-time-series';
 import { closeSentinels } from './servers/close-sentinels';
-import { keepTopology } from './temporary/keep-topology';
-import { whileReading } from './temporary/read-unused-topology';
+import { keepTopology, whileReading } from './temporary/keep-topology';
 
 interface Ending {
   readonly severity: Severity;

@@ -7,9 +7,8 @@ import type { Command } from './core/command-context';
 import { chooseContext, hideEngine, removeBuiltIn, showAnotherEngine, startBuiltIn } from './core/engines';
 import { GROUPS, groupCommand } from './core/groups';
 import { setRegistryPrefix } from './core/registry-prefix';
-import { addServers, removeServers } from './diagnosis/addresses';
+import { addFromKubernetes, addServers, removeServers } from './diagnosis/addresses';
 import { belongsTo } from './diagnosis/belongs-to';
-import { addFromKubernetes } from './diagnosis/kubernetes';
 import { copyDiagnosis, fixCommand, verifyCommand } from './diagnosis/repair';
 import { howBuilt, saveReport } from './diagnosis/report';
 import { checkClusterCommand, stopClusterCheckCommand } from './drills/cluster-check';
@@ -21,8 +20,8 @@ import {
   endExerciseCommand,
   nextExerciseCommand,
   startExerciseCommand,
+  startExerciseFileCommand,
 } from './learn/exercise';
-import { startExerciseFileCommand } from './learn/exercise-file';
 import * as access from './topologies/access';
 import { changeSettings, changeVersion } from './topologies/apply';
 import * as backup from './topologies/backup';

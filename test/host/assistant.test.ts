@@ -6,8 +6,8 @@ import {
   lm,
   type PreparedToolInvocation,
 } from 'vscode';
-import { drillTool, failOverTool, repairTool, reshardTool } from '../../src/api/changing-tools';
 import type { AssistantTool } from '../../src/api/core/tool';
+import { drillTool, failOverTool, repairTool, reshardTool } from '../../src/api/tools';
 import { createTool, removeTool } from '../../src/api/topologies/lifecycle-tools';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';

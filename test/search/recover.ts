@@ -10,7 +10,7 @@ import type { JoiningNode, TopologySnapshot } from '../../src/core/model/snapsho
 import { render } from '../../src/core/model/text';
 import { nodeAt, observedRole, topologyStructure } from '../../src/core/model/topology';
 import { prepareRepair } from '../../src/diagnosis/repair/prepare-repair';
-import { undoInterruptedDrill } from '../../src/drills/drill/interrupted-drills';
+import { undoInterruptedDrill } from '../../src/drills/drill/undo-interrupted-drill';
 import { discardAddition, resumeAddition } from '../../src/topologies/scaling/scaling';
 import { actOnNodes } from '../../src/topologies/start-stop/node-actions';
 import { work } from '../fixtures/fixture';

@@ -1,9 +1,8 @@
-import { namesOn } from '../../src/core/model/health/describe-split';
-import { type Side, type Split, successorOf } from '../../src/core/model/health/sides';
+import { describeWrites } from '../../src/core/model/format';
+import { namesOn, type Side, type Split, successorOf } from '../../src/core/model/health/sides';
 import { isMajority } from '../../src/core/model/sizes';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { membersOf, type Shard } from '../../src/core/model/topology';
-import { describeWrites } from '../../src/core/model/write-count';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { tintClass } from '../slots/tints';

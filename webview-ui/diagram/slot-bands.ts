@@ -1,4 +1,4 @@
-import type { Move } from '../../src/core/model/slots/move';
+import type { Move } from '../../src/core/model/slots/migration-progress';
 import { svg, type VNode } from '../rendering/elements';
 import type { SlotRun } from '../slots/owners';
 import { tintClass } from '../slots/tints';

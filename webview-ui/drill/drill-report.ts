@@ -17,6 +17,7 @@ import {
 } from '../../src/drills/drill/drill-result';
 import { possibleFaults } from '../../src/drills/drill/plan-drill';
 import {
+  describeRequests,
   failedRequestsFigure,
   GRADE_WORDS,
   interruptionFigure,
@@ -26,7 +27,6 @@ import {
   programsGrade,
   programsHeadline,
 } from '../../src/drills/drill/with-programs/program-figures';
-import { describeRequests } from '../../src/drills/drill/with-programs/program-run';
 import { programTitle } from '../../src/drills/programs/program-impact';
 import { shardFor } from '../../src/topologies/failover/plan-failover';
 import { duration, localize, localizeAll, number, t } from '../l10n';

@@ -1,4 +1,4 @@
-import type { DrillStage, RunningDrill } from '../../src/drills/drill/running-drill';
+import type { DrillStage, RunningDrill } from '../../src/drills/drill/running-drills';
 import { faultWords } from '../../src/drills/faults/faults';
 import { localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';

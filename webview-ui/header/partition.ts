@@ -1,5 +1,9 @@
-import { describeSides, splitConsequence, splitHeadline } from '../../src/core/model/health/describe-split';
-import type { Split } from '../../src/core/model/health/sides';
+import {
+  describeSides,
+  type Split,
+  splitConsequence,
+  splitHeadline,
+} from '../../src/core/model/health/sides';
 import { clock, duration, localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { findingsButton } from '../side-panel/findings';

@@ -1,6 +1,5 @@
 import { formatBytes } from '../../src/core/model/format';
-import type { MigrationEstimate, MoveMethod } from '../../src/core/model/slots/migration-progress';
-import type { Move } from '../../src/core/model/slots/move';
+import type { MigrationEstimate, Move, MoveMethod } from '../../src/core/model/slots/migration-progress';
 import type { CallResult } from '../../src/protocol';
 import { localize, number, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';

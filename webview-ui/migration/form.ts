@@ -1,6 +1,6 @@
 import { nameWithin } from '../../src/core/model/node-names';
 import { countSlots, formatSlots } from '../../src/core/model/slot-ranges';
-import type { Move } from '../../src/core/model/slots/move';
+import type { Move } from '../../src/core/model/slots/migration-progress';
 import type { MoveForm } from '../../src/protocol';
 import { slotsByMaster } from '../../src/topologies/slots/plans/moves';
 import { localize, number, t } from '../l10n';

@@ -1,6 +1,5 @@
 import { formatSlots, rangesOf } from '../../src/core/model/slot-ranges';
-import type { MigrationProgress } from '../../src/core/model/slots/migration-progress';
-import type { Move } from '../../src/core/model/slots/move';
+import type { MigrationProgress, Move } from '../../src/core/model/slots/migration-progress';
 import { isReadOnly } from '../../src/core/model/sources';
 import type { MigrationAction, MigrationStatus } from '../../src/protocol';
 import { cell, type Header, told } from '../header/parts';

@@ -1,4 +1,4 @@
-import type { FailoverCondition } from '../../src/core/model/rules/examination';
+import type { FailoverCondition } from '../../src/core/model/rules/rule';
 import { failoverOutlook, outcomeWords } from '../../src/diagnosis/findings/outlook/failover-outlook';
 import { localize, t } from '../l10n';
 import { type Child, el, screenReaderOnly } from '../rendering/elements';

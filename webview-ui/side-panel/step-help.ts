@@ -1,7 +1,7 @@
 import type { ExerciseAction, ExerciseStep } from '../../src/core/model/exercise-plan';
 import { currentStep, hidesFindings, offersSolution } from '../../src/core/model/exercise-steps';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import { groupBy } from '../../src/core/model/util/group-by';
+import { groupBy } from '../../src/core/model/util/collections';
 import { joinWords } from '../../src/learn/console/command-line';
 import { planStep, type StepAction } from '../../src/learn/console/exercise-step';
 import { filledIn, nodesCalled } from '../../src/learn/exercises/runner/plan-nodes';

@@ -1,6 +1,6 @@
 import { filedAt, type TimelineChange, type TimelineEntry } from '../../src/core/activity/entry';
 import type { Text } from '../../src/core/model/text';
-import { oncePer } from '../../src/core/model/util/cache';
+import { oncePer } from '../../src/core/model/util/collections';
 import { eventWords, tellsEvent } from '../../src/core/stored/event-texts';
 
 /** The most entries kept, in case the extension ever sends more than it keeps itself. */

@@ -1,4 +1,4 @@
-import { getOrCreate } from '../../src/core/model/util/cache';
+import { getOrCreate } from '../../src/core/model/util/collections';
 import {
   type HistoryData,
   SERIES,

@@ -17,14 +17,13 @@ import type { ClientAccess } from '../../src/core/model/observed/client-access';
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
 import type { ShownStart } from '../../src/core/model/observed/next-start';
 import type { ProgramsReport } from '../../src/core/model/observed/program-impact';
-import type { FailoverCondition } from '../../src/core/model/rules/examination';
-import type { Finding } from '../../src/core/model/rules/rule';
+import type { FailoverCondition, Finding } from '../../src/core/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import { isReadOnly } from '../../src/core/model/sources';
 import { type Text, text } from '../../src/core/model/text';
 import { leaderOf, membersOf, type Shard, type TopologyStructure } from '../../src/core/model/topology';
 import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';
-import type { RunningDrill } from '../../src/drills/drill/running-drill';
+import type { RunningDrill } from '../../src/drills/drill/running-drills';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
 import type {
   CallResult,

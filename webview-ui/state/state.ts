@@ -1,11 +1,10 @@
 import type { ClientAccess } from '../../src/core/model/observed/client-access';
 import type { ShownStart } from '../../src/core/model/observed/next-start';
-import type { FailoverCondition } from '../../src/core/model/rules/examination';
-import type { Finding } from '../../src/core/model/rules/rule';
+import type { FailoverCondition, Finding } from '../../src/core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import type { Text } from '../../src/core/model/text';
 import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';
-import type { RunningDrill } from '../../src/drills/drill/running-drill';
+import type { RunningDrill } from '../../src/drills/drill/running-drills';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
 import type { MigrationStatus, PageUpdate, StepStatus, ToPage, UpdatedNode } from '../../src/protocol';
 import { type Events, eventsFrom, withChange } from './events';

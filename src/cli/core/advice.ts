@@ -1,5 +1,5 @@
 import { Failure, type FailureAction, failureSentence } from '../../core/model/failure';
-import { UntestedVersion } from '../../core/model/images/untested-version';
+import { UntestedVersion } from '../../core/model/images/official-images';
 import { maskSecrets } from '../../core/model/mask';
 import { shellWord } from '../../core/model/quoting';
 import type { Translate } from '../../core/model/text';

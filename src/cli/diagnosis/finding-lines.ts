@@ -1,6 +1,6 @@
-import { groupWithSymptoms, sayOnce } from '../../core/model/rules/alike';
 import { repairText } from '../../core/model/rules/repair-text';
 import type { Finding } from '../../core/model/rules/rule';
+import { groupWithSymptoms, sayOnce } from '../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { findingName } from '../../diagnosis/repair/plans/finding-name';
 import { findingsToRepair } from '../../diagnosis/repair/plans/rounds';

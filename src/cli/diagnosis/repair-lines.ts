@@ -13,11 +13,11 @@ import { isAboutSaving } from '../../core/model/config/saving';
 import { failureSentence } from '../../core/model/failure';
 import type { Patch } from '../../core/model/observed/next-start';
 import { shellWord } from '../../core/model/quoting';
-import { groupAlike, sayOnce, withoutSymptoms } from '../../core/model/rules/alike';
 import type { Finding } from '../../core/model/rules/rule';
+import { groupAlike, sayOnce, withoutSymptoms } from '../../core/model/rules/symptoms';
 import type { Level, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { joinedByNodes } from '../../diagnosis/repair/plans/joined-by-nodes';
 import {
   type FindingPlan,

@@ -7,11 +7,11 @@ import { isToldIn } from '../../core/model/health/topology-health';
 import { someNames } from '../../core/model/node-names';
 import { CLIENT_PLACES, type ClientAccess, type ClientPlace } from '../../core/model/observed/client-access';
 import type { NextStart } from '../../core/model/observed/next-start';
-import type { FailoverCondition } from '../../core/model/rules/examination';
+import type { FailoverCondition } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, sourceCan } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import {
   accessAnswer,
   alarmingPlace,

@@ -18,10 +18,9 @@ import {
   wasObserved,
 } from '../../drills/programs/program-impact';
 import { say } from '../core/output';
-import { isRandomName } from '../topologies/arguments/topology-fields';
-import { adviceLines } from './client-report';
+import { isRandomName } from '../topologies/arguments/spec-options';
+import { adviceLines, programLabel } from './client-report';
 import { junitXml } from './junit';
-import { programLabel } from './plain-drill';
 
 export interface Limits {
   /** The longest that the user's programs may be interrupted, ms. If set, they must also survive. */

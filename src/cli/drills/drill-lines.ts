@@ -8,15 +8,13 @@ import {
   lessons,
   testClientsOutcome,
 } from '../../drills/drill/drill-result';
-import { programsHeadline } from '../../drills/drill/with-programs/program-figures';
-import { describeRequests } from '../../drills/drill/with-programs/program-run';
+import { describeRequests, programsHeadline } from '../../drills/drill/with-programs/program-figures';
 import { faultWords } from '../../drills/faults/faults';
 import { hasTrouble, programSummary } from '../../drills/programs/program-impact';
 import { SIGNS, say } from '../core/output';
 import { wrapText } from '../core/wrap-lines';
-import { briefFixLines, evidenceLines, fixLines, verdictLines } from './client-report';
+import { briefFixLines, evidenceLines, fixLines, programLabel, verdictLines } from './client-report';
 import { type Expectation, scriptEffects } from './drill-expectations';
-import { programLabel } from './plain-drill';
 
 const expectationLines = ({ what, failure, subject = what, passed = what }: Expectation): string[] =>
   failure === undefined

@@ -7,17 +7,16 @@ import { text } from '../../core/model/text';
 import { compareWithEarlier } from '../../drills/drill/drill';
 import { programsDocument } from '../../drills/drill/drill-reports';
 import type { DrillTimes } from '../../drills/drill/with-programs/drill-programs';
-import { faultMsAfterWatching, USUAL_FAULT_MS } from '../../drills/faults/fault-duration';
+import { faultMsAfterWatching, USUAL_FAULT_MS } from '../../drills/faults/fault-options';
 import { programsOutcome } from '../../drills/programs/programs-outcome';
 import { writeText } from '../core/files';
 import type { Invocation } from '../core/invocation';
 import { say } from '../core/output';
-import { isRandomName } from '../topologies/arguments/topology-fields';
-import { adviceLines } from './client-report';
+import { isRandomName } from '../topologies/arguments/spec-options';
+import { adviceLines, plainDrill, plainPrograms } from './client-report';
 import { type Expectation, expectationsOf, junitReport, programExpectations } from './drill-expectations';
 import { drillLines, programReportLines, requestNotes, withVerboseHint } from './drill-lines';
 import { junitXml } from './junit';
-import { plainDrill, plainPrograms } from './plain-drill';
 import type { TimedOptions, VerdictOptions } from './verdict-options';
 
 /** A program must not fail for lack of time that its limit allows. ms */

@@ -5,7 +5,7 @@ import { exactDuration } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { proposeDrill } from '../../drills/drill/drill';
 import { type Runbook, scriptCommand, USUAL_SCRIPT_MS } from '../../drills/drill/runbook';
-import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../drills/faults/fault-names';
+import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../drills/faults/fault-options';
 import { accessForPrograms } from '../../topologies/connection-code/program-access';
 import { certificateFolder } from '../core/application';
 import type { Invocation } from '../core/invocation';

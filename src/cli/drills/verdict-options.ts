@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { exactDuration } from '../../core/model/format';
-import { MAX_FAULT_MS } from '../../drills/faults/fault-duration';
+import { MAX_FAULT_MS } from '../../drills/faults/fault-options';
 import { duration, whole } from '../core/options';
 import type { Limits } from './drill-expectations';
 

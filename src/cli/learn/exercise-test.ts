@@ -14,7 +14,7 @@ import { failureLines } from '../core/advice';
 import { type Invocation, perform } from '../core/invocation';
 import { sampleCommand } from '../core/options';
 import { SIGNS, say } from '../core/output';
-import { randomName } from '../topologies/arguments/topology-fields';
+import { randomName } from '../topologies/arguments/spec-options';
 
 interface ExerciseFile {
   readonly file: string;

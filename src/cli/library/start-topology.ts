@@ -5,10 +5,8 @@ import { markdownText } from '../../core/document';
 import type { Backup } from '../../core/model/backup';
 import type { Activity } from '../../core/model/conditions';
 import { natMapOf } from '../../core/model/connection-info';
-import { existing, Failure } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
-import { NOTHING_CHANGED } from '../../core/model/partly-done';
+import { existing, Failure, NOTHING_CHANGED } from '../../core/model/failure';
+import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isPaused, observedRole } from '../../core/model/topology';
@@ -18,7 +16,7 @@ import { setScaleFromEnvironment } from '../../core/time-limits';
 import { startClusterCheck } from '../../drills/cluster-check/cluster-check';
 import { clusterCheckReport, clusterCommand } from '../../drills/cluster-check/cluster-check-report';
 import { proposeDrill } from '../../drills/drill/drill';
-import { checkedFaultMs, faultMsAfterWatching } from '../../drills/faults/fault-duration';
+import { checkedFaultMs, faultMsAfterWatching } from '../../drills/faults/fault-options';
 import { type ForwardedNodes, forwardNodes } from '../../drills/programs/forward-nodes';
 import {
   assertEndpointPossible,
@@ -56,8 +54,8 @@ import { createApplication } from '../core/application';
 import { debugLog } from '../core/debug-log';
 import { say } from '../core/output';
 import { acceptedFindings } from '../diagnosis/accepted-findings';
+import { plainDrill } from '../drills/client-report';
 import { CHECK_TITLE, plainClusterCheck } from '../drills/plain-cluster-check';
-import { plainDrill } from '../drills/plain-drill';
 import type {
   ChangeOptions,
   ClusterCheckOptions,
@@ -68,7 +66,7 @@ import type {
   startTopology as StartTopology,
   TestTopology,
 } from '../library-types';
-import { randomName, specOf } from '../topologies/arguments/topology-fields';
+import { randomName, specOf } from '../topologies/arguments/spec-options';
 
 /** Runs a topology in this process. The package's function of this name has the keeper call it. */
 export const startTopology: typeof StartTopology = async (options = {}) => {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { plainTopology } from '../../api/core/plain-topology';
 import { Failure } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
+import { refuseLoss } from '../../core/model/operation-context';
 import { shellWord } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -30,10 +30,8 @@ import { type Invocation, perform } from '../core/invocation';
 import { ACCEPT_LOSS, DRY_RUN, sampleCommand, whole } from '../core/options';
 import { say } from '../core/output';
 import { plainPlan, planLines, showPlans, unchanged } from '../core/plans';
-import { programLines } from '../drills/client-report';
-import { plainPrograms } from '../drills/plain-drill';
-import { field, forShape, type SpecOptions } from './arguments/spec-options';
-import { usualClients } from './arguments/topology-fields';
+import { plainPrograms, programLines } from '../drills/client-report';
+import { field, forShape, type SpecOptions, usualClients } from './arguments/spec-options';
 
 interface ApplyOptions extends Pick<SpecOptions, 'image' | 'masters' | 'replicas' | 'sentinels' | 'set'> {
   readonly to?: string;

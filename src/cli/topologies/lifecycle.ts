@@ -7,9 +7,8 @@ import {
   NAT_MAP_VARIABLE,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
-import { Failure } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
-import { afterChanges } from '../../core/model/partly-done';
+import { afterChanges, Failure } from '../../core/model/failure';
+import { refuseLoss } from '../../core/model/operation-context';
 import { shellWord } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';

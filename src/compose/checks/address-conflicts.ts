@@ -1,7 +1,7 @@
 /** Two nodes that want the same port or address, as happens when a service is copied. */
-import { isInSubnet } from '../../core/model/addresses/subnets';
+import { isInSubnet } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
-import { oncePer } from '../../core/model/util/cache';
+import { oncePer } from '../../core/model/util/collections';
 import type { Span } from '../../core/startup/traced';
 import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';

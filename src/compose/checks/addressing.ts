@@ -1,9 +1,8 @@
 /** Chooses addresses that still lead to a server after the next start. */
-import { isAddress } from '../../core/model/addresses/addresses';
-import { hostAddresses, isInSubnet, lastEighth } from '../../core/model/addresses/subnets';
+import { hostAddresses, isAddress, isInSubnet, lastEighth } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { getOrCreate, oncePer } from '../../core/model/util/cache';
+import { getOrCreate, oncePer } from '../../core/model/util/collections';
 import type { Change } from '../change';
 import { isIgnored } from '../ignored';
 import { allServices } from '../read/compare-readings';

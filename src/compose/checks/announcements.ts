@@ -3,10 +3,9 @@
  * address and the published ports there, so such a value is corrected, but never removed.
  */
 
-import { isAddress, isLocalhost } from '../../core/model/addresses/addresses';
-import { isInSubnet } from '../../core/model/addresses/subnets';
+import { isAddress, isInSubnet, isLocalhost } from '../../core/model/addresses/addresses';
 import { type Text, text } from '../../core/model/text';
-import { only } from '../../core/model/util/group-by';
+import { only } from '../../core/model/util/collections';
 import { type Change, changeSetting } from '../change';
 import { type Setting, settingOf } from '../read/service-start';
 import { type Member, networksIn, type ServerMember, settingText } from '../setup';

@@ -1,8 +1,7 @@
 /** What the checks of the next start look at: the files, and the servers if there are any. */
 
 import { hasAllKeysOf, shareHistory } from '../../core/model/copies/compare-replies';
-import { atLeast, versionOf } from '../../core/model/images/server-version';
-import { versionInTag } from '../../core/model/images/version-in-tag';
+import { atLeast, versionInTag, versionOf } from '../../core/model/images/server-version';
 import type { ServerAccess } from '../../core/model/observed/evidence';
 import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';

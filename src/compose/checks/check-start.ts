@@ -1,9 +1,8 @@
-import { mountAt as presentMountAt } from '../../core/model/config/data-files';
-import { isAnonymous } from '../../core/model/config/file-in-volume';
+import { isAnonymous, mountAt as presentMountAt } from '../../core/model/config/data-files';
 import type { DataKeeping } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
 import { keysOf, observedRole } from '../../core/model/topology';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { joinedByService, WITHOUT_COMPOSE } from '../describe-start';
 import { isIgnored } from '../ignored';
 import { isKept, mountAt } from '../read/container-files';

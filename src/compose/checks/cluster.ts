@@ -1,11 +1,11 @@
 /** Whether the nodes would form their cluster again after the next start. */
 
 import { isBoundLocally } from '../../core/model/addresses/addresses';
-import { versionInTag } from '../../core/model/images/version-in-tag';
+import { versionInTag } from '../../core/model/images/server-version';
 import { type Text, text } from '../../core/model/text';
 import { selfPeer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { imageNamed } from '../../core/startup/images';
 import { ALLOW_PLAIN_BUS, BUS_PROTECTION, protectsBus } from '../../topologies/create/cluster-bus';
 import { changeSetting } from '../change';

@@ -1,6 +1,6 @@
 /** A cluster has to be created at the first start, and left alone at later ones, when the nodes have saved it. */
 import { isAddress } from '../../core/model/addresses/addresses';
-import { versionInTag } from '../../core/model/images/version-in-tag';
+import { versionInTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
 import { selfPeer } from '../../core/model/topology';
 import { isKnown, type Word } from '../../core/startup/traced';

@@ -1,6 +1,6 @@
 /** Which services form a topology. Running servers tell that themselves; files tell it by their links. */
 
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { imageNamed, isReplicaMode } from '../../core/startup/images';
 import { textOf } from '../../core/startup/traced';
 import { isSentinel, isServer, type Member, type ServerMember, type Setup, settingText } from '../setup';

@@ -3,8 +3,7 @@
 import { isAddress, isBoundLocally } from '../../core/model/addresses/addresses';
 import { usualName } from '../../core/model/config/directives';
 import { KNOWN_SETTINGS, type SettingForm } from '../../core/model/config/known-settings';
-import { atLeast } from '../../core/model/images/server-version';
-import { versionInTag } from '../../core/model/images/version-in-tag';
+import { atLeast, versionInTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
 import { isKnown } from '../../core/startup/traced';
 import { changeSetting, rewrite } from '../change';

@@ -1,8 +1,7 @@
 /** Invisible characters that make Compose, a shell or a server read something else than the user sees. */
 
 import { type Text, text } from '../../core/model/text';
-import { oncePer } from '../../core/model/util/cache';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy, oncePer } from '../../core/model/util/collections';
 import {
   spanOf,
   type Traced,

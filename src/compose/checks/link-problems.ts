@@ -1,7 +1,7 @@
 /** Whether replicas and sentinels would find their master. */
 
 import { isAddress } from '../../core/model/addresses/addresses';
-import { versionInTag } from '../../core/model/images/version-in-tag';
+import { versionInTag } from '../../core/model/images/server-version';
 import { majorityOf } from '../../core/model/sizes';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';

@@ -1,4 +1,4 @@
-import { oncePer } from '../../core/model/util/cache';
+import { oncePer } from '../../core/model/util/collections';
 import { isKnown } from '../../core/startup/traced';
 import { directivesNamed, type Setting, settingOf } from '../read/service-start';
 import { masterNames, type ServerMember } from '../setup';

@@ -2,7 +2,7 @@
 
 import { directivesIn, lastOf } from '../../core/model/config/directives';
 import { text } from '../../core/model/text';
-import { only } from '../../core/model/util/group-by';
+import { only } from '../../core/model/util/collections';
 import { baseName } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
 import type { Span } from '../../core/startup/traced';

@@ -2,7 +2,7 @@
 
 import { majorityOf } from '../../core/model/sizes';
 import { text } from '../../core/model/text';
-import { getOrCreate, oncePer } from '../../core/model/util/cache';
+import { getOrCreate, oncePer } from '../../core/model/util/collections';
 import { imageNamed } from '../../core/startup/images';
 import { isKnown } from '../../core/startup/traced';
 import { changeSetting } from '../change';

@@ -4,13 +4,13 @@ import {
   isAddress,
   isBoundLocally,
   isHostAlias,
+  isInSubnet,
   isLocalhost,
   isPublic,
 } from '../../core/model/addresses/addresses';
-import { isInSubnet } from '../../core/model/addresses/subnets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { nodeAt } from '../../core/model/topology';
-import { oncePer } from '../../core/model/util/cache';
+import { oncePer } from '../../core/model/util/collections';
 import { imageNamed } from '../../core/startup/images';
 import { allServices } from '../read/compare-readings';
 import { hasGap } from '../read/interpolate';

@@ -3,7 +3,7 @@
 import { type Text, text } from '../../core/model/text';
 import { keysOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { mostCommon, only } from '../../core/model/util/group-by';
+import { mostCommon, only } from '../../core/model/util/collections';
 import { settingOf } from '../read/service-start';
 import { dataFolder, keepsData, lacksAof } from '../saved-data';
 import { isServer, type Member, nameOf, namesOf } from '../setup';

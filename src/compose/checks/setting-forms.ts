@@ -6,8 +6,7 @@ import {
   MANY,
   TABLE_END,
 } from '../../core/model/config/known-settings';
-import { atLeast } from '../../core/model/images/server-version';
-import { versionInTag } from '../../core/model/images/version-in-tag';
+import { atLeast, versionInTag } from '../../core/model/images/server-version';
 import { isSecretName } from '../../core/model/mask';
 import { type Text, text } from '../../core/model/text';
 import { closestWord } from '../../core/model/util/closest-word';

@@ -1,7 +1,7 @@
 /** Servers that would write the same file, because they mount the same volume or folder. */
 
 import { text } from '../../core/model/text';
-import { oncePer } from '../../core/model/util/cache';
+import { oncePer } from '../../core/model/util/collections';
 import { containerPath, isKept, mountAt } from '../read/container-files';
 import { hasGap } from '../read/interpolate';
 import { settingOf } from '../read/service-start';

@@ -1,7 +1,7 @@
 /** Compose starts nothing if a server names a network or a service that the project lacks. */
 
 import { type Text, text } from '../../core/model/text';
-import { oncePer } from '../../core/model/util/cache';
+import { oncePer } from '../../core/model/util/collections';
 import { allServices } from '../read/compare-readings';
 import { hasGap } from '../read/interpolate';
 import type { Project } from '../read/model';

@@ -1,7 +1,7 @@
 /** Drops what would be concluded from a variable that is not set. */
 
 import { type Text, text } from '../../core/model/text';
-import { oncePer } from '../../core/model/util/cache';
+import { oncePer } from '../../core/model/util/collections';
 import type { Word } from '../../core/startup/traced';
 import type { Change } from '../change';
 import { hasGap } from '../read/interpolate';

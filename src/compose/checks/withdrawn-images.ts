@@ -3,8 +3,7 @@
  * https://github.com/bitnami/containers/issues/83267
  */
 
-import { atLeast } from '../../core/model/images/server-version';
-import { versionInTag } from '../../core/model/images/version-in-tag';
+import { atLeast, versionInTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
 import { spansOf, withoutEmptyMarks } from '../../core/startup/traced';
 import type { Member } from '../setup';

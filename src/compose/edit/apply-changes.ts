@@ -3,8 +3,8 @@
  * change and no other. That one check covers anchors, variables and files that several services share.
  */
 import { type Text, text } from '../../core/model/text';
+import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { groupBy } from '../../core/model/util/group-by';
 import type { Change } from '../change';
 import { readable } from '../read/limits';
 import { directivesNamed } from '../read/service-start';

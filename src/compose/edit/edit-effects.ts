@@ -1,8 +1,8 @@
 /** What an edit has done, as the files show when they are read again. */
 
 import { type Text, text } from '../../core/model/text';
+import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { groupBy } from '../../core/model/util/group-by';
 import { textOf } from '../../core/startup/traced';
 import { type Change, plainValue } from '../change';
 import { isRedis } from '../checks/groups';

@@ -1,6 +1,6 @@
 /** Edits of single places in a file, which leave the rest of it as it is. */
 
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy } from '../../core/model/util/collections';
 import type { Span, Word } from '../../core/startup/traced';
 
 export interface TextEdit extends Pick<Span, 'file' | 'start' | 'end'> {

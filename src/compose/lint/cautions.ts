@@ -1,11 +1,11 @@
 /** What the owner of a project has to know before it starts with a fix. */
 
 import { isAddress, isLocalhost } from '../../core/model/addresses/addresses';
-import { versionInTag } from '../../core/model/images/version-in-tag';
+import { versionInTag } from '../../core/model/images/server-version';
 import type { Patch } from '../../core/model/observed/next-start';
 import { render, type Text, type TextArg, text } from '../../core/model/text';
+import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { groupBy } from '../../core/model/util/group-by';
 import { plainValue } from '../change';
 import { keyOf, type Problem } from '../checks/check-context';
 import type { StartCheck } from '../checks/check-start';

@@ -1,7 +1,7 @@
 /** Checks a project's files with each choice of profiles, and joins the results. */
 
 import { render, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { keyOf, type LiveState, type Problem } from '../checks/check-context';
 import { checkStart, type StartCheck } from '../checks/check-start';
 import { addressIn, nodeWords } from '../checks/create-command';

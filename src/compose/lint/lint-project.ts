@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import type { Log } from '../../core/model/log';
 import type { PatchedFile, ServerAtStake } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { isRedis } from '../checks/groups';
 import type { Draft } from '../edit/apply-changes';
 import { changedMembers } from '../edit/edit-effects';

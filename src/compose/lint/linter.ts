@@ -1,7 +1,7 @@
 /** Judges a project's files by the checks of the next start, without the evidence of any server. */
 
 import { render, type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { placeOf } from '../../core/startup/traced';
 import {
   type HostInterface,

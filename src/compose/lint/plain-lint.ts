@@ -3,7 +3,7 @@
 import { isAbsolute, relative, sep } from 'node:path';
 import { Failure, failureSentence } from '../../core/model/failure';
 import { render, type Text, type Translate } from '../../core/model/text';
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy } from '../../core/model/util/collections';
 import type { Place } from '../../core/startup/traced';
 import { UnreadableFile } from '../read/limits';
 import { costsOf, losesKeys } from './cautions';

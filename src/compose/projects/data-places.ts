@@ -10,8 +10,8 @@ import { hasVolume } from '../../core/docker/volumes/volumes';
 import { projectOf, serviceOf } from '../../core/model/compose-labels';
 import type { DataFolder, KeptFile, ServerAtStake } from '../../core/model/observed/next-start';
 import { isEmptySnapshot } from '../../core/model/rdb/snapshot-fields';
-import { groupBy } from '../../core/model/util/group-by';
-import { locateFiles } from './label-paths';
+import { groupBy } from '../../core/model/util/collections';
+import { locateFiles } from './project-containers';
 
 export interface ContainerPlace {
   readonly kind: 'container';

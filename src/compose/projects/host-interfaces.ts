@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import type { Engine } from '../../core/docker/engine';
 import { listGateways } from '../../core/docker/networks/networks';
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy } from '../../core/model/util/collections';
 import type { HostInterface } from '../checks/check-context';
 
 export const ownInterfaces = (): HostInterface[] =>

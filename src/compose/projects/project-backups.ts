@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import type { Application } from '../../core/application';
 import { listAllContainers } from '../../core/docker/containers/containers';
 import { attachContainer } from '../../core/docker/containers/helper-container';
-import { hasServerProcess } from '../../core/docker/containers/server-process';
+import { hasServerProcess } from '../../core/docker/containers/stop-server';
 import { engineWords } from '../../core/docker/engine-errors';
 import { hasImage } from '../../core/docker/images/images';
 import { listBackups } from '../../core/docker/volumes/volumes';
@@ -20,7 +20,7 @@ import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../core/
 import { type Text, text } from '../../core/model/text';
 import { isLocked } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { refreshAll } from '../../core/monitor/lookup';
 import { readStartup, type Startup } from '../../core/startup/read-startup';
 import { enterPassword } from '../../diagnosis/discovery/enter-password';
@@ -32,8 +32,7 @@ import { indexesOf, librariesOf } from '../../topologies/compare-data/beside-key
 import { infoOf, keyCounts, type Server, sum } from '../../topologies/compare-data/keyspace';
 import { explained } from '../../topologies/nodes/node-handle';
 import { runOperation } from '../../topologies/run-operation';
-import { findDataFiles, findSnapshot } from '../../topologies/start-stop/newest-copy/data-files';
-import { loadFiles } from '../../topologies/start-stop/newest-copy/load-files';
+import { findDataFiles, findSnapshot, loadFiles } from '../../topologies/start-stop/newest-copy/data-files';
 import type { ContainerPlace, DataPlace, MountPlace } from './data-places';
 
 interface RunningServer {

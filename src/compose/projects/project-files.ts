@@ -13,7 +13,7 @@ import type { Engine } from '../../core/docker/engine';
 import { readImageFile, readPlainFile } from '../../core/docker/files/files';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { isRecord } from '../../core/model/util/json';
 import { MAX_FILE_BYTES } from '../read/limits';
 import type { PathKind, ProjectLabels, UserFiles } from '../read/model';

@@ -7,7 +7,7 @@ import type { Log } from '../../core/model/log';
 import type { NextStep, Patch } from '../../core/model/observed/next-start';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { engineOf } from '../../diagnosis/repair/plans/by-hand';
 import { type ProjectState, planNextStep } from '../next-step';
 import type { Project } from '../read/model';

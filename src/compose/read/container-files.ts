@@ -1,6 +1,6 @@
 /** The files that a service's container has when it is created anew. */
 import { isBelow } from '../../core/model/observed/evidence';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { baseName, containerPath, type FileState } from '../../core/startup/container';
 import { contentOf, fileContent } from '../../core/startup/content';
 import { type Image, type ImageDefaults, imageNamed, inStockImage } from '../../core/startup/images';

@@ -1,5 +1,5 @@
 /** How a later file, or a service with `extends`, changes what is defined (compose-spec, "Merge and override"). */
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy } from '../../core/model/util/collections';
 import { shortVolumeParts } from './mounts';
 import {
   fieldAt,

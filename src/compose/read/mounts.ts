@@ -1,6 +1,6 @@
 /** What a service mounts: `volumes`, `tmpfs`, `configs`, `secrets` and `volumes_from`. */
 
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy } from '../../core/model/util/collections';
 import { containerPath } from '../../core/startup/container';
 import { spanOf, withoutEmptyMarks } from '../../core/startup/traced';
 import { hasGap } from './interpolate';

@@ -1,7 +1,7 @@
 /** What a service starts, with the origin of each of its server's settings. */
 import { usualName } from '../../core/model/config/directives';
 import { text } from '../../core/model/text';
-import { getOrCreate, oncePer } from '../../core/model/util/cache';
+import { getOrCreate, oncePer } from '../../core/model/util/collections';
 import { assignmentIn } from '../../core/startup/container';
 import type { Directive } from '../../core/startup/directives';
 import { type ImageDefaults, imageOf } from '../../core/startup/images';

@@ -1,6 +1,6 @@
 /** What the merged definition of a service means (compose-spec, "Services"). */
 
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy } from '../../core/model/util/collections';
 import { emptyAfter, type Traced, textOf, unknownValue, type Word, wordOf } from '../../core/startup/traced';
 import { droppedFrom, splitCommand } from './command-words';
 import { hasGap } from './interpolate';

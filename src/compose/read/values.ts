@@ -1,6 +1,6 @@
 /** The values of Compose files: YAML, with the variables and the folder that give it its meaning. */
 
-import { oncePer } from '../../core/model/util/cache';
+import { oncePer } from '../../core/model/util/collections';
 import { type Span, type Traced, textOf } from '../../core/startup/traced';
 import { type Interpolation, interpolate } from './interpolate';
 import type { Plain, YamlEntry, YamlItem, YamlMap, YamlNode, YamlScalar } from './yaml-tree';

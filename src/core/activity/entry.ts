@@ -1,6 +1,6 @@
 import type { DrillReport } from '../model/observed/drill-report';
 import type { ProgramsReport } from '../model/observed/program-impact';
-import type { Move } from '../model/slots/move';
+import type { Move } from '../model/slots/migration-progress';
 import type { Text } from '../model/text';
 
 export const TIMELINE_KINDS = ['engine', 'sentinel', 'role', 'cluster', 'operation', 'failover'] as const;

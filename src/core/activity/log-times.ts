@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LogEntry } from '../model/observed/evidence';
-import { getOrCreate } from '../model/util/cache';
+import { getOrCreate } from '../model/util/collections';
 import type { TimelineEvent, Witness } from './timeline-event';
 
 /** The pauses before a log is read again: an engine stores a line a moment after the server has written it. ms */

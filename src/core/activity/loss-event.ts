@@ -1,8 +1,7 @@
-import { formatCount } from '../model/format';
+import { describeWrites, formatCount } from '../model/format';
 import type { DataLoss } from '../model/losses/data-loss';
 import type { Shape } from '../model/spec';
 import type { Text } from '../model/text';
-import { describeWrites } from '../model/write-count';
 import { eventWords } from '../stored/event-texts';
 import { nameOf, type TimelineEvent } from './timeline-event';
 

@@ -1,4 +1,4 @@
-import { fullSyncOf } from '../model/health/full-sync';
+import { fullSyncOf } from '../model/health/replica-progress';
 import { type SlotRange, slotsInBoth, slotsWithout } from '../model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';

@@ -9,13 +9,12 @@ import { topologyHealth } from '../model/health/topology-health';
 import type { LogEntry } from '../model/observed/evidence';
 import { fieldsOf } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
-import { getOrCreate } from '../model/util/cache';
+import { getOrCreate } from '../model/util/collections';
 import { Emitter } from '../model/util/emitter';
 import type { TopologySource } from '../monitor/roles';
 import type { StoreChange } from '../monitor/store';
 import type { NodeConnection } from '../redis/connection';
 import { ChangeDetector } from './change-detector';
-import { aboutContainer, engineTimelineEvent, isOver } from './engine-events';
 import type { TimelineChange, TimelineEntry } from './entry';
 import { UNDER_WAY } from './grouped-events';
 import type { KeptEntry } from './kept-entry';
@@ -23,7 +22,7 @@ import { LogTimes } from './log-times';
 import type { SentinelSource, SentinelSubscriptions } from './sentinel-subscriptions';
 import { ServerClock } from './server-clock';
 import { KEPT_MS, Timeline } from './timeline';
-import type { TimelineEvent } from './timeline-event';
+import { aboutContainer, engineTimelineEvent, isOver, type TimelineEvent } from './timeline-event';
 
 type Rules = typeof import('./timeline-rules');
 

@@ -3,8 +3,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { masterOf, nodeAt, peersOf, viewsOf } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
-import { aboutContainer } from './engine-events';
-import type { TimelineEvent } from './timeline-event';
+import { aboutContainer, type TimelineEvent } from './timeline-event';
 
 /** Something that entries open and close. Both lists hold observations: a subject with its state. */
 export interface Trouble {

@@ -68,7 +68,7 @@ export const LABEL = {
   transcript: `${PREFIX}transcript`,
   /** Beside a transcript, on a volume of no topology: the compressed attempt at an exercise (learn/exercises/results.ts). */
   result: `${PREFIX}result`,
-  /** On the volume that offers an unused topology to the next run (reuse-offers.ts). */
+  /** On the volume that offers an unused topology to the next run (temporary-marks.ts). */
   reusable: `${PREFIX}reusable`,
   /** On the container held during a drill: the drill, as JSON. If it has exited, the drill's window is gone. */
   drill: `${PREFIX}drill`,

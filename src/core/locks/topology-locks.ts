@@ -11,8 +11,8 @@ import { Emitter } from '../model/util/emitter';
 import { isRecord, parseJson } from '../model/util/json';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { retry } from '../wait';
-import type { Announcement } from './announcement';
 import { type Lease, LeaseLost, LeaseTaken, takeLease } from './lease';
+import type { Announcement } from './work-lease';
 
 /** The operation that holds a topology, as described to anyone who has to wait. */
 interface Running {

@@ -1,7 +1,6 @@
 import type { LogEntry } from '../model/observed/evidence';
 import { CRASH, DISK_MESSAGES, FATAL_MESSAGES, meaningOf, SYNC_MESSAGES } from './known-messages';
-import { after, type Log, lastRun, RUN_END, RUN_START } from './last-run';
-import { MAX_LOG_LINES } from './parse-log';
+import { after, type Log, lastRun, MAX_LOG_LINES, RUN_END, RUN_START } from './parse-log';
 
 // A container's log spans all of its runs, so each function here first discards what is no longer current.
 

@@ -1,5 +1,5 @@
 import { maskSecrets } from './mask';
-import { render, type Text, type Translate, text } from './text';
+import { joinTexts, render, type Text, type TextArg, type Translate, text } from './text';
 
 /** What a user can do about a failure. The editor offers a button, the command line a command or an option. */
 export type FailureAction =
@@ -140,3 +140,28 @@ export function existing<T>(found: T | undefined): T {
 /** What failed and why, to be quoted in another text. */
 export const withCause = ({ what, why }: Pick<Failure, 'what' | 'why'>): Text =>
   why ? text('{0}: {1}', what, why) : what;
+
+/** A step that refuses knows only that it has changed nothing itself. This is a sentence of its own, so that it can be taken back. */
+export const NOTHING_CHANGED: Text = text('Nothing was changed.');
+
+/** The claim, followed by what to do next. */
+export const nothingChanged = (advice: Text): Text => text('{0} {1}', NOTHING_CHANGED, advice);
+
+/** Sentences without the claim; undefined if there are no others. */
+export function withoutClaim(said: Text | undefined): Text | undefined {
+  if (!said || said.key === NOTHING_CHANGED.key) return undefined;
+  if (said.key !== joinTexts(said.args, ' ')?.key) return said;
+  const kept = (arg: TextArg): TextArg | [] => (typeof arg === 'object' ? (withoutClaim(arg) ?? []) : arg);
+  return joinTexts(said.args.flatMap(kept), ' ');
+}
+
+/**
+ * Makes the failure of a later step say what the earlier ones have done. It stays the same object, because callers tell
+ * the kinds of Failure apart.
+ * @param done whole sentences; none if nothing was done
+ */
+export function afterChanges(error: unknown, done: readonly Text[]): unknown {
+  if (!(error instanceof Failure) || done.length === 0) return error;
+  const what = withoutClaim(error.what) ?? error.what;
+  return Object.assign(error, { what, next: joinTexts([withoutClaim(error.next) ?? [], done].flat(), '\n') });
+}

@@ -1,6 +1,6 @@
 import { Failure } from './failure';
 import type { ProgramImpact } from './observed/program-impact';
-import type { Text } from './text';
+import { joinTexts, type Text } from './text';
 
 /** Lets an operation report its progress and be canceled. */
 export interface OperationContext {
@@ -21,7 +21,7 @@ export interface OperationContext {
    * @throws Failure
    */
   readonly withoutLock?: (<T>(act: () => Promise<T>) => Promise<T>) | undefined;
-  /** The user has explicitly accepted a loss that the operation would otherwise refuse (see loss.ts). */
+  /** The user has explicitly accepted a loss that the operation would otherwise refuse ({@link refuseLoss}). */
   readonly acceptLoss?: boolean | undefined;
   /** Receives the remarks that would otherwise be notifications, for example that a run's topology is now kept. */
   readonly onRemark?: ((what: Text) => void) | undefined;
@@ -34,3 +34,21 @@ export const NEVER: AbortSignal = new AbortController().signal;
 
 /** Another operation has taken over the topology. This one must not change anything more, nor undo anything. */
 export class LockLost extends Failure {}
+
+/** An operation stopped before it caused a loss. It goes ahead when it is run again with `acceptLoss`. */
+export class LossRefused extends Failure {}
+
+/**
+ * Refuses losses that the user has not accepted. Pass all at once: accepting covers the whole operation.
+ * @param losses what would be lost, in whole sentences
+ * @param next how to avoid it
+ * @throws LossRefused
+ */
+export function refuseLoss(
+  { acceptLoss }: Pick<OperationContext, 'acceptLoss'>,
+  losses: readonly Text[],
+  next: Text,
+): void {
+  const what = joinTexts(losses, ' ');
+  if (what && acceptLoss !== true) throw new LossRefused(what, { next, remedies: ['acceptLoss'] });
+}

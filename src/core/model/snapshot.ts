@@ -1,5 +1,6 @@
 import type { ExerciseProgress } from './exercise-progress';
 import type { Failure } from './failure';
+import type { WriteCount } from './format';
 import type { NodeEvidence } from './observed/evidence';
 import type { Partition } from './observed/partition';
 import type { PodFacts } from './observed/pod-facts';
@@ -7,7 +8,6 @@ import type { UnfinishedChange } from './observed/unfinished-change';
 import type { SlotRange } from './slot-ranges';
 import type { Shape, Spec } from './spec';
 import type { Text } from './text';
-import type { WriteCount } from './write-count';
 
 /** The role a node was created for, from its labels. */
 export type IntendedRole = 'master' | 'replica' | 'sentinel';

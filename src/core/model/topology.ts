@@ -1,5 +1,4 @@
-import { isLocalhost } from './addresses/addresses';
-import { hostOf, isAt } from './addresses/node-address';
+import { hostOf, isAt, isLocalhost } from './addresses/addresses';
 import { isReached, peerReportOn, serversIn } from './answers/peer-reports';
 import { Failure } from './failure';
 import { nodesNamed, UnclearNode } from './node-names';
@@ -19,8 +18,7 @@ import type {
 import { isReadOnly } from './sources';
 import { text } from './text';
 import { userAction } from './user-actions';
-import { oncePer } from './util/cache';
-import { only } from './util/group-by';
+import { oncePer, only } from './util/collections';
 
 export { hostOf, isAt, isReached };
 

@@ -10,7 +10,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { UserName } from '../model/spec';
 import { text } from '../model/text';
 import { containerOf, dataNodes, hasContainer } from '../model/topology';
-import { getOrCreate } from '../model/util/cache';
+import { getOrCreate } from '../model/util/collections';
 import type { TlsIdentity } from '../redis/tls';
 import type { Discoverer } from './discoverer';
 import type { Store } from './store';

@@ -3,7 +3,7 @@ import type { Engine } from '../docker/engine';
 import type { Log } from '../model/log';
 import type { Login } from '../model/secrets';
 import type { Answer, ContainerFacts, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
-import type { Connections } from '../redis/connection-pool';
+import type { Connections } from '../redis/connection';
 import type { TlsIdentity } from '../redis/tls';
 import type { TlsFilePaths } from '../startup/configuration';
 

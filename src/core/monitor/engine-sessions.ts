@@ -1,10 +1,9 @@
 import { TimelineVolumes } from '../activity/timeline-volumes';
 import { Timelines } from '../activity/timelines';
 import type { TopologySnapshot } from '../model/snapshot';
-import type { Diagnoser } from './diagnoser';
 import type { EngineMonitor } from './engine-monitor';
 import { ReplicationHistory } from './history/history-recorder';
-import type { TopologySource } from './roles';
+import type { Diagnoser, TopologySource } from './roles';
 import type { StoreChange } from './store';
 
 /** What a session needs of the features. src/features.ts hands it in. */

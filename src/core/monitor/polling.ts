@@ -1,5 +1,5 @@
 import { isAsked, ownViews } from '../model/answers/node-answers';
-import { withReplicaDelays } from '../model/health/replica-lag';
+import { withReplicaDelays } from '../model/health/replica-progress';
 import type { Answer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { masterNameOf } from '../model/spec';
 import { containerOf } from '../model/topology';

@@ -4,7 +4,7 @@ import { execCommands, openTunnel } from '../docker/exec/exec';
 import { hostInContainer, isLoopback } from '../model/addresses/addresses';
 import type { Login } from '../model/secrets';
 import type { ContainerFacts, NodeSnapshot } from '../model/snapshot';
-import { getOrCreate, oncePer } from '../model/util/cache';
+import { getOrCreate, oncePer } from '../model/util/collections';
 import type { Target } from '../redis/dial';
 import { RouteProofs } from '../redis/route-proofs';
 import type { TlsIdentity } from '../redis/tls';

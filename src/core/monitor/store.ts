@@ -6,7 +6,7 @@ import { LossWatch } from '../model/losses/loss-watch';
 import type { InterruptedDrill } from '../model/observed/interrupted-drill';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';
-import { getOrCreate } from '../model/util/cache';
+import { getOrCreate } from '../model/util/collections';
 import { deepEqual } from '../model/util/deep-equal';
 import { Emitter } from '../model/util/emitter';
 import { Activities } from './activities';

@@ -2,7 +2,6 @@ import { Socket } from 'node:net';
 import pLimit from 'p-limit';
 import { timeLimits } from '../time-limits';
 import type { RouteName, Target } from './dial';
-import { LookupStalls, MAX_LOOKUP_MS } from './lookup-stalls';
 import { type Client, openClient } from './open-client';
 import { type Pieces, pipeCommands } from './pipe';
 import { isQuestion } from './queries/questions';
@@ -17,7 +16,7 @@ import {
   ServerError,
   within,
 } from './reply';
-import { SentinelStalls } from './sentinel-stalls';
+import { LookupStalls, MAX_LOOKUP_MS, SentinelStalls } from './stalls';
 import { isForServersOnly, tlsErrorMessage } from './tls';
 
 const setsAuthPass = ([name, action, ...rest]: readonly string[]): boolean =>
@@ -230,5 +229,34 @@ export class NodeConnection {
       if (!client.stream.destroyed && !this.#retired.has(client)) return client;
       if (this.#opening === opening) this.#opening = undefined;
     }
+  }
+}
+
+/** One connection per server, kept until the routes to the server change. */
+export class Connections {
+  readonly #byServer = new Map<string, NodeConnection>();
+
+  /** The server's connection. Opens a new one if its routes have changed (another address or published port). */
+  to(key: string, target: Target): NodeConnection {
+    const present = this.#byServer.get(key);
+    if (present?.key === target.key) return present;
+    present?.close();
+    const made = new NodeConnection(target);
+    this.#byServer.set(key, made);
+    return made;
+  }
+
+  keepOnly(isInUse: (key: string) => boolean): void {
+    for (const key of this.#byServer.keys()) if (!isInUse(key)) this.drop(key);
+  }
+
+  /** Closes a server's connection, because the server stopped or must be reached differently. */
+  drop(key: string): void {
+    this.#byServer.get(key)?.close();
+    this.#byServer.delete(key);
+  }
+
+  closeAll(): void {
+    this.keepOnly(() => false);
   }
 }

@@ -7,7 +7,7 @@ import { readUnlessUnchanged } from '../docker/files/unchanged-file';
 import { LABEL } from '../docker/labels';
 import { directivesIn } from '../model/config/directives';
 import { isBelow } from '../model/observed/evidence';
-import { getOrCreate } from '../model/util/cache';
+import { getOrCreate } from '../model/util/collections';
 import { assignmentIn, baseName, type Container } from './container';
 import { fileContent } from './content';
 import { type Guess, guessFromCommand, guessFromScript } from './guess';

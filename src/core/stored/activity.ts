@@ -8,7 +8,8 @@ import {
   type ScriptRun,
   STORED_FAULTS,
 } from '../model/observed/drill-report';
-import { areMoves } from '../model/slots/move';
+import { OUTCOMES, type ProgramImpact, type ProgramsReport } from '../model/observed/program-impact';
+import { areMoves } from '../model/slots/migration-progress';
 import { isText } from '../model/text';
 import {
   each,
@@ -23,7 +24,54 @@ import {
   recordOf,
 } from '../model/util/guards';
 import { isRecord } from '../model/util/json';
-import { isProgramImpact, isProgramsReport } from './program-reports';
+
+export const IDENTITY_GUARDS = each(isString, 'name', 'library', 'user', 'host');
+
+/** JSON turns an endless time into null. */
+const isOptionalTime: Guard = (value) => isNumber(value ?? 0);
+
+const isNamedWork: Guard = (v) =>
+  isRecord(v) && isString(v.work) && (Number(v.perSecond) > 0 || isString(v.change));
+
+const isStuckLock = objectWith({
+  key: isString,
+  state: oneOf(['blocked', 'monopolized', 'held']),
+  expiresInMs: isOptionalTime,
+});
+
+const isClientWork = objectWith({
+  library: isString,
+  work: listOf(isString),
+  endlessWork: optional(listOf(isString)),
+  ...each(isOptionalTime, 'longestWaitMs', 'closesAfterMs'),
+});
+
+/** Whether a value read from storage or a message is the impact on a program. */
+export const isProgramImpact = objectWith<ProgramImpact>({
+  ...IDENTITY_GUARDS,
+  ...each(isNumber, 'connections', 'silentMs', 'fromMs'),
+  ...each(optional(isNumber), 'perSecond', 'pauseMs', 'missingConnections', 'missingConsumers'),
+  ...each(optional(isNumber), 'lostWrites', 'possiblyLostWrites', 'abandonedWrites'),
+  ...each(optional(isBoolean), 'hung', 'cutShort', 'isAmbiguous', 'hasExited', 'unreadable'),
+  ...each(optional(isString), 'stillRunning', 'suspectedError', 'stuckSubscriptions', 'builtWith'),
+  ...each(optional(isString), 'via', 'command', 'node', 'ending'),
+  ...each(optional(listOf(isString)), 'work', 'missingWork', 'unjudgedWork', 'limitedWork'),
+  ...each(optional(listOf(isNamedWork)), 'stoppedWork', 'changedWork'),
+  outcome: oneOf(OUTCOMES),
+  waited: optional(listOf(objectWith({ kind: isString, on: isString }))),
+  stuckLocks: optional(listOf(isStuckLock)),
+  clients: optional(listOf(isClientWork)),
+  behavior: optional(isRecord),
+  lostCommands: optional(listOf(objectWith({ command: isString, certain: isNumber, possible: isNumber }))),
+  refusals: listOf(objectWith({ node: isString, code: isString, times: isNumber })),
+});
+
+const isProgramsReport = objectWith<ProgramsReport>({
+  at: isNumber,
+  cause: isText,
+  shape: isString,
+  programs: listOf(isProgramImpact),
+});
 
 const isCount: Guard = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
 

@@ -8,8 +8,9 @@ import {
 } from '../model/exercise-progress';
 import { STEPS } from '../model/exercise-steps';
 import type { Shape } from '../model/spec';
-import { isText } from '../model/text';
+import { isText, type Text } from '../model/text';
 import {
+  each,
   type Guard,
   isNumber,
   isString,
@@ -64,7 +65,7 @@ const NOTES: Readonly<Record<ExerciseNote['kind'], Guard>> = {
   done: objectWith({ step: isNumber, seen: listOf(isSeen) }),
 };
 
-export const isExerciseNote = (value: unknown): value is ExerciseNote =>
+const isExerciseNote = (value: unknown): value is ExerciseNote =>
   objectWith<ExerciseNote>({ at: isNumber, kind: oneOf(Object.keys(NOTES)) })(value) &&
   NOTES[value.kind](value);
 
@@ -93,3 +94,38 @@ export function readStoredExercise(volumes: readonly Readonly<Record<string, str
     isEnded: volumes.some((labels) => labels[LABEL.exercise] === 'ended'),
   };
 }
+
+/** An attempt at an exercise, without its transcript. Every later release reads it, so fields can only be added. */
+export interface Attempt {
+  /** The id and the name of its topology. */
+  readonly origin: string;
+  readonly name: string;
+  /** When it was in this state, ms since 1970. */
+  readonly at: number;
+  readonly progress: ExerciseProgress;
+  /** The topology ids of all attempts at the exercise, this one included. */
+  readonly attempts: readonly string[];
+  /** Its nodes. Read it with `isLayout`. */
+  readonly layout: unknown;
+  /** The version of the container engine. */
+  readonly engine?: string | undefined;
+  readonly image?: string | undefined;
+  readonly network?: string | undefined;
+  readonly subnet?: string | undefined;
+  readonly dockerRun: readonly string[];
+  /** The open errors and warnings; undefined if they were not checked. */
+  readonly findings?: readonly { readonly what: Text; readonly why: Text }[] | undefined;
+}
+
+export const isAttempt = objectWith<Attempt>({
+  ...each(isString, 'origin', 'name'),
+  ...each(optional(isString), 'engine', 'image', 'network', 'subnet'),
+  ...each(listOf(isString), 'attempts', 'dockerRun'),
+  at: isNumber,
+  progress: objectWith({
+    shape: oneOf(Object.keys(STEPS)),
+    done: isNumber,
+    notes: optional(listOf(isExerciseNote)),
+  }),
+  findings: optional(listOf(objectWith(each(isText, 'what', 'why')))),
+});

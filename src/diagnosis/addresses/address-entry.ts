@@ -1,5 +1,8 @@
 import type { ServerUrl } from '../../core/model/addresses/server-url';
+import type { PeerReport } from '../../core/model/answers/peer-reports';
+import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';
+import type { HeardSentinel } from '../../core/redis/sentinel-events';
 
 /** Paths of PEM files, and the name to expect in certificates if it is not that of the host. */
 export interface TlsOptions {
@@ -22,3 +25,18 @@ export interface AddressAccess {
   /** Tried in this order: sentinels may have another login than data nodes. */
   readonly logins: readonly Login[];
 }
+
+export interface SurveyOptions {
+  readonly log: Log;
+  readonly now: () => number;
+  /** Called after each answer. */
+  readonly onAnswer: () => void;
+}
+
+export const greetingOf = ({ host, port, id }: HeardSentinel): PeerReport => ({
+  ip: host,
+  port,
+  id,
+  role: 'sentinel',
+  isUp: true,
+});

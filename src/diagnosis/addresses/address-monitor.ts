@@ -11,11 +11,10 @@ import { Store } from '../../core/monitor/store';
 import { Viewers } from '../../core/monitor/viewers';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';
-import type { NamespaceEntry } from '../kubernetes/namespace-entry';
+import type { NamespaceEntry } from '../kubernetes/kubectl';
 import type { PodSurvey } from '../kubernetes/pod-survey';
-import type { AddressAccess } from './address-entry';
+import type { AddressAccess, SurveyOptions } from './address-entry';
 import type { AddressSurvey } from './address-survey';
-import type { SurveyOptions } from './survey';
 
 /**
  * Servers that are only read: those around an address, or the pods of a namespace. The ids of its topologies are its own,

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import type { OwnAddress } from '../../core/model/addresses/node-address';
+import type { OwnAddress } from '../../core/model/addresses/addresses';
 import type { Place } from '../../core/model/addresses/server-url';
 import { ownViews } from '../../core/model/answers/node-answers';
 import { hostPort } from '../../core/model/connection-info';

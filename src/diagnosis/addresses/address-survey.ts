@@ -6,15 +6,14 @@ import { hostPort } from '../../core/model/connection-info';
 import { errorMessage } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { isLocked } from '../../core/model/topology';
-import { getOrCreate } from '../../core/model/util/cache';
-import { hearSentinels } from '../../core/redis/hear-sentinels';
+import { getOrCreate } from '../../core/model/util/collections';
+import { hearSentinels } from '../../core/redis/sentinel-events';
 import { hostToDial } from '../discovery/grouping/address-resolver';
 import { addressedTopology, addressesOf } from '../discovery/grouping/addressed-topology';
 import { type Group, groupServers } from '../discovery/grouping/group-servers';
 import type { AddressRecord } from '../discovery/grouping/sighting';
-import type { AddressAccess } from './address-entry';
+import { type AddressAccess, greetingOf, type SurveyOptions } from './address-entry';
 import { AddressRoute } from './address-route';
-import { greetingOf, type SurveyOptions } from './survey';
 
 /** How often to try a server that has never answered or rejects our login, and to listen for sentinels. ms */
 const RETRY_MS = 15_000;

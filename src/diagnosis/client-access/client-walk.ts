@@ -8,8 +8,7 @@ import type { Arrival, ClientAccess } from '../../core/model/observed/client-acc
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
-import { getOrCreate } from '../../core/model/util/cache';
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy, getOrCreate } from '../../core/model/util/collections';
 import type { TopologySource } from '../../core/monitor/roles';
 import { directRoutes } from '../../core/redis/dial';
 import { identify } from '../../core/redis/queries/identify';

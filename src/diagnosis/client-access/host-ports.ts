@@ -1,7 +1,7 @@
 import { HOST_NAME, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import type { PublishedPort } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { type ClientWalk, foundAt } from './client-route';
 
 /** Stands for a port that only the user knows. */

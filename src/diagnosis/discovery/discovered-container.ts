@@ -1,7 +1,7 @@
 import { type ContainerRow, nameBefore } from '../../core/docker/containers/container-row';
 import { serviceOf } from '../../core/model/compose-labels';
 import type { Answer, ContainerFacts } from '../../core/model/snapshot';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { SENTINEL_PORT, type Startup } from '../../core/startup/read-startup';
 import { mentionKey } from './grouping/peer-references';
 import { idsIn, kindOfAnswer, type LiveAnswer, publishedPort, type ServerRecord } from './grouping/sighting';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { projectOf, serviceOf } from '../../core/model/compose-labels';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { groupBy, only } from '../../core/model/util/group-by';
+import { groupBy, only } from '../../core/model/util/collections';
 import type { Group } from './grouping/group-servers';
 import type { ServerRecord } from './grouping/sighting';
 

@@ -1,11 +1,14 @@
+import { BUILT_IN } from '../../core/docker/connection/endpoint';
 import { cpuUsage, inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { readFile } from '../../core/docker/files/files';
 import { maskedEntries } from '../../core/known-passwords';
 import { directivesIn } from '../../core/model/config/directives';
+import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
 import { holdsIn } from '../../core/model/copies/take-down-record';
 import { errorMessage } from '../../core/model/failure';
 import {
+  type ClientEvidence,
   type NodeEvidence,
   type Settings,
   type StrandedKeys,
@@ -25,23 +28,81 @@ import {
 } from '../../core/model/topology';
 import { leftContainerOf } from '../../core/monitor/listing/left-containers';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
+import { type TlsFilePaths, tlsWords } from '../../core/startup/configuration';
 import { readStartup, type Startup } from '../../core/startup/read-startup';
 import { areNeighbors } from '../discovery/grouping/compose';
 import { timesOut } from '../findings/containers/containers';
 import { foreignSentinels } from '../findings/sentinel/foreign-sentinels';
 import { createsOnlyMasters } from '../repair/plans/create-cluster';
-import { clientEvidence } from './client-evidence';
 import {
   certificateEvidence,
   containerEvidence,
+  type Inspected,
   modulesEvidence,
+  otherServer,
   portsSearchMisses,
+  serversNear,
+  unreadConfig,
 } from './container-evidence';
 import type { EvidenceRound } from './evidence-round';
 import { hasNoLink, logEvidence, needsLog, readLogFile, readOutput } from './log-evidence';
 import { lookupEvidence } from './lookup-evidence';
-import { type Inspected, otherServer, serversNear, unreadConfig } from './mount-evidence';
 import { probeWrites, risenErrors, serverEvidence, strandedKeysOf } from './server-evidence';
+
+/** How the user reaches a node from a shell, as we do. @throws Failure */
+export async function clientEvidence(
+  node: NodeSnapshot,
+  settings: Settings | undefined,
+  { engine, targetTo, certified }: EvidenceRound,
+): Promise<ClientEvidence> {
+  const target = targetTo(node.id);
+  const login = await target?.login?.();
+  const known = { user: login?.user, needsPassword: login !== undefined };
+  if (!engine) {
+    const { passwordInPod, clientOptions: options = [] } = target ?? {};
+    const inPod = passwordInPod ? { needsPassword: false, passwordInPod } : {};
+    return { ...known, ...inPod, docker: undefined, options };
+  }
+  const container = containerOf(node);
+  let tls: Pick<TlsFilePaths, 'authority' | 'own'> | undefined;
+  if (certified) tls = { authority: `${DATA_DIR}/${CA_CERTIFICATE}`, own: undefined };
+  else if (node.tls) tls = (await readStartup(engine, container.id)).tls?.files;
+  return {
+    ...known,
+    docker: dockerCommand(engine, container.machine),
+    engineOptions: engineOptions(engine),
+    options: [
+      ...hostOption(settings?.bind),
+      '-p',
+      String(node.port),
+      ...(login?.user === undefined ? [] : ['--user', login.user]),
+      ...(tls ? tlsWords(tls) : []),
+    ],
+  };
+}
+
+/** The client connects to 127.0.0.1 by default, where a server may not listen. */
+function hostOption(bind = ''): string[] {
+  const hosts = bind.split(' ').map((host) => host.replace(/^-/, ''));
+  const isLocal = hosts.some((host) => ['', '*', '0.0.0.0', '127.0.0.1', 'localhost'].includes(host));
+  return isLocal ? [] : ['-h', hosts[0] === '::*' ? '::1' : (hosts[0] ?? '')];
+}
+
+/** Names the engine unless `docker` chooses the same by itself. */
+function dockerCommand(engine: Engine, machine: string | undefined): string[] {
+  const member =
+    machine === undefined
+      ? engine
+      : engine.members[engine.machineFacts.findIndex(({ name }) => name === machine)];
+  const { source, host, name, tls } = (member ?? engine).endpoint;
+  if (source !== 'setting' && source !== 'built-in' && machine === undefined) return ['docker'];
+  // `docker -H` would lack the TLS certificates, which are stored with the Docker context.
+  return tls && name !== host ? ['docker', '--context', name] : ['docker', '-H', host];
+}
+
+function engineOptions({ endpoint: { source, name } }: Engine): string[] {
+  return source === BUILT_IN ? ['--engine', BUILT_IN] : source === 'setting' ? ['--engine', name] : [];
+}
 
 const UNKNOWN: StrandedKeys = { kind: 'unknown' };
 

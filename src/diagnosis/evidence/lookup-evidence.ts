@@ -7,7 +7,7 @@ import type { LookupEvidence } from '../../core/model/observed/evidence';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { nodeAt, replicationOf, viewsOf } from '../../core/model/topology';
 import { hasName, setting } from '../links/ends';
-import type { Inspected } from './mount-evidence';
+import type { Inspected } from './container-evidence';
 
 interface Examined {
   readonly engine: Engine;

@@ -11,8 +11,8 @@ import { driftedAddress, misannounced } from './cluster/cluster-addresses';
 import { cutPeers, deafBus } from './cluster/cluster-bus';
 import { equalEpochs, leftovers, lostMajority, sameNodeId, strangers } from './cluster/cluster-membership';
 import * as slotRules from './cluster/cluster-slots';
+import { searchCutOff, timeSeriesOneShard } from './cluster/modules';
 import { openSlotsRule, strandedKeysRule } from './cluster/open-slots';
-import { timeSeriesOneShard } from './cluster/time-series';
 import * as containerRules from './containers/containers';
 import { exited, notListening, restarting } from './containers/exits';
 import { machineAway, machineStopped, vitalMachine } from './containers/machines';
@@ -49,7 +49,6 @@ import { possibleFragment, serverDown, sharedAddress } from './servers/identity'
 import * as leftBehind from './servers/left-behind';
 import * as connectionRules from './servers/refused-connections';
 import { cannotSave, memoryFull, writesDenied, writesPaused } from './servers/refused-writes';
-import { searchCutOff } from './servers/search';
 import { unreadConfig } from './servers/unread-config';
 import { wrongClients } from './servers/wrong-clients';
 

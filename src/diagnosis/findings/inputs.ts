@@ -1,12 +1,11 @@
 import { isUnchecked } from '../../core/model/answers/peer-reports';
 import { whyNotAsked } from '../../core/model/health/node-health';
 import { someNames } from '../../core/model/node-names';
-import type { Gap } from '../../core/model/rules/examination';
-import type { Input, Rule } from '../../core/model/rules/rule';
+import type { Gap, Input, Rule } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Ability, isListed, sourceCan } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { serviceMissesMaster, servicesOfUnknownUse } from './pods/services';
 
 interface Source {

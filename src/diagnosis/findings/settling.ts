@@ -1,4 +1,4 @@
-import { FAR_BEHIND_MS, lastingLag } from '../../core/model/health/replica-lag';
+import { FAR_BEHIND_MS, lastingLag } from '../../core/model/health/replica-progress';
 import { causesIn, type Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { lagBytes } from '../../core/model/topology';

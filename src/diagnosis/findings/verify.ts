@@ -2,7 +2,7 @@ import type { Application } from '../../core/application';
 import { type Check, failedCheck } from '../../core/model/checks';
 import { assertFindingsShown } from '../../core/model/conditions';
 import type { OperationContext } from '../../core/model/operation-context';
-import type { FailoverCondition } from '../../core/model/rules/examination';
+import type { FailoverCondition } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { isRestoring, lockedOut } from '../../topologies/backup/lockout/admit-clients';

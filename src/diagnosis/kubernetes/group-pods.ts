@@ -2,7 +2,7 @@ import { isAddress, isLocalhost } from '../../core/model/addresses/addresses';
 import { type PeerReport, peerReportsIn } from '../../core/model/answers/peer-reports';
 import { withoutNamespace } from '../../core/model/observed/pod-facts';
 import type { Answer } from '../../core/model/snapshot';
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy } from '../../core/model/util/collections';
 import { type Group, groupServers, type MissingPeer } from '../discovery/grouping/group-servers';
 import { type AddressRecord, idsIn, kindOfAnswer, type LiveAnswer } from '../discovery/grouping/sighting';
 import type { NamespaceListing } from './api-types';

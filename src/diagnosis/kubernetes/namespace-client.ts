@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline';
 import type { Duplex, Readable } from 'node:stream';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import type { PodFacts } from '../../core/model/observed/pod-facts';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { parseJson } from '../../core/model/util/json';
 import type { ApiSecret } from './api-types';
 import {

@@ -3,19 +3,17 @@ import { MAX_LOG_LINES } from '../../core/logs/parse-log';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { PodFacts } from '../../core/model/observed/pod-facts';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { getOrCreate } from '../../core/model/util/cache';
-import { hearSentinels } from '../../core/redis/hear-sentinels';
-import { greetingOf, type SurveyOptions } from '../addresses/survey';
+import { getOrCreate } from '../../core/model/util/collections';
+import { hearSentinels } from '../../core/redis/sentinel-events';
+import { greetingOf, type SurveyOptions } from '../addresses/address-entry';
 import { addressedTopology } from '../discovery/grouping/addressed-topology';
 import type { NamespaceListing } from './api-types';
 import { type Candidate, candidatesIn, isCandidateAt } from './candidates';
 import { groupPods, mentionsOf } from './group-pods';
-import { kubernetesFailure, NotLoggedIn } from './kubectl';
+import { kubernetesFailure, type NamespaceEntry, NotLoggedIn, namespaceId } from './kubectl';
 import { NamespaceClient, type Secret } from './namespace-client';
-import { type NamespaceEntry, namespaceId } from './namespace-entry';
-import { PodList } from './pod-list';
+import { PodList, parseSelector, type Selector } from './pod-list';
 import { PodRoute, type ReadSecrets } from './pod-route';
-import { parseSelector, type Selector } from './selector';
 
 /** How often to listen for sentinels that we do not know, to read a Secret, and to try a cluster that has failed. ms */
 const AGAIN_MS = { listen: 30_000, secret: 15_000, failed: 5000 };

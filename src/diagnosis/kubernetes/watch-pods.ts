@@ -10,8 +10,7 @@ import { AddressMonitor } from '../addresses/address-monitor';
 import { Diagnostics } from '../evidence/diagnostics';
 import { diagnoseTopology } from '../findings/diagnose';
 import type { Surveyed } from '../findings/survey';
-import { resolvePlace } from './kubectl';
-import type { NamespaceEntry } from './namespace-entry';
+import { type NamespaceEntry, resolvePlace } from './kubectl';
 import type { PodSurvey } from './pod-survey';
 
 /** A request that takes this long, and whose login plugin has said something, is waiting for the user. ms */

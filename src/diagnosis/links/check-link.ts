@@ -4,7 +4,7 @@ import type { EvidenceLine, Match } from '../../core/model/rules/rule';
 import { recordLines } from '../../core/model/rules/server-records';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import type { Link, Mismatch } from './ends';
 import {
   loginMismatch,

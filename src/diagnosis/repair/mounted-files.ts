@@ -11,11 +11,11 @@ import { Failure, withCause } from '../../core/model/failure';
 import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { settleAll } from '../../topologies/nodes/wait';
-import { mountsOf } from '../evidence/mount-evidence';
+import { mountsOf } from '../evidence/container-evidence';
 import { passwordsIn } from './link-logins';
 
 /** A file that a server may write to, and that is mounted from the engine's host. Contains secrets. */

@@ -2,9 +2,9 @@ import type { Application } from '../../core/application';
 import { assertFindingsShown } from '../../core/model/conditions';
 import { existing, Failure, withCause } from '../../core/model/failure';
 import type { NextStart } from '../../core/model/observed/next-start';
-import type { Examination } from '../../core/model/rules/examination';
 import { isOwnersChoice } from '../../core/model/rules/owners-choice';
 import {
+  type Examination,
   type Finding,
   findingToRepair,
   type RepairableFinding,
@@ -13,7 +13,7 @@ import {
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { readStartup } from '../../core/startup/read-startup';
 import type { FailoverStep } from '../../topologies/failover/failover-plan';
 import { problemsIn } from '../findings/repairs/remaining';

@@ -1,23 +1,38 @@
 import { posix } from 'node:path';
-import { inspectContainer } from '../../core/docker/containers/containers';
+import { nameBefore } from '../../core/docker/containers/container-row';
+import {
+  inspectContainer,
+  listAllContainers,
+  removeContainer,
+} from '../../core/docker/containers/containers';
+import { removeSetAside } from '../../core/docker/containers/replace-container';
+import { stopServer } from '../../core/docker/containers/stop-server';
 import type { Engine } from '../../core/docker/engine';
 import { isNotFound } from '../../core/docker/engine-errors';
 import { copyFile, putFiles, readFile } from '../../core/docker/files/files';
 import { isIdentitySetting, type ServerSettings } from '../../core/model/config/server-settings';
 import { errorMessage, Failure } from '../../core/model/failure';
+import { formatCount } from '../../core/model/format';
 import { isBelow } from '../../core/model/observed/evidence';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
+import { containerOf, findNodeByName } from '../../core/model/topology';
 import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
+import { putBack } from '../../topologies/apply/rolling-restart/put-back';
 import { type Changes, replaceNode } from '../../topologies/apply/rolling-restart/replace-node';
+import type { Remark } from '../../topologies/nodes/node-handle';
+import { readInfo } from '../../topologies/nodes/node-state';
 import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
+import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { SERVER_GID, SERVER_UID } from '../../topologies/servers/inspect-image';
-import { waitUntilLoaded } from '../../topologies/servers/wait-until-loaded';
-import { type RecreateStep, volumeNameFor } from './plans/repair-plan';
+import { waitUntilLoaded } from '../../topologies/servers/temporary-server';
+import { startNodes } from '../../topologies/start-stop/lifecycle';
+import { keysIn } from '../../topologies/start-stop/master-data';
+import { takeDown } from '../../topologies/start-stop/take-down';
+import { type RecreateStep, type SettleStep, volumeNameFor } from './plans/repair-plan';
 import { moveSentinelFile } from './plans/sentinels';
-import { nodeOfStep } from './repair-context';
+import { nodeOfStep, type StepContext } from './repair-context';
 
 /** The folder that official images assign to the server's user. */
 const OWN_FOLDER = '/data';
@@ -161,4 +176,66 @@ async function keepSettings(
   if (refused.length === 0) return [];
   const list = refused.map(({ name, why }) => `${name} (${why})`).join(', ');
   return [text('These settings of {0} could not be restored after its restart: {1}.', node.name, list)];
+}
+
+/**
+ * Leaves a node whose recreation was interrupted with one container.
+ * @throws Failure, Cancelled, and connection errors
+ */
+export async function settleNode(context: StepContext, step: SettleStep): Promise<void> {
+  const { monitor, topology, operation } = context;
+  const engine = await monitor.connect();
+  const node = findNodeByName(topology, step.node.id);
+  const { id, name } = containerOf(node);
+  if (step.keep === 'new') {
+    await removeSetAside(engine, name);
+    return;
+  }
+  const remarks: Remark[] = [];
+  const rows = await listAllContainers(engine);
+  const old = rows.find(({ facts }) => nameBefore(facts.name, facts.id) === name)?.facts;
+  const start = async (): Promise<void> => {
+    await putBack(engine, old?.id ?? id, topology.origin === 'created' ? node : undefined, operation);
+    await listed(monitor, node, old?.id ?? id);
+    remarks.push(
+      ...(await startNodes(monitor, [node.id], { ...operation, signal: NEVER }, { comesBack: true })),
+    );
+    await waitUntilLoaded(monitor, node, old?.id ?? id);
+  };
+  const stop = async (beforeStop: () => Promise<void>): Promise<void> => {
+    await beforeStop();
+    // Its writes are paused by now.
+    if (keysIn(await readInfo(monitor, node, 'keyspace')) > 0)
+      throw new Failure(
+        text('{0} has data of its own now, so its previous container cannot take its place.', node.name),
+      );
+    await stopServer(engine, id);
+    await removeContainer(engine, id, undefined, true);
+  };
+  if (old)
+    await takeDown(monitor, [{ node, topology }], { comesBack: true }, operation, { stop, start }, remarks);
+  else await start();
+  const said = remarks.map(({ what }) => what);
+  if (node.intended !== 'sentinel') {
+    const keys = formatCount(keysIn(await readInfo(monitor, node, 'keyspace')));
+    said.push(text('{0} runs in its previous container again (keys: {1}).', node.name, keys));
+  }
+  context.remarks.push(...said);
+}
+
+/** A discovered container has to be discovered again. ms */
+const LISTED_MS = 30_000;
+
+async function listed(monitor: Provisioner, { id, name }: NodeSnapshot, containerId: string): Promise<void> {
+  const look = async (): Promise<true | NotYet> => {
+    await monitor.relist();
+    return (
+      monitor.store.findNode(id)?.node.container?.id === containerId || new NotYet(`${name} is not listed`)
+    );
+  };
+  await waitUntil(text('Checking which nodes are stopped'), look, {
+    signal: NEVER,
+    timeoutMs: LISTED_MS,
+    everyMs: 200,
+  });
 }

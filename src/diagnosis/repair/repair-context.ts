@@ -3,8 +3,7 @@ import { Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { Diagnoser } from '../../core/monitor/diagnoser';
-import type { Provisioner } from '../../core/monitor/roles';
+import type { Diagnoser, Provisioner } from '../../core/monitor/roles';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
 import type { RepairStep, ResolveConflict } from './plans/repair-plan';
 

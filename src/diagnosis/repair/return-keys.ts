@@ -1,6 +1,5 @@
 import { Failure, throwIfCancelled } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
-import type { OperationContext } from '../../core/model/operation-context';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import { eachSlot, slotsInBoth } from '../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../core/model/snapshot';

@@ -3,10 +3,15 @@ import { putFiles, readPlainFile } from '../../core/docker/files/files';
 import { connectNetwork } from '../../core/docker/networks/networks';
 import { startableNodes } from '../../core/model/capabilities';
 import { unsavedRemarks } from '../../core/model/config/saving';
-import { Cancelled, existing, Failure, throwIfCancelled } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
-import type { OperationContext } from '../../core/model/operation-context';
-import { afterChanges, nothingChanged } from '../../core/model/partly-done';
+import {
+  afterChanges,
+  Cancelled,
+  existing,
+  Failure,
+  nothingChanged,
+  throwIfCancelled,
+} from '../../core/model/failure';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, findNodeByName, isAbsent } from '../../core/model/topology';
@@ -38,12 +43,11 @@ import {
   writesFile,
 } from './plans/repair-plan';
 import { prepareRepair } from './prepare-repair';
-import { recreateNode } from './recreate-node';
+import { recreateNode, settleNode } from './recreate-node';
 import { renewCertificate } from './renew-certificate';
 import { nodeOfStep, type RepairContext, type RunningRepair, type StepContext } from './repair-context';
 import { returnKeys } from './return-keys';
 import { sendCommands } from './send-commands';
-import { settleNode } from './settle-node';
 
 /**
  * Executes the repair plan that the user agreed to, step by step, waiting for each. After every step the topology is in

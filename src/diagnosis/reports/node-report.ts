@@ -16,7 +16,7 @@ import { containerOf, nodeAt } from '../../core/model/topology';
 import type { TopologySource } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import type { Inspected } from '../evidence/mount-evidence';
+import type { Inspected } from '../evidence/container-evidence';
 import { type ConfigFile, configSection } from './config-section';
 import {
   clusterSection,

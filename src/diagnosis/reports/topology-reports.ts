@@ -5,7 +5,7 @@ import type { Check, QuotedReply } from '../../core/model/checks';
 import { warningFor } from '../../core/model/conditions';
 import { shortId } from '../../core/model/format';
 import { describeNode, describeShape } from '../../core/model/health/describe';
-import type { FailoverCondition } from '../../core/model/rules/examination';
+import type { FailoverCondition } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nameList, type Text, text } from '../../core/model/text';
 import { addressOf } from '../../core/model/topology';

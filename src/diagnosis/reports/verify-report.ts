@@ -1,6 +1,6 @@
 import { type Document, type Section, type SectionPart, stamp } from '../../core/document';
 import type { Check } from '../../core/model/checks';
-import type { FailoverCondition } from '../../core/model/rules/examination';
+import type { FailoverCondition } from '../../core/model/rules/rule';
 import { type Text, text } from '../../core/model/text';
 import { failoverOutlook, outcomeWords } from '../findings/outlook/failover-outlook';
 

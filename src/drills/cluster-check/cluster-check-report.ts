@@ -3,7 +3,7 @@ import { existing } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { powerShellString, shellWord } from '../../core/model/quoting';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { distinctBy, groupBy } from '../../core/model/util/group-by';
+import { distinctBy, groupBy } from '../../core/model/util/collections';
 import { namingWords } from '../programs/child-program';
 import { consequenceOf, fixesOf } from './advice';
 import {

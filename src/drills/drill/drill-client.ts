@@ -9,7 +9,7 @@ import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, nodeAt, observedRole, sentinelNodes } from '../../core/model/topology';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { NoRoute, overNetwork } from '../../core/redis/dial';

@@ -24,8 +24,7 @@ import {
   lessons,
   scriptOutcome,
 } from './drill-result';
-import { programsHeadline } from './with-programs/program-figures';
-import { describeRequests } from './with-programs/program-run';
+import { describeRequests, programsHeadline } from './with-programs/program-figures';
 
 /**
  * Reports a drill: how clients were affected, what they were told, what happened meanwhile, and the lessons from it.

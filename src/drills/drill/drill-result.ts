@@ -4,7 +4,7 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { FAULT_KINDS, faultWords } from '../faults/faults';
 import { wasObserved } from '../programs/program-impact';
-import { headlineSentences } from './with-programs/program-run';
+import { headlineSentences } from './with-programs/program-figures';
 
 /** Length of the interval covered by one count of writes, ms. */
 export const COUNTED_MS = 100;

@@ -1,4 +1,4 @@
-import { isAt } from '../../core/model/addresses/node-address';
+import { isAt } from '../../core/model/addresses/addresses';
 import { errorMessage } from '../../core/model/failure';
 import { isBeingDemoted } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';

@@ -13,9 +13,9 @@ import { observedRole, ownSlots, sentinelsMaster, topologyStructure } from '../.
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { shardFor, successorIn } from '../../topologies/failover/plan-failover';
 import { detectionMs } from '../../topologies/start-stop/succession';
-import { USUAL_FAULT_MS } from '../faults/fault-duration';
+import { neighborsOf } from '../faults/fault-kind';
+import { USUAL_FAULT_MS } from '../faults/fault-options';
 import { disconnects, FAULT_KINDS, faultWords } from '../faults/faults';
-import { neighborsOf } from '../faults/requirements';
 
 /** What a drill will do: cause one fault while clients write. */
 export interface DrillPlan {

@@ -24,7 +24,7 @@ import type { DrillPlan } from './plan-drill';
 import { isSingleServer, planPossibleDrill, TRY_A_FAILOVER } from './prepare-drill';
 import { restoreSettings, settingsOf, settingsToCompare } from './read-drill-settings';
 import { type Runbook, rehearse } from './runbook';
-import type { RunningDrill } from './running-drill';
+import type { RunningDrill } from './running-drills';
 import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/drill-observers';
 import type { DrillPrograms, DrillTimes } from './with-programs/drill-programs';
 

@@ -1,8 +1,11 @@
+import { isLoopback } from '../../core/model/addresses/addresses';
+import { capabilities } from '../../core/model/capabilities';
 import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
 import type { MemorySettings, Remembered, SaveSettings } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Persistence, Shape } from '../../core/model/spec';
-import type { Text, TextArg } from '../../core/model/text';
+import { type Text, type TextArg, text } from '../../core/model/text';
+import { observedRole } from '../../core/model/topology';
 
 /** Everything that is special about one fault. */
 export interface FaultKind {
@@ -75,7 +78,7 @@ export interface FaultWords {
   readonly done: (node: string) => Text;
 }
 
-export interface DataFacts {
+interface DataFacts {
   readonly isMaster: boolean;
   readonly persistence: Persistence;
   /** Whether the node is a master without a replica that has its data. */
@@ -126,4 +129,48 @@ export interface Probe {
   /** Whether commands have to wait while a script runs for this time. */
   isSlowedBy(scriptMs: number): Promise<true | string>;
   info(section: string): Promise<ReadonlyMap<string, string>>;
+}
+
+// Why a node cannot have a fault, for the reasons that several faults share.
+/** Containers of the built-in engine are ordinary processes that use the machine's own network. */
+export const onBuiltInEngine = ({ container }: NodeSnapshot): boolean =>
+  isLoopback(container?.sharedNetwork?.ip ?? container?.ip ?? '');
+
+export const needsMaster = (node: NodeSnapshot): Text | undefined =>
+  observedRole(node) === 'master' ? undefined : text('this fault can only be applied to a master');
+
+export const needsScripts = (node: NodeSnapshot): Text | undefined =>
+  observedRole(node) === 'master' || observedRole(node) === 'replica'
+    ? undefined
+    : text('this fault needs a script, and sentinels cannot run scripts');
+
+/** Only the containers created here have a fixed address. Others might come back with one that no other node knows. */
+export function needsFixedAddress(
+  node: NodeSnapshot,
+  { origin }: Pick<TopologySnapshot, 'origin'>,
+): Text | undefined {
+  if (onBuiltInEngine(node)) return text('the built-in engine cannot disconnect it from the network');
+  return origin === 'created'
+    ? undefined
+    : text(
+        'the node was not created by this extension, so it might get a different address when it is reconnected to the network',
+      );
+}
+
+export const needsSecondCopy = ({ persistence, hasOnlyCopy }: DataFacts): Text | undefined =>
+  persistence !== 'aof' && hasOnlyCopy
+    ? text('no connected replica has a copy of the node’s data, so any unsaved data would be lost')
+    : undefined;
+
+/** The other nodes on the same machine of a Swarm that are running. */
+export function neighborsOf(
+  { id, container: own }: NodeSnapshot,
+  nodes: readonly NodeSnapshot[],
+): NodeSnapshot[] {
+  const machine = own?.machine;
+  if (machine === undefined) return [];
+  return nodes.filter(
+    (other) =>
+      other.id !== id && other.container?.machine === machine && capabilities(other).includes('pausable'),
+  );
 }

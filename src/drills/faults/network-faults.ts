@@ -5,8 +5,7 @@ import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { planPartition } from '../../topologies/partition/plan-partition';
-import type { FaultKind } from './fault-kind';
-import { needsFixedAddress, neighborsOf, onBuiltInEngine } from './requirements';
+import { type FaultKind, needsFixedAddress, neighborsOf, onBuiltInEngine } from './fault-kind';
 
 /** The processes are suspended while their connections stay open. */
 export const freeze: FaultKind = {

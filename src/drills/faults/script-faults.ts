@@ -1,8 +1,7 @@
 // The faults that make clients wait for a script.
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import type { FaultKind } from './fault-kind';
-import { needsScripts } from './requirements';
+import { type FaultKind, needsScripts } from './fault-kind';
 
 const wasKilled = (node: string): Text =>
   text(

@@ -1,7 +1,6 @@
 // The faults that end a server’s process.
 import { text } from '../../core/model/text';
-import type { FaultKind } from './fault-kind';
-import { needsSecondCopy } from './requirements';
+import { type FaultKind, needsSecondCopy } from './fault-kind';
 
 export const kill: FaultKind = {
   words: {

@@ -4,8 +4,7 @@ import { formatDuration } from '../../core/model/format';
 import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { FaultKind } from './fault-kind';
-import { needsMaster, needsSecondCopy, onBuiltInEngine } from './requirements';
+import { type FaultKind, needsMaster, needsSecondCopy, onBuiltInEngine } from './fault-kind';
 
 const writesFail = ({ name }: NodeSnapshot): ExpectedRecovery => ({
   kind: 'none',

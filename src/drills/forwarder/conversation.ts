@@ -1,8 +1,7 @@
 import { ProtocolError, type Tokenizer } from '../../core/redis/tokenizer';
 import type { ExchangeListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
-import { type CommandBounds, CommandScanner } from './command-scanner';
 import type { CommandSummary } from './command-summary';
-import { type Frame, ReplyScanner } from './reply-scanner';
+import { type CommandBounds, CommandScanner, type Frame, ReplyScanner } from './scanners';
 
 /** A server goes on reading from a blocked client, so backpressure alone does not bound the unanswered commands. */
 export const MAX_UNANSWERED = 200_000;

@@ -1,8 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { ConnectionListener, ForwardedCommand } from '../programs/exchange';
 import { Conversation } from './conversation';
-import type { Translation } from './translate-addresses';
-import { CommandTranslator, ReplyTranslator } from './translators';
+import { CommandTranslator, ReplyTranslator, type Translation } from './translate-addresses';
 
 const LARGE_CHUNK_BYTES = 16 * 1024;
 

@@ -1,5 +1,6 @@
 import { isIPv4 } from 'node:net';
 import type { ForwardedCommand } from '../programs/exchange';
+import type { Conversation } from './conversation';
 
 /** The only address on which the forwarders of nodes listen. */
 export const FORWARDER_HOST = '127.0.0.1';
@@ -33,14 +34,14 @@ const ADDRESS = /(\b\d+\.\d+\.\d+\.\d+|(?<= )(?=:))(:| |,port=|\r\nmaster_port:)
 const PORT_FIELD = /^(?:tls-|master-)?port$/;
 
 /** Whether the reply of a data node to this command may list nodes. */
-export const listsNodes = (command: Pick<ForwardedCommand, 'name'> | undefined): boolean =>
+const listsNodes = (command: Pick<ForwardedCommand, 'name'> | undefined): boolean =>
   command?.name === 'cluster' || command?.name === 'role' || command?.name === 'info';
 
 /**
  * Replaces the addresses of nodes in one complete frame with those of their forwarders. User data is left alone.
  * @param command the one that the frame answers; undefined for a message
  */
-export function translateFrame(
+function translateFrame(
   frame: Buffer,
   command: Pick<ForwardedCommand, 'name' | 'subcommand'> | undefined,
   { isSentinel, portFor }: Translation,
@@ -58,13 +59,13 @@ const TAKE_ADDRESSES: ReadonlySet<string> = new Set(
 );
 
 /** Whether this command may tell a server to connect to another one. */
-export const takesAddress = (name: string): boolean => TAKE_ADDRESSES.has(name);
+const takesAddress = (name: string): boolean => TAKE_ADDRESSES.has(name);
 
 /**
  * Replaces the address of a forwarder, which servers cannot reach, with that of its node.
  * @param bytes the complete arguments of a command that {@link takesAddress}
  */
-export function translateArguments(bytes: Buffer, { nodeBehind }: Translation): Buffer {
+function translateArguments(bytes: Buffer, { nodeBehind }: Translation): Buffer {
   const words = parse(bytes.toString('latin1'));
   const at = words.findIndex(({ text }) => text === FORWARDER_HOST || text === 'localhost');
   const host = words[at];
@@ -129,4 +130,87 @@ function parse(source: string): Value[] {
 function serialize({ type, text, items = [] }: Value): string {
   if (SIZED.includes(type)) return `${type}${text.length}\r\n${text}\r\n`;
   return `${type}${text}\r\n${items.map(serialize).join('')}`;
+}
+
+const ERROR = '-'.charCodeAt(0);
+
+/** Marks the parts of a chunk that are translated, by their positions in it. A part may span several chunks. */
+interface Parts {
+  begin(start: number): void;
+  /** Does nothing unless a part has begun. */
+  end(end: number, translate: (part: Buffer) => Buffer): void;
+}
+
+/** Holds back what may have addresses until it is complete, and translates it. All else passes as it comes. */
+abstract class Translator {
+  /** The beginning of the part that is being held back. */
+  #held: Buffer[] | undefined;
+
+  constructor(
+    protected readonly conversation: Conversation,
+    protected readonly translation: Translation,
+  ) {}
+
+  /** Passes a chunk to the conversation. @param at ms since 1970 @returns what the other side gets */
+  translate(chunk: Buffer, at: number): Buffer {
+    const ready: Buffer[] = [];
+    let taken = 0;
+    const take = (end: number): Buffer => {
+      const part = chunk.subarray(taken, end);
+      taken = end;
+      return part;
+    };
+    this.scan(chunk, at, {
+      begin: (start) => {
+        ready.push(take(start));
+        this.#held = [];
+      },
+      end: (end, translate) => {
+        const held = this.#held;
+        this.#held = undefined;
+        if (held) ready.push(translate(Buffer.concat([...held, take(end)])));
+      },
+    });
+    if (this.conversation.isStopped && this.#held) {
+      ready.push(...this.#held);
+      this.#held = undefined;
+    }
+    if (ready.length === 0 && !this.#held) return chunk;
+    (this.#held ?? ready).push(take(chunk.length));
+    return Buffer.concat(ready);
+  }
+
+  protected abstract scan(chunk: Buffer, at: number, parts: Parts): void;
+}
+
+/** Translates the arguments of each command that may name a node. */
+export class CommandTranslator extends Translator {
+  protected scan(chunk: Buffer, at: number, parts: Parts): void {
+    this.conversation.fromClient(chunk, at, {
+      onNameEnd: (end, name) => {
+        if (takesAddress(name)) parts.begin(end);
+      },
+      onCommandEnd: (end) => parts.end(end, (bytes) => translateArguments(bytes, this.translation)),
+    });
+  }
+}
+
+/** Translates each frame of a server that may have addresses. */
+export class ReplyTranslator extends Translator {
+  #isBetweenFrames = true;
+
+  protected scan(chunk: Buffer, at: number, parts: Parts): void {
+    const { conversation, translation } = this;
+    const beginFrame = (start: number): void => {
+      this.#isBetweenFrames = start === chunk.length;
+      if (this.#isBetweenFrames) return;
+      if (translation.isSentinel || chunk[start] === ERROR || listsNodes(conversation.oldest))
+        parts.begin(start);
+    };
+    if (this.#isBetweenFrames) beginFrame(0);
+    conversation.fromServer(chunk, at, (end, answered) => {
+      parts.end(end, (frame) => translateFrame(frame, answered, translation));
+      beginFrame(end);
+    });
+  }
 }

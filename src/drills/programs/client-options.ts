@@ -1,6 +1,6 @@
 import type { ClientBehavior } from '../../core/model/observed/program-impact';
 import { plainClientName } from '../../core/model/parse/client-list';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import type { ConnectionListener, ForwardedCommand } from './exchange';
 import { ArrivalTimes } from './work/arrival-times';
 

@@ -1,7 +1,7 @@
 // The one rule for all observers: a program has survived if its regular work is served again as it was before the fault.
 
 import type { ProgramImpact, Refusal, WaitedWork } from '../../core/model/observed/program-impact';
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy } from '../../core/model/util/collections';
 import type { ProgramEvidence, ProgramState, Wait, WorkEvidence } from './evidence';
 import { isPassing } from './forwarded/reply-record';
 import { NOTICED_MS, programVerdict } from './program-impact';

@@ -13,14 +13,13 @@ import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { membersOf, topologyStructure } from '../../core/model/topology';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import type { ServerAccess } from '../../core/monitor/roles';
-import type { NodeConnection } from '../../core/redis/connection';
-import { Connections } from '../../core/redis/connection-pool';
+import { Connections, type NodeConnection } from '../../core/redis/connection';
 import { overNetwork, type Target } from '../../core/redis/dial';
-import { USUAL_FAULT_MS } from '../faults/fault-duration';
+import { USUAL_FAULT_MS } from '../faults/fault-options';
 import type { ProgramEvidence } from './evidence';
-import { ExecutedCommands } from './executed-commands';
+import { ExecutedCommands, ScriptCallers } from './executed-commands';
 import { type ProgramPosition, sampledPositions } from './forwarded/program-positions';
 import { judge } from './judge';
 import { programKey } from './program-identity';
@@ -32,7 +31,6 @@ import { ProgramLog } from './sampled/program-log';
 import { sampledEvidence, worksSteadily } from './sampled/sampled-evidence';
 import type { Period } from './sampled/sampled-workloads';
 import { withoutUnnamedNodes } from './sampled/unnamed-nodes';
-import { ScriptCallers } from './script-callers';
 
 /** Time between two samples of a node, ms. */
 const EVERY_MS = 250;

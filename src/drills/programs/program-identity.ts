@@ -1,5 +1,7 @@
 import type { ProgramIdentity } from '../../core/model/observed/program-impact';
 import type { ListedClient } from '../../core/model/parse/client-list';
+import { type Guard, isNumber, listOf, objectWith, optional, recordOf } from '../../core/model/util/guards';
+import { IDENTITY_GUARDS } from '../../core/stored/activity';
 import { bullQueueOf } from './bullmq';
 
 /** A program that is connected now, or was until a failure. */
@@ -50,3 +52,12 @@ export const keyWithoutLibrary = (program: ProgramIdentity): string =>
 export const mayBeSameProgram = (a: ProgramIdentity, b: ProgramIdentity): boolean =>
   keyWithoutLibrary(a) === keyWithoutLibrary(b) &&
   (a.library === b.library || a.library === '' || b.library === '');
+
+/** Whether a value read from a message is a list of connected programs. */
+export const areConnectedPrograms: Guard = listOf(
+  objectWith<ConnectedProgram>({
+    ...IDENTITY_GUARDS,
+    goneAt: optional(isNumber),
+    connections: recordOf(isNumber),
+  }),
+);

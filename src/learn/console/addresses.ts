@@ -3,9 +3,8 @@ import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, hostOf, nodeAt, peersOf, selfPeer } from '../../core/model/topology';
-import { only } from '../../core/model/util/group-by';
-import { subcommands } from './command-line';
-import { toAscii } from './full-width';
+import { only } from '../../core/model/util/collections';
+import { subcommands, toAscii } from './command-line';
 
 /** A node's address in the form that commands take. */
 export const addressWords = (node: NodeSnapshot): string => `${hostOf(node) ?? node.name} ${node.port}`;

@@ -22,10 +22,9 @@ import { userAction } from '../../core/model/user-actions';
 import { closestWord } from '../../core/model/util/closest-word';
 import { monitorsRightly } from '../exercises/goals/sentinel-goals';
 import { addressAt, addressWords, clusterIdOf, meantNode, nodeWithId, redirectionIn } from './addresses';
-import { joinWords, type Typed } from './command-line';
+import { joinWords, type Typed, toAscii } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
 import { type Note, warning } from './entry';
-import { toAscii } from './full-width';
 import { asSentinelSet, slotRangesIn } from './rewrite';
 import { isMistake, withSoundAdvice } from './suggestions';
 

@@ -9,7 +9,7 @@ import { keySlotOfBytes } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes } from '../../core/model/topology';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { ConsoleConnection } from '../../core/redis/console-connection';
 import type { Target } from '../../core/redis/dial';
 import { ConnectionLost } from '../../core/redis/reply';

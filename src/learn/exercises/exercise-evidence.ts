@@ -17,7 +17,7 @@ import {
   ownSlots,
   sentinelNodes,
 } from '../../core/model/topology';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { timeLimits } from '../../core/time-limits';
 import { settleAll } from '../../topologies/nodes/wait';
@@ -32,7 +32,7 @@ import {
   REPLICATION_FIELDS,
 } from './goals/evidence';
 import { layoutOf } from './goals/layout';
-import { Clients, excerpt } from './runner/clients';
+import { Clients, excerpt } from './runner/commands';
 import { type Monitor, type Transcript, transcriptOf } from './transcript';
 
 interface Collection {
@@ -231,4 +231,34 @@ class Probes {
     const answers = await settleAll(nodes.map((node) => clients.send(node, existing(splitLine(line)))));
     return answers.map(({ seen }) => excerpt({ ...seen, reply: seen.reply.filter((one) => kept.test(one)) }));
   }
+}
+
+/**
+ * Runs an action on containers, and records it for those that belong to an exercise.
+ * @param verb Docker's name for it
+ */
+export async function recordingAction<T>(
+  monitor: Monitor,
+  verb: string,
+  chosen: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
+  act: () => Promise<T>,
+): Promise<T> {
+  const own = chosen.filter(({ topology }) => topology.exercise);
+  const steps = new Map<string, number | undefined>();
+  for (const id of new Set(own.map(({ topology }) => topology.id))) {
+    steps.set(id, (await monitor.askAll(id))?.exercise?.done);
+    await collectEvidence(monitor, id);
+  }
+  // Sentinels may have reacted by the time that a stop is confirmed.
+  const begunAt = monitor.now();
+  const result = await act();
+  for (const { node, topology } of own) {
+    const line = `docker ${verb} ${node.container?.name ?? node.name}`;
+    const step = steps.get(topology.id);
+    transcriptOf(monitor, topology.id).add(
+      { by: 'action', step, node: '', line, state: 'done', reply: [] },
+      begunAt,
+    );
+  }
+  return result;
 }

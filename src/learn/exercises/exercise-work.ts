@@ -7,7 +7,7 @@ import { seriousIn } from '../../core/model/health/topology-health';
 import { NEVER } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole } from '../../core/model/topology';
-import type { Attempt } from '../../core/stored/exercise-results';
+import type { Attempt } from '../../core/stored/exercise-records';
 import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
 import { dockerRunLines } from '../../topologies/export/docker-run';
 import { queryTopology } from '../../topologies/find-topologies';

@@ -1,6 +1,5 @@
 import { currentStep, type StepId } from '../../core/model/exercise-steps';
-import { refuseLoss } from '../../core/model/loss';
-import type { OperationContext } from '../../core/model/operation-context';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';

@@ -11,7 +11,7 @@ import { stepCount } from '../../core/model/exercise-steps';
 import { Failure } from '../../core/model/failure';
 import { render, text } from '../../core/model/text';
 import { ensureListed } from '../../core/monitor/known-topologies';
-import { isAttempt } from '../../core/stored/exercise-results';
+import { isAttempt } from '../../core/stored/exercise-records';
 import { packRecords, unpackRecords } from '../../core/stored/records';
 import { isConsoleEntry } from '../console/entry';
 import { COURSE } from './course';

@@ -5,7 +5,7 @@ import { createVolume, listTopologyVolumes, removeVolume } from '../../core/dock
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { Emitter } from '../../core/model/util/emitter';
 import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
 import { packRecords, unpackRecords } from '../../core/stored/records';

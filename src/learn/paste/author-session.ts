@@ -1,6 +1,6 @@
 /** Follows where the author of a tutorial is typing. */
 
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import {
   type Alias,
   addressAlias,

@@ -2,8 +2,8 @@
 
 import { isCommand } from '../../core/model/parse/typed-command';
 import { toolCallIn } from '../console/cluster-tool-command';
+import { withAsciiSyntax } from '../console/command-line';
 import { findCommand, type ListedCommand } from '../console/command-list';
-import { withAsciiSyntax } from '../console/full-width';
 import { DIRECTIVE, PROSE, SENTINEL_COMMAND } from './line-patterns';
 import { fits, REMARK, splitComment } from './split-comment';
 

@@ -1,6 +1,6 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { nodeAt, rightfulMaster } from '../../core/model/topology';
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { nodeWithId } from '../console/addresses';
 import {
   type Alias,

@@ -9,7 +9,6 @@ import { asSentinelConfig, asSentinelSet } from '../console/rewrite';
 import { afterFailover } from './after-failover';
 import { type Alias, aliasLabel, isNodeId, isUnplaced } from './aliases';
 import { Cautions, hasPassword } from './cautions';
-import { configuredReplicas, type Place } from './configured-replicas';
 import { takesDown } from './interruptions';
 import { PASTE_LIMITS } from './lines';
 import { type Mention, matchServers, type NodeNames, type TutorialServer } from './match-servers';
@@ -18,7 +17,7 @@ import type { Paste } from './paste';
 import { type MatchedPaste, type PasteSetting, type Progress, withServers } from './paste-setting';
 import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';
 import { nextInterruption, type Pause, roleMismatch } from './pauses';
-import { PlannedLinks } from './planned-links';
+import { configuredReplicas, type Place, PlannedLinks } from './planned-links';
 import { choose, masterNames, rewritten, rewrittenTool } from './rewrite-command';
 
 /** A pasted command as it would run here. */

@@ -1,7 +1,6 @@
 /** Tells what kind of line one is, and hands it to the reader for that kind. */
 
-import { joinWords } from '../console/command-line';
-import { withAsciiSyntax } from '../console/full-width';
+import { joinWords, withAsciiSyntax } from '../console/command-line';
 import { unplacedAlias } from './aliases';
 import { headingAlias, mentionsServer } from './headings';
 import { interruptionsInProse } from './interruptions';

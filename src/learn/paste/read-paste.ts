@@ -11,13 +11,12 @@ import type { LeftOutLine, Paste } from './paste';
 import { masterNamedBy, type PastedCommand } from './pasted-command';
 import { readLine } from './read-line';
 import { readComposeService } from './read-shell-lines';
-import type { Reading } from './reading';
+import { type Reading, variablesIn } from './reading';
 import { placeSentinelFiles } from './sentinel-files';
 import { flatService } from './server-start';
 import { wordsInRanges } from './shell-line';
 import { Transcript } from './transcript';
 import { placeUnnamed, sharedNames } from './unnamed-servers';
-import { variablesIn } from './variables';
 
 const TOO_LARGE: Paste = {
   commands: [],

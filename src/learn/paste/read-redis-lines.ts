@@ -1,14 +1,13 @@
 /** Reads the lines that are written for Redis itself: behind its prompt, without one, or in a configuration file. */
 
 import { isCommand } from '../../core/model/parse/typed-command';
-import { withAsciiSyntax } from '../console/full-width';
+import { withAsciiSyntax } from '../console/command-line';
 import type { Where } from './author-session';
 import { COMMENT, SETTING } from './line-patterns';
 import { looksLikeCommand, soundsLikeProse } from './looks-like-command';
 import type { PastedCommand } from './pasted-command';
-import type { HereDocument, Reading, Why } from './reading';
+import { type HereDocument, type Reading, type Why, withVariables } from './reading';
 import { REMARK, splitComment } from './split-comment';
-import { withVariables } from './variables';
 
 /** A line of a here-document, which is either for redis-cli or the content of a file. */
 export function readInput(reading: Reading, line: string, { end, isExpanded, callsCli }: HereDocument): Why {

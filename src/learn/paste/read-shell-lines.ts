@@ -2,15 +2,14 @@
 
 import { isCommand } from '../../core/model/parse/typed-command';
 import { toolWords } from '../console/cluster-tool-command';
-import { joinWords } from '../console/command-line';
-import { withAsciiSyntax } from '../console/full-width';
+import { joinWords, withAsciiSyntax } from '../console/command-line';
 import { type Alias, addressAlias, DEFAULT_PORT } from './aliases';
 import { interruptionsInProse, interruptionsInShell } from './interruptions';
 import { LOOP_START } from './line-patterns';
 import type { ComposeService } from './lines';
 import type { PastedCommand } from './pasted-command';
 import { isTrib, readTool } from './read-tool';
-import type { Reading, Why } from './reading';
+import { addressValue, type Reading, type Why, withVariables } from './reading';
 import {
   flatService,
   readServerStart,
@@ -31,7 +30,6 @@ import {
   shellOf,
   splitShellLine,
 } from './shell-line';
-import { addressValue, withVariables } from './variables';
 
 interface ShellPrompt {
   readonly machine?: string | undefined;

@@ -1,7 +1,7 @@
 /** Deals with the commands whose server the text does not name. In a text about several, `127.0.0.1:6379` is each in turn. */
 
 import { isCommand } from '../../core/model/parse/typed-command';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { addressAt } from '../console/addresses';
 import { toolCallIn } from '../console/cluster-tool-command';
 import {

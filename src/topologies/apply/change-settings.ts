@@ -1,12 +1,11 @@
 import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
-import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
+import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { WRITTEN_MS } from '../backup/snapshots/consistent-save';
 import { infoOf, sendAll } from '../compare-data/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
-import { readMemory } from '../nodes/read-memory';
+import { readMemory } from '../nodes/node-state';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { reportedValues } from '../servers/node-config';
 import { readMonitorOptions } from './read-settings';

@@ -9,7 +9,7 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { lacksContext, machineToWaitFor } from '../create/unseen-machines';
+import { lacksContext, machineToWaitFor } from '../create/placement';
 import {
   type ApplyPlan,
   type ApplyStep,

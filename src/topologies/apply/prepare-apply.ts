@@ -1,6 +1,5 @@
 import { Failure } from '../../core/model/failure';
-import { LossRefused } from '../../core/model/loss';
-import type { OperationContext } from '../../core/model/operation-context';
+import { LossRefused, type OperationContext } from '../../core/model/operation-context';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';

@@ -3,12 +3,21 @@
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { errorMessage, Failure } from '../../core/model/failure';
+import {
+  DEFAULT_IMAGE,
+  NEWEST_REDIS,
+  NEWEST_TESTED,
+  OFFICIAL_IMAGES,
+  officialImage,
+} from '../../core/model/images/official-images';
+import { atLeast, versionOf } from '../../core/model/images/server-version';
 import { configWords } from '../../core/model/quoting';
+import { snapshotField } from '../../core/model/rdb/snapshot-fields';
 import { type Text, text } from '../../core/model/text';
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy } from '../../core/model/util/collections';
 import { directivesIn } from '../../core/startup/configuration';
 import { sum } from '../compare-data/keyspace';
-import { type DataFile, inspectFile, readText } from './data-file';
+import { type DataFile, inspectFile, readText, VERSION_WITHIN_BYTES } from './data-file';
 import { hasNoKeys } from './restore/empty-data';
 
 /** The data of one server. */
@@ -273,4 +282,18 @@ async function configurationIn([file, ...others]: readonly DataFile[]): Promise<
     isAppendOnly: last('appendonly')?.toLowerCase() !== 'no',
     names: ['dbfilename', 'appendfilename', 'appenddirname'].flatMap((name) => last(name) ?? []),
   };
+}
+
+/** The default image, unless a newer Redis wrote one of the snapshots: a server cannot load a newer format than its own. */
+export async function imageForSources(sources: readonly DataSource[]): Promise<string> {
+  const snapshots = sources.flatMap(({ parts }) => parts).filter(({ content }) => content === 'snapshot');
+  const beginnings = await Promise.all(snapshots.map((file) => readText(file, VERSION_WITHIN_BYTES)));
+  const [newest] = beginnings
+    .flatMap((beginning) => snapshotField(Buffer.from(beginning, 'latin1'), 'redis-ver') ?? [])
+    .flatMap((version) => versionOf({ product: 'redis', version }) ?? [])
+    .sort((a, b) => b.major - a.major || b.minor - a.minor);
+  const { major, minor } = NEWEST_TESTED.redis;
+  if (!newest || !atLeast(newest, major, minor + 1)) return DEFAULT_IMAGE;
+  // Release candidates and builds from the sources have versions of which there is no image.
+  return OFFICIAL_IMAGES.find((image) => image === officialImage(newest)) ?? NEWEST_REDIS;
 }

@@ -15,7 +15,7 @@ import type { EngineAccess } from '../../core/monitor/roles';
 import { fetchImage } from '../servers/inspect-image';
 import { backupVolume, DUMP_FILE, isRdbName, shardPath, totalBytes } from './backup-layout';
 import { assertVolume, withVolume } from './backup-volume';
-import { copyProgress } from './restore/progress';
+import { copyProgress } from './restore/restore-target';
 
 /**
  * Writes the snapshots of a backup into a folder on this machine, one RDB file for each shard. They get their names

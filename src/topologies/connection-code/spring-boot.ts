@@ -6,8 +6,7 @@ import {
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { failoverComments, failoverOptions, firstNode, joined } from './common';
-import { LETTUCE } from './libraries/java-libraries';
-import { SPRING_WATCHDOG, springProperties } from './libraries/spring-boot-settings';
+import { LETTUCE, SPRING_WATCHDOG, springProperties } from './libraries/java-libraries';
 
 /** A properties file is read as Latin-1, and Spring would put a variable in for a placeholder. */
 const escaped = (value: string): string =>

@@ -1,11 +1,15 @@
 import type { Engine } from '../../core/docker/engine';
 import { isHostPortFree, takenPorts } from '../../core/docker/networks/ports';
+import { assertHolder, portsOf } from '../../core/docker/networks/shared-network';
+import { HOST_NAME } from '../../core/model/addresses/addresses';
 import { type SharedPorts, SPARE_PORTS } from '../../core/model/config/shared-network';
 import { Failure } from '../../core/model/failure';
+import type { TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodeCount, type Shape, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { scaled } from '../../core/time-limits';
 import { rest } from '../../core/wait';
+import type { AddressAllocation } from '../scaling/plan-addition';
 import type { PlannedNode } from './plan-topology';
 
 /** The highest port a server can use. A cluster node also listens on its port + 10000. */
@@ -119,4 +123,30 @@ export async function releasePorts(
   const end = performance.now() + scaled(RELEASED_WITHIN_MS);
   for (const port of before.filter((one) => !kept.has(one)))
     while (performance.now() < end && !(await isHostPortFree(port))) await rest(100, signal);
+}
+
+/**
+ * Finds ports for new nodes of a topology whose nodes share a network, among those that are already published.
+ * @throws Failure if too few are left
+ */
+export async function allocateSparePorts(
+  engine: Engine,
+  { id, name, nodes, joining = [], missing }: TopologySnapshot,
+  kind: 'data' | 'sentinels',
+  count: number,
+): Promise<AddressAllocation> {
+  const published = portsOf(await assertHolder(engine, { topology: id, name }));
+  const used = new Set([...nodes, ...joining, ...(missing?.nodes ?? [])].map(({ port }) => port));
+  const free = published[kind].filter((port) => !used.has(port));
+  if (free.length < count) {
+    throw new Failure(text('{0} has too few spare ports: {1} needed, {2} left', name, count, free.length), {
+      next: text(
+        'Its nodes share one network, and no more ports can be published for that network. Create a larger topology, or a topology for clients in containers.',
+      ),
+    });
+  }
+  const ports = free.slice(0, count);
+  // The holder is on the same machine as the existing nodes.
+  const machines = nodes.slice(0, 1).flatMap(({ container }) => container?.machine ?? []);
+  return { ports, addresses: ports.map(() => HOST_NAME), machines };
 }

@@ -1,13 +1,18 @@
 import type { Engine } from '../../core/docker/engine';
-import { errorMessage } from '../../core/model/failure';
+import { probePort } from '../../core/docker/exec/exec';
+import { errorMessage, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import type { Spec } from '../../core/model/spec';
+import { text } from '../../core/model/text';
+import { poll } from '../../core/wait';
 import type { NodeHandle } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
 import { configureReplication, ServerEnded, waitForServer } from './configure-replication';
 import { configureSentinels } from './configure-sentinels';
 import { formCluster, formWithClusterMeet } from './form-cluster';
+import { firstOnEachMachine } from './placement';
 
 /**
  * Connects the running servers as the spec requires. What is already configured stays as it is. Replicas and sentinels
@@ -48,4 +53,58 @@ export async function configureServers(
         await formCluster(nodes, spec, operation);
       }
   }
+}
+
+type Peer = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'postMortem'>;
+
+/** Machines learn of each other's containers by gossip, which can take a few seconds. ms */
+const REACHED_WITHIN_MS = 15_000;
+
+/**
+ * Checks that new nodes are reached from other machines of a Swarm. If a firewall blocks the overlay network, Docker
+ * starts them without any error. A machine with new nodes is tried from two others: from all, if there are three.
+ * @param present nodes of the topology that are running already
+ * @throws Failure that names two machines and the ports to open; Cancelled
+ */
+export async function checkNetwork(
+  engine: Engine,
+  added: readonly Peer[],
+  present: readonly Peer[],
+  operation: OperationContext,
+): Promise<void> {
+  const ring = firstOnEachMachine([...added, ...present]);
+  if (ring.length < 2) return;
+  operation.step(text('Checking the network between {0} machines', ring.length));
+  await settleAll(
+    ring.flatMap((to, i) => {
+      const others = [...ring.slice(i + 1), ...ring.slice(0, i)].slice(0, 2);
+      return added.includes(to) ? others.map((from) => reach(engine, from, to, operation.signal)) : [];
+    }),
+  );
+}
+
+async function reach(engine: Engine, from: Peer, to: Peer, signal: AbortSignal): Promise<void> {
+  // If a node has exited, the network is not to blame. The next step reports the server's own error.
+  const hasExited = async () => ((await from.postMortem()) ?? (await to.postMortem())) !== undefined;
+  const whyUnreached = async (): Promise<string | undefined> => {
+    const why = await probePort(engine, from.containerId, to.address, to.port, signal).catch(
+      async (error: unknown) => {
+        if (!(await hasExited())) throw error;
+      },
+    );
+    return why === undefined || (await hasExited()) ? undefined : why;
+  };
+  const pace = { timeoutMs: REACHED_WITHIN_MS, everyMs: 250, signal };
+  const why = await poll(whyUnreached, (found) => found === undefined, pace);
+  if (why === undefined) return;
+  throw new Failure(
+    text('Containers on {0} cannot reach those on {1}', from.machine ?? '', to.machine ?? ''),
+    {
+      why,
+      next: text(
+        'Open UDP port 4789, and TCP and UDP port 7946, between the machines of the Swarm. An encrypted network also needs IP protocol 50 (ESP), and kernels that support IPsec.',
+      ),
+      remedies: ['retry'],
+    },
+  );
 }

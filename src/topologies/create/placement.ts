@@ -1,8 +1,9 @@
 import { isLoopback, isPublic } from '../../core/model/addresses/addresses';
 import { type MachineFacts, machinesOf } from '../../core/model/machines';
-import type { IntendedRole, NodeSnapshot } from '../../core/model/snapshot';
+import type { IntendedRole, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
+import { nodeAt, othersKnownTo } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 
 /** A node, as far as its machine depends on it. */
@@ -88,4 +89,44 @@ export const firstOnEachMachine = <T extends { readonly machine?: string | undef
 export function vitalMachines(nodes: readonly NodeSnapshot[], needed: number): string[] {
   const elsewhere = (machine: string) => nodes.filter(({ container }) => container?.machine !== machine);
   return machinesOf(nodes).filter((machine) => elsewhere(machine).length < needed);
+}
+
+interface Address {
+  readonly ip: string;
+  readonly port: number;
+}
+
+const unlistedServers = (topology: TopologySnapshot): Address[] =>
+  topology.nodes.flatMap(othersKnownTo).filter(({ ip, port }) => !nodeAt(topology, ip, port));
+
+/** The machines of a Swarm whose containers nobody has listed, if the labels or the servers know of further nodes. */
+export function unseenMachinesOf(topology: TopologySnapshot): readonly string[] {
+  const { unseenMachines, absentMachines = [] } = topology;
+  if (unseenMachines) return unseenMachines;
+  const unlisted = absentMachines.filter(({ state }) => state !== 'silent').map(({ name }) => name);
+  return unlisted.length > 0 && unlistedServers(topology).length > 0 ? unlisted : [];
+}
+
+/**
+ * Whether a server that is not listed may be a node of ours. Each of those has a port of its own, from the first port on.
+ * The labels cannot tell: they still count removed nodes, and miss those that were added on an unlisted machine.
+ */
+export function mayBeOurs({ spec, nodes }: TopologySnapshot, { port }: Address): boolean {
+  if (!spec) return true;
+  const first = Math.min(spec.firstPort, spec.shape === 'sentinel' ? spec.firstSentinelPort : spec.firstPort);
+  return port >= first && !nodes.some((node) => node.port === port);
+}
+
+/** Whether a machine of a Swarm is up, and merely has no Docker context. */
+export const lacksContext = ({ absentMachines = [] }: TopologySnapshot, machine: string): boolean =>
+  absentMachines.some(({ name, state }) => name === machine && state === 'unreachable');
+
+/**
+ * An unseen machine that a change has to wait for. Outside of a cluster, anyone can attach a replica, which is no reason
+ * to wait for a machine that merely has no Docker context.
+ */
+export function machineToWaitFor(topology: TopologySnapshot): string | undefined {
+  const missesOurs =
+    topology.shape === 'cluster' || unlistedServers(topology).some((server) => mayBeOurs(topology, server));
+  return unseenMachinesOf(topology).find((machine) => missesOurs || !lacksContext(topology, machine));
 }

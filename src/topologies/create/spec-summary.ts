@@ -2,7 +2,7 @@ import { isLoopback } from '../../core/model/addresses/addresses';
 import { sentinelsKnowUsers } from '../../core/model/config/acl';
 import { describeReplicas, describeRoles } from '../../core/model/describe-roles';
 import { formatDuration } from '../../core/model/format';
-import { versionInTag } from '../../core/model/images/version-in-tag';
+import { versionInTag } from '../../core/model/images/server-version';
 import { majorityOf } from '../../core/model/sizes';
 import type { AbsentMachine } from '../../core/model/snapshot';
 import {
@@ -19,7 +19,7 @@ import {
   USUAL_RIGHTS,
 } from '../../core/model/spec';
 import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import { specProblems } from '../../core/model/validate-spec';
 import { placeNodes } from './placement';
 import { nodeSpecs } from './plan-topology';

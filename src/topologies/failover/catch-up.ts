@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
-import { nothingChanged } from '../../core/model/partly-done';
 import { type Text, text } from '../../core/model/text';
 import { poll, rest } from '../../core/wait';
 import type { FailoverNode } from '../nodes/node-handle';

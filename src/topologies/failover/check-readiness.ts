@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { probePort } from '../../core/docker/exec/exec';
-import { Failure } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
+import { Failure, nothingChanged } from '../../core/model/failure';
 import {
   evictedBetween,
   evictionReport,
@@ -10,16 +9,15 @@ import {
   memoryOf,
 } from '../../core/model/memory-limits';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { OperationContext } from '../../core/model/operation-context';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
-import { nothingChanged } from '../../core/model/partly-done';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { compareReplica } from '../compare-data/compare-replica';
 import { connectNodes, type FailoverNode, failWith, type Task } from '../nodes/node-handle';
-import { memoryAfterEviction } from '../nodes/read-memory';
+import { memoryAfterEviction } from '../nodes/node-state';
 import { readSettings } from '../nodes/server-settings';
 import { lossOfStrandedKeys } from '../nodes/stranded-keys';
 import { settleAll } from '../nodes/wait';

@@ -1,21 +1,52 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assertChecks, type Check } from '../../core/model/checks';
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
-import { nothingChanged } from '../../core/model/partly-done';
 import { majorityOf } from '../../core/model/sizes';
 import type { ClusterView } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isReached } from '../../core/model/topology';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
-import { type FailoverNode, ignoring, readClusterView, roleOf } from '../nodes/node-handle';
+import { type FailoverNode, ignoring, type NodeHandle, readClusterView, roleOf } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
-import { provePingsAnswered } from './answered-pings';
 import { pauseUntilSynced, waitUntilNear } from './catch-up';
 import { RELEASE } from './failover-plan';
 import { type FailoverContext, SETTLING, type StepLog, type Switched } from './switch-roles';
+
+/**
+ * Waits until cluster nodes that are about to change roles have no ping under way. A link to a node that has just
+ * restarted counts as connected while TCP is still retrying, and the ping that waits in it names the sender's old role.
+ * If that arrives after the failover, the receiver makes the two each other's replica and hangs (seen on Redis 8.0.2;
+ * see `mastersTakeOver`).
+ * @param receivers the nodes that can be expected to answer
+ * @throws Cancelled
+ */
+export function provePingsAnswered(
+  senders: readonly Pick<NodeHandle, 'name' | 'connection'>[],
+  receivers: readonly Pick<NodeHandle, 'connection'>[],
+  patienceMs: number,
+  signal: AbortSignal,
+): Promise<Check> {
+  // Once for each link is enough: in a large cluster, some ping is always under way.
+  const answered = new Set<string>();
+  let ids: unknown[] | undefined;
+  const what = text('The nodes answer each other on the cluster bus');
+  return checkUntil(what, { timeoutMs: patienceMs, signal }, async () => {
+    ids ??= await Promise.all(receivers.map(({ connection }) => connection.run(['CLUSTER', 'MYID'])));
+    const evidence: string[] = [];
+    for (const { name, connection } of senders)
+      for (const line of String(await connection.run(['CLUSTER', 'NODES'])).split('\n')) {
+        const [id, address, flags, , pingSent, , , state] = line.split(' ');
+        if (!ids.includes(id) || flags?.includes('myself')) continue;
+        const link = `${name} to ${address}`;
+        if (pingSent === '0' && state === 'connected') answered.add(link);
+        if (!answered.has(link)) evidence.push(`${link}: no pong`);
+      }
+    return { passed: evidence.length === 0, evidence };
+  });
+}
 
 /** The server aborts a manual failover after 5 s and resumes writes (cluster_legacy.c, CLUSTER_MF_TIMEOUT). */
 const SERVER_MS = 6000;

@@ -5,8 +5,8 @@ import type { NodeRef } from '../../core/model/node-ref';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
+import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { groupBy } from '../../core/model/util/group-by';
 
 /**
  * How a master hands over.

@@ -1,6 +1,5 @@
-import { Failure } from '../../core/model/failure';
+import { Failure, nothingChanged } from '../../core/model/failure';
 import { parseClientList } from '../../core/model/parse/client-list';
-import { nothingChanged } from '../../core/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, isLocked, sentinelNodes } from '../../core/model/topology';

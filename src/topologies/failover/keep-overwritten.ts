@@ -1,9 +1,7 @@
 import type { Overwrite } from '../../core/model/copies/compare-replies';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, nothingChanged } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { refuseLoss } from '../../core/model/loss';
-import type { OperationContext } from '../../core/model/operation-context';
-import { nothingChanged } from '../../core/model/partly-done';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName } from '../../core/model/topology';

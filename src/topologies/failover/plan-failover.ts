@@ -10,8 +10,8 @@ import {
 } from '../../core/model/copies/compare-replies';
 import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
-import { fullSyncOf } from '../../core/model/health/full-sync';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
+import { fullSyncOf } from '../../core/model/health/replica-progress';
 import { namesOf } from '../../core/model/node-names';
 import { isMajority, majorityOf } from '../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';

@@ -1,8 +1,7 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { Cancelled, errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
-import { nothingChanged } from '../../core/model/partly-done';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { votingMasters } from '../../core/model/topology';

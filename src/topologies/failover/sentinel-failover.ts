@@ -1,11 +1,10 @@
 import { assertChecks, type Check } from '../../core/model/checks';
 import { isSaveError, unsavedRemarks } from '../../core/model/config/saving';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, nothingChanged } from '../../core/model/failure';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
 import { maskSecrets } from '../../core/model/mask';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
-import { nothingChanged } from '../../core/model/partly-done';
 import type { Login } from '../../core/model/secrets';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';

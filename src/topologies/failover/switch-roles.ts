@@ -1,10 +1,9 @@
 import { assertChecks, type Check } from '../../core/model/checks';
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeRef } from '../../core/model/node-ref';
 import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
-import { nothingChanged } from '../../core/model/partly-done';
 import { render, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { NoRoute } from '../../core/redis/dial';

@@ -1,7 +1,6 @@
-import { Failure } from '../../core/model/failure';
+import { Failure, nothingChanged } from '../../core/model/failure';
 import { sentinelViews } from '../../core/model/health/node-health';
 import type { ListedClient } from '../../core/model/parse/client-list';
-import { nothingChanged } from '../../core/model/partly-done';
 import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';

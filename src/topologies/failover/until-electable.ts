@@ -1,6 +1,5 @@
 import { readLogTail } from '../../core/docker/containers/logs';
-import { RUN_START } from '../../core/logs/last-run';
-import { parseLog } from '../../core/logs/parse-log';
+import { parseLog, RUN_START } from '../../core/logs/parse-log';
 import { errorMessage } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { parseInfo } from '../../core/model/parse/info';

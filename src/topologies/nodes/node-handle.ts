@@ -1,9 +1,8 @@
-import { errorMessage, Failure } from '../../core/model/failure';
+import { afterChanges, errorMessage, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { OperationContext } from '../../core/model/operation-context';
 import { clusterView } from '../../core/model/parse/cluster-nodes';
-import { afterChanges } from '../../core/model/partly-done';
 import type {
   ClusterView,
   IntendedRole,
@@ -271,4 +270,13 @@ export function singleMaster(nodes: readonly NodeHandle[]): NodeHandle {
       ),
     );
   return master;
+}
+
+/** A side effect that the user should know about. */
+export interface Remark {
+  /** Id of the node that was acted on. */
+  readonly node: string;
+  readonly what: Text;
+  /** It says what became of data that the node may have had alone. */
+  readonly isAboutData?: true;
 }

@@ -1,4 +1,5 @@
 import type { Application } from '../../core/application';
+import { describeWrites } from '../../core/model/format';
 import { namesOf } from '../../core/model/node-names';
 import { isPartitioned } from '../../core/model/observed/partition';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -6,7 +7,6 @@ import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { describeWrites } from '../../core/model/write-count';
 import { selectNode } from '../../core/select-node';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';

@@ -6,14 +6,20 @@
 import { removePauseRecords } from '../../core/docker/records/partition-records';
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { Backup } from '../../core/model/backup';
-import { errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
+import {
+  afterChanges,
+  errorMessage,
+  existing,
+  Failure,
+  NOTHING_CHANGED,
+  nothingChanged,
+  throwIfCancelled,
+} from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import { addressOf, parseClientList } from '../../core/model/parse/client-list';
 import { answeredIn, parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
-import { afterChanges, NOTHING_CHANGED, nothingChanged } from '../../core/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {

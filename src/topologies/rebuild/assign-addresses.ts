@@ -2,7 +2,7 @@ import { editFile } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { readFile } from '../../core/docker/files/files';
 import { networkAddresses } from '../../core/docker/networks/networks';
-import { hostAddresses, isInSubnet } from '../../core/model/addresses/subnets';
+import { hostAddresses, isInSubnet } from '../../core/model/addresses/addresses';
 import { CLUSTER_FILE, configurationFile } from './left-nodes';
 
 /** A node, with or without a container of its own. */

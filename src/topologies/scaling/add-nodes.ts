@@ -15,7 +15,7 @@ import { containerOf, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl, Provisioner } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { checkNetwork } from '../create/check-network';
+import { checkNetwork } from '../create/configure-servers';
 import { undo } from '../create/create-topology';
 import { connectTo, launchNodes } from '../create/launch-nodes';
 import { planNode } from '../create/plan-topology';

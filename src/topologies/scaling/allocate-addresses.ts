@@ -1,13 +1,12 @@
 import type { Engine } from '../../core/docker/engine';
 import { networkAddresses } from '../../core/docker/networks/networks';
-import { hostAddresses } from '../../core/model/addresses/subnets';
+import { hostAddresses } from '../../core/model/addresses/addresses';
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
-import { firstFreePort, highestPort } from '../create/choose-ports';
-import { allocateSparePorts } from '../create/spare-ports';
+import { allocateSparePorts, firstFreePort, highestPort } from '../create/choose-ports';
 import {
   type AdditionRequest,
   type AddressAllocation,

@@ -12,7 +12,7 @@ import { masterNameOf, type SentinelSpec, type Spec } from '../../core/model/spe
 import { type Text, text } from '../../core/model/text';
 import { containerOf, observedRole, ownSlots } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { removeUnkeptSnapshots } from '../backup/snapshots/sync-snapshot';
+import { removeUnkeptSnapshots } from '../backup/snapshots/data-files';
 import { replicateFrom, waitForServer } from '../create/configure-replication';
 import { introduce, monitor } from '../create/configure-sentinels';
 import { markComplete, PROOF_MS } from '../create/create-topology';

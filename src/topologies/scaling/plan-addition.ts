@@ -8,9 +8,8 @@ import { defaultSpec, type SentinelSpec, type Spec } from '../../core/model/spec
 import { type Text, text } from '../../core/model/text';
 import { hostOf, mastersOf, observedRole, sentinelNodes } from '../../core/model/topology';
 import { MAX_NODES } from '../../core/model/validate-spec';
-import { placeNodes } from '../create/placement';
+import { machineToWaitFor, placeNodes } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
-import { machineToWaitFor } from '../create/unseen-machines';
 import { type FailoverStep, settingQuorum, stepOn } from '../failover/failover-plan';
 import { failingOver } from '../failover/plan-failover';
 

@@ -3,7 +3,7 @@ import { namesOf } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
 import { majorityOf, quorumRemarks } from '../../core/model/sizes';
 import { countSlots, formatSlots, type SlotRange } from '../../core/model/slot-ranges';
-import type { Move } from '../../core/model/slots/move';
+import type { Move } from '../../core/model/slots/migration-progress';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';

@@ -4,11 +4,16 @@ import {
   attachContainer,
   type HelperContainer,
 } from '../../core/docker/containers/helper-container';
+import { exitReport } from '../../core/docker/containers/logs';
 import type { Engine } from '../../core/docker/engine';
-import type { Failure } from '../../core/model/failure';
+import { errorMessage, Failure } from '../../core/model/failure';
+import { NEVER } from '../../core/model/operation-context';
+import { parseInfo } from '../../core/model/parse/info';
 import { hasGivenUp } from '../../core/model/rdb/load-failure';
 import type { Login } from '../../core/model/secrets';
-import type { Text } from '../../core/model/text';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import type { NodeControl } from '../../core/monitor/roles';
 import { serverTarget } from '../../core/monitor/server-target';
 import { NodeConnection } from '../../core/redis/connection';
 import { NotYet, waitUntil } from '../nodes/wait';
@@ -78,4 +83,25 @@ export async function startTemporaryServer(
       if (portsLeft === 0 || !PORT_TAKEN.test(helper.output())) throw error;
     }
   }
+}
+
+/** A server responds while it loads its data, and may still exit over it. */
+export async function waitUntilLoaded(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  containerId: string,
+): Promise<void> {
+  const hasLoaded = async (): Promise<true | NotYet> => {
+    const exit = await exitReport(await monitor.connect(), containerId);
+    if (exit !== undefined) throw new Failure(text('{0}: its server exited', node.name), { why: exit });
+    return (await monitor.connectionTo(node.id)).run(['INFO']).then(
+      (info) => parseInfo(String(info)).get('loading') !== '1' || new NotYet('loading:1'),
+      (error: unknown) => new NotYet(errorMessage(error)),
+    );
+  };
+  await waitUntil(text('{0} is loading its data', node.name), hasLoaded, {
+    signal: NEVER,
+    timeoutMs: LOADED_MS,
+    everyMs: 50,
+  });
 }

@@ -4,7 +4,7 @@ import { type JobState, type SlotJob, slotJobs } from '../../core/model/parse/sl
 import { rangesOf } from '../../core/model/slot-ranges';
 import type { ServerFacts } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ConnectionLost, isLoading, ServerError } from '../../core/redis/reply';
 import { ignoring } from '../nodes/node-handle';

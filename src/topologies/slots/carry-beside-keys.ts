@@ -1,15 +1,13 @@
 /** Gives masters the function libraries and search indexes of those whose slots or place they take. */
 
 import { Failure } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
 import { namesOf } from '../../core/model/node-names';
-import type { OperationContext } from '../../core/model/operation-context';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { MoveMethod } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { mastersOf, ownSlots } from '../../core/model/topology';
-import { getOrCreate } from '../../core/model/util/cache';
-import { distinctBy } from '../../core/model/util/group-by';
+import { distinctBy, getOrCreate } from '../../core/model/util/collections';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { indexesOf, loadCommands, readBesideKeys } from '../compare-data/beside-keys';

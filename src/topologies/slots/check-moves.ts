@@ -1,7 +1,5 @@
-import { refuseLoss } from '../../core/model/loss';
-import type { OperationContext } from '../../core/model/operation-context';
-import type { MoveMethod } from '../../core/model/slots/migration-progress';
-import type { Move } from '../../core/model/slots/move';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import type { Move, MoveMethod } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';

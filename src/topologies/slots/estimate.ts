@@ -1,7 +1,6 @@
 import { errorMessage, existing, Failure } from '../../core/model/failure';
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
-import type { MigrationEstimate } from '../../core/model/slots/migration-progress';
-import type { Move } from '../../core/model/slots/move';
+import type { MigrationEstimate, Move } from '../../core/model/slots/migration-progress';
 import { readSlotStats, type SlotMetric, type SlotStats, UNTOLD } from '../../core/model/slots/slot-stats';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';

@@ -1,6 +1,5 @@
-import { Failure } from '../../core/model/failure';
+import { Failure, nothingChanged } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
-import { nothingChanged } from '../../core/model/partly-done';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';

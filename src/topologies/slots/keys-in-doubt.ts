@@ -1,4 +1,4 @@
-import { getOrCreate } from '../../core/model/util/cache';
+import { getOrCreate } from '../../core/model/util/collections';
 import { ServerError } from '../../core/redis/reply';
 import type { MigrationNode } from './migration-node';
 

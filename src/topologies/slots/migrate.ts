@@ -8,9 +8,9 @@ import { rangesOf } from '../../core/model/slot-ranges';
 import type {
   MigrationProgress,
   MigrationResult,
+  Move,
   MoveMethod,
 } from '../../core/model/slots/migration-progress';
-import type { Move } from '../../core/model/slots/move';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';

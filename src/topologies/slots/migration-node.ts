@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { eachSlot, includesSlot } from '../../core/model/slot-ranges';
-import type { Move } from '../../core/model/slots/move';
+import type { Move } from '../../core/model/slots/migration-progress';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole, ownSlots, selfPeer } from '../../core/model/topology';

@@ -1,7 +1,6 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { errorMessage } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { refuseLoss } from '../../core/model/loss';
 import {
   containerRoomProblem,
   evictionReport,
@@ -11,12 +10,12 @@ import {
   type Memory,
   roomProblem,
 } from '../../core/model/memory-limits';
-import type { OperationContext } from '../../core/model/operation-context';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer, masterOf } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { memoryAfterEviction, readMemory } from '../nodes/read-memory';
+import { memoryAfterEviction, readMemory } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';
 import { measureSlots } from './measure-slots';
 import { type CountedMove, keysIn, type MigrationNodes } from './migration-node';

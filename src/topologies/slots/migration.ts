@@ -3,16 +3,15 @@ import { assertPossible } from '../../core/model/conditions';
 import { Cancelled, errorMessage, Failure, withCause } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
 import { closing, moving } from '../../core/model/health/effects';
-import { LossRefused } from '../../core/model/loss';
-import type { OperationContext } from '../../core/model/operation-context';
+import { LossRefused, type OperationContext } from '../../core/model/operation-context';
 import { countSlots, formatSlots } from '../../core/model/slot-ranges';
 import {
   type MigrationEnd,
   type MigrationResult,
+  type Move,
   type MoveMethod,
   migrationEnd,
 } from '../../core/model/slots/migration-progress';
-import type { Move } from '../../core/model/slots/move';
 import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName } from '../../core/model/topology';

@@ -1,6 +1,5 @@
 import { Failure } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
-import type { OperationContext } from '../../core/model/operation-context';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';

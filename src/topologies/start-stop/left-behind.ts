@@ -7,7 +7,7 @@ import { holdsIn } from '../../core/model/copies/take-down-record';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { Remark } from '../nodes/remark';
+import type { Remark } from '../nodes/node-handle';
 import { runOperation } from '../run-operation';
 import { resumeSentinels } from './misled-sentinels';
 import { releaseHolds } from './release-holds';

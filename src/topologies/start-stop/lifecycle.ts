@@ -12,9 +12,8 @@ import { assertHolder, stopIdleHolder } from '../../core/docker/networks/shared-
 import { forgetEndedAbsences } from '../../core/docker/records/absence-records';
 import { forgetStopRecords } from '../../core/docker/records/stop-records';
 import { forgetMembers, rememberMembers } from '../../core/docker/records/stopped-topologies';
-import { refuseLoss } from '../../core/model/loss';
-import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
-import { afterChanges } from '../../core/model/partly-done';
+import { afterChanges } from '../../core/model/failure';
+import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
@@ -28,9 +27,8 @@ import {
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
-import { discardSyncSnapshots } from '../backup/snapshots/sync-snapshot';
-import { failAfter, type Server } from '../nodes/node-handle';
-import type { Remark } from '../nodes/remark';
+import { discardSyncSnapshots } from '../backup/snapshots/data-files';
+import { failAfter, type Remark, type Server } from '../nodes/node-handle';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmStarted } from '../verify/node-states';

@@ -1,9 +1,8 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { writeTakeDownRecord } from '../../core/docker/records/take-down-records';
 import { formatCount } from '../../core/model/format';
-import { refuseLoss } from '../../core/model/loss';
 import type { NodeRef } from '../../core/model/node-ref';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import { mayHaveMoreThanKeys } from '../../core/model/parse/beside-keys';
 import type { Info } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';

@@ -11,10 +11,9 @@ import {
   writeSentinelPause,
 } from '../../core/docker/records/take-down-records';
 import { errorMessage, Failure } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/loss';
 import { someNames } from '../../core/model/node-names';
 import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
@@ -34,8 +33,7 @@ import { DROP_CLIENTS, nodeRef, replicaOfCommand } from '../failover/failover-pl
 import { keepOverwritten } from '../failover/keep-overwritten';
 import { newMasterRef } from '../failover/master-address';
 import { notEverySentinel, tellSentinels } from '../failover/sentinel-failover';
-import { connectNodes, explained, isForeseen, type Task } from '../nodes/node-handle';
-import type { Remark } from '../nodes/remark';
+import { connectNodes, explained, isForeseen, type Remark, type Task } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
 /** A DNS lookup that hangs ends within this time. In ms. */

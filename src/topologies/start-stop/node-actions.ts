@@ -6,8 +6,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { failAfter, type Server } from '../nodes/node-handle';
-import type { Remark } from '../nodes/remark';
+import { failAfter, type Remark, type Server } from '../nodes/node-handle';
 import { runOperation } from '../run-operation';
 import {
   type Confirmation,

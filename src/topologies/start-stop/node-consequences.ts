@@ -2,7 +2,7 @@ import { namesOf } from '../../core/model/node-names';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { deletedByStopping, type StopOptions } from './lifecycle';
 import { lossByRestarting, lossByStopping } from './newest-copy/before-stop';

@@ -1,9 +1,8 @@
 import type { Application } from '../../core/application';
 import { startableNodes } from '../../core/model/capabilities';
 import { assertPossible } from '../../core/model/conditions';
-import { refuseLoss } from '../../core/model/loss';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
-import { nothingChanged } from '../../core/model/partly-done';
+import { nothingChanged } from '../../core/model/failure';
+import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { isPaused, observedRole } from '../../core/model/topology';

@@ -21,9 +21,8 @@ import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { rest } from '../../core/wait';
 import { REWRITE } from '../failover/failover-plan';
-import { isServerTrouble, type Task, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Remark, type Task, warnOf } from '../nodes/node-handle';
 import { presentValue, provesToHave } from '../nodes/node-state';
-import type { Remark } from '../nodes/remark';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { trustedMasterOf } from './succession';
 

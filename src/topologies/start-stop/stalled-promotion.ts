@@ -11,8 +11,7 @@ import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/mo
 import { text } from '../../core/model/text';
 import { dataNodes, isAt, isPresent, nodeAt, sentinelsMaster, viewsOf } from '../../core/model/topology';
 import { isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
-import { explained, isForeseen, type Task } from '../nodes/node-handle';
-import type { Remark } from '../nodes/remark';
+import { explained, isForeseen, type Remark, type Task } from '../nodes/node-handle';
 
 /** Whether a sentinel is in a failover that can go on only when a node comes back. */
 function isStalled({ failoverState, replicas }: SentinelView, now: TopologySnapshot): boolean {

@@ -23,10 +23,9 @@ import {
   sentinelNodes,
 } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { MAX_LOOKUP_MS } from '../../core/redis/lookup-stalls';
+import { MAX_LOOKUP_MS } from '../../core/redis/stalls';
 import { isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
-import { isForeseen } from '../nodes/node-handle';
-import type { Remark } from '../nodes/remark';
+import { isForeseen, type Remark } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
 /**

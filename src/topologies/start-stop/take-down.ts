@@ -3,8 +3,7 @@ import { LockLost, type OperationContext } from '../../core/model/operation-cont
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained, failWith, isServerTrouble, type Server } from '../nodes/node-handle';
-import type { Remark } from '../nodes/remark';
+import { explained, failWith, isServerTrouble, type Remark, type Server } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { assertStoppable } from './assert-stoppable';
 import { confirmData } from './confirm-data';

@@ -1,6 +1,5 @@
 import type { TakeDownRecord } from '../../core/model/copies/take-down-record';
-import { refuseLoss } from '../../core/model/loss';
-import type { OperationContext } from '../../core/model/operation-context';
+import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, isAbsent, isPaused, isPresent, isUp, sentinelsMaster } from '../../core/model/topology';
@@ -10,8 +9,7 @@ import { NoRoute } from '../../core/redis/dial';
 import { isLoading, ServerError } from '../../core/redis/reply';
 import { rest } from '../../core/wait';
 import { PROMOTE } from '../failover/failover-plan';
-import { explained, isServerTrouble, type Task } from '../nodes/node-handle';
-import type { Remark } from '../nodes/remark';
+import { explained, isServerTrouble, type Remark, type Task } from '../nodes/node-handle';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { ClientGate } from './client-gate';
 import { afterClusterElection, replicasOfAbsent } from './elections';

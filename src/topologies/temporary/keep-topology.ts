@@ -1,14 +1,16 @@
 import type { Application } from '../../core/application';
 import type { Engine } from '../../core/docker/engine';
-import { readTemporary, removeMarks, removePin } from '../../core/docker/records/temporary-marks';
+import { readOffers, readTemporary, removeMarks, removePin } from '../../core/docker/records/temporary-marks';
 import { type Lease, LeaseTaken } from '../../core/locks/lease';
 import { RUN_HOLDER, takeOverRunLease } from '../../core/locks/run-lease';
-import { existing } from '../../core/model/failure';
+import { errorMessage, existing } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { scaled } from '../../core/time-limits';
+import { isForeseen, nodeHandles } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
+import { assertUntouched, forgetReads } from './reset-topology';
 
 /** How long another process may take to remove the topology, or to make it an ordinary one, ms. */
 const MAX_WAIT_MS = 60_000;
@@ -61,5 +63,46 @@ async function tryLease(
   } catch (error) {
     if (!(error instanceof LeaseTaken)) throw error;
     return error.holder === RUN_HOLDER ? {} : new NotYet('another process is removing or keeping it');
+  }
+}
+
+/**
+ * Runs something that reads from a topology. If that waits for reuse, the next run must not take these reads for those of
+ * a program that still works with it, and replace it.
+ * @throws what `read` throws
+ */
+export async function whileReading<T>(
+  { monitor, log }: Pick<Application, 'monitor' | 'log'>,
+  topology: TopologySnapshot,
+  read: () => Promise<T>,
+): Promise<T> {
+  if (topology.temporary !== 'reusable') return read();
+  const engine = await monitor.connect();
+  const currentOffer = async (): Promise<string | undefined> =>
+    (await readOffers(engine)).find((offer) => offer.topology === topology.id)?.volume;
+  /** The next run checks the topology itself, and says why it replaces it. */
+  const leaveToNextRun = (error: unknown): undefined => {
+    if (!(error instanceof LeaseTaken || isForeseen(error))) throw error;
+    log.info(`reads from ${topology.name} stay in its statistics: ${errorMessage(error)}`);
+  };
+  const untouchedOffer = async (): Promise<string | undefined> => {
+    const offer = await currentOffer();
+    await assertUntouched(await nodeHandles(monitor, topology));
+    return offer;
+  };
+  const forget = async (offer: string): Promise<void> => {
+    const lease = await takeOverRunLease(engine, topology.id, 'read');
+    try {
+      // Otherwise, a run has had it meanwhile, or it has become permanent.
+      if ((await currentOffer()) === offer) await forgetReads(await nodeHandles(monitor, topology));
+    } finally {
+      await lease.release();
+    }
+  };
+  const offer = await untouchedOffer().catch(leaveToNextRun);
+  try {
+    return await read();
+  } finally {
+    if (offer !== undefined) await forget(offer).catch(leaveToNextRun);
   }
 }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Application } from '../../core/application';
 import { inspectImage } from '../../core/docker/images/images';
 import { isFreeOnIpv6Loopback } from '../../core/docker/networks/ports';
-import { type ReuseOffer, readOffers, writeOffer } from '../../core/docker/records/reuse-offers';
+import { type ReuseOffer, readOffers, writeOffer } from '../../core/docker/records/temporary-marks';
 import { LeaseTaken } from '../../core/locks/lease';
 import { errorMessage, existing, Failure } from '../../core/model/failure';
 import { atLeast } from '../../core/model/images/server-version';

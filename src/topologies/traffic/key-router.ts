@@ -6,8 +6,7 @@ import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../core/mod
 import { text } from '../../core/model/text';
 import { ownSlots, rightfulMaster, selfPeer, votingMasters } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
-import type { NodeConnection } from '../../core/redis/connection';
-import { Connections } from '../../core/redis/connection-pool';
+import { Connections, type NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, NotRedis, type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';

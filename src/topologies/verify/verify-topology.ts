@@ -7,8 +7,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
 import { render, type Text, text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
+import { searchFaults } from '../nodes/modules';
 import { isData, type NodeHandle, nodeHandles } from '../nodes/node-handle';
-import { searchFaults } from '../nodes/search-faults';
 import {
   checkEach,
   checkUntil,

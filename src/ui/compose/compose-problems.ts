@@ -1,16 +1,15 @@
 import { type CodeAction, CodeActionKind, Disposable, languages, Uri, window, workspace } from 'vscode';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import type { CommandId } from '../command-ids';
 import { t } from '../core/localize';
-import type { CheckedProject } from './checked-project';
+import { type CheckedProject, runningProjects } from './checked-project';
 import { fileKey } from './documents';
 import { diagnosticOf, marksOf } from './marks';
 import { filesOfStart, type NextStarts } from './next-starts';
 import { OpenProjects } from './open-projects';
 import { codeActions, FIX_ALL, type Question } from './quick-fixes';
-import { runningProjects } from './running-project';
 import { saveTogether } from './save-together';
 
 /** The pause in typing after which the files are checked, ms. */

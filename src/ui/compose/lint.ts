@@ -20,12 +20,11 @@ import { inform, offerCommand } from '../core/dialogs/inform';
 import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
 import { hasRemoteFolder, RUNS_LOCALLY } from '../core/remote-window';
-import { CheckedProject } from './checked-project';
+import { CheckedProject, runningProjects } from './checked-project';
 import { isComposeDocument, namesOf, unsavedAmong } from './documents';
 import { backUpAndWrite, fixFilesCommand, repairOffers } from './fix-files';
 import { closePreview, showPreview } from './patch-preview';
 import { allowedFix, inUse, type OfferedEdit, type ProjectInUse, whyWithheld } from './quick-fixes';
-import { runningProjects } from './running-project';
 import { hasOwnEdits, saveOffer, trackEdit } from './save-together';
 import { asEdited, textChanges } from './text-changes';
 

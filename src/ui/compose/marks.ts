@@ -4,12 +4,11 @@ import type { LintProblem } from '../../compose/lint/lint-result';
 import { UnreadableFile } from '../../compose/read/limits';
 import { withCause } from '../../core/model/failure';
 import type { StartProblem } from '../../core/model/observed/next-start';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import type { Place } from '../../core/startup/traced';
 import { localize, t } from '../core/localize';
-import type { CheckedProject } from './checked-project';
+import type { CheckedProject, RunningProject } from './checked-project';
 import { fileKey } from './documents';
-import type { RunningProject } from './running-project';
 import { leftBehind, notSaved } from './save-together';
 
 export const rangeOf = ({ line, column, endColumn }: Place): Range =>

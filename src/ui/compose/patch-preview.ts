@@ -16,7 +16,7 @@ import {
 import { Failure } from '../../core/model/failure';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
-import { groupBy, only } from '../../core/model/util/group-by';
+import { groupBy, only } from '../../core/model/util/collections';
 import type { Place } from '../../core/startup/traced';
 import { tellPreviewsPatch } from '../core/context-keys';
 import { joinNames, localize, t } from '../core/localize';

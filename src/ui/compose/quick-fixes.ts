@@ -16,13 +16,12 @@ import type { FixScope, LintFix, LintProblem } from '../../compose/lint/lint-res
 import type { LintRule } from '../../compose/rules';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/group-by';
+import { groupBy } from '../../core/model/util/collections';
 import type { Place } from '../../core/startup/traced';
 import type { CommandId } from '../command-ids';
 import { joinNames, localize, t } from '../core/localize';
-import type { CheckedProject } from './checked-project';
+import type { CheckedProject, RunningProject } from './checked-project';
 import { fileKey } from './documents';
-import type { RunningProject } from './running-project';
 import { isSavedAlong } from './save-together';
 
 export const FIX_ALL = CodeActionKind.SourceFixAll.append('redisTopologyLab');

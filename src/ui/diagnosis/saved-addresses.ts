@@ -6,7 +6,7 @@ import { parseJson } from '../../core/model/util/json';
 import type { AddressEntry } from '../../diagnosis/addresses/address-entry';
 import { AddressMonitor, type SavedAccess } from '../../diagnosis/addresses/address-monitor';
 import type { AddressSurvey } from '../../diagnosis/addresses/address-survey';
-import type { NamespaceEntry } from '../../diagnosis/kubernetes/namespace-entry';
+import type { NamespaceEntry } from '../../diagnosis/kubernetes/kubectl';
 import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
 import { settings } from '../core/settings';
 

@@ -1,6 +1,5 @@
 import type { Store } from '../../core/monitor/store';
-import type { RunningDrill } from '../../drills/drill/running-drill';
-import { runningDrills } from '../../drills/drill/running-drills';
+import { type RunningDrill, runningDrills } from '../../drills/drill/running-drills';
 
 /** Decides which drill a topology's dashboard shows: that of this window, or else one that the engine lists. */
 export class ShownDrill {

@@ -1,4 +1,4 @@
-import { type QuickPickItem, QuickPickItemKind } from 'vscode';
+import { type QuickPickItem, QuickPickItemKind, Uri, window } from 'vscode';
 import { type ExercisePlan, wordsText } from '../../core/model/exercise-plan';
 import { currentStep, openStep } from '../../core/model/exercise-steps';
 import { errorMessage, existing, Failure } from '../../core/model/failure';
@@ -8,10 +8,14 @@ import { nameList, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { COURSE } from '../../learn/exercises/course';
 import { assertEngineCanRun, endExercise, exerciseSpec, startExercise } from '../../learn/exercises/exercise';
+import { parseExerciseFile } from '../../learn/exercises/file/exercise-file';
+import { isExerciseFile } from '../../learn/exercises/file/exercise-file-name';
 import { planOf } from '../../learn/exercises/plan-of';
 import { type ExerciseResult, isSameExercise, keepResult, listResults } from '../../learn/exercises/results';
 import { doExerciseStep } from '../../learn/exercises/runner/runner';
 import { tearDownTopology } from '../../topologies/create/create';
+import { fileMark } from '../../topologies/topology-file/file-mark';
+import { baseName } from '../../topologies/topology-file/topology-file-name';
 import type { Command, CommandContext } from '../core/command-context';
 import { askInDialog, assertTrusted, runWithProgress } from '../core/dialogs/confirm';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
@@ -20,7 +24,8 @@ import { quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
 import { FailedAfterAnswers } from '../core/run-command';
 import { saveExerciseReport } from '../diagnosis/report';
-import { surroundingsOf } from '../topologies/wizard/draft';
+import { confirmWhatRuns, openFile } from '../topologies/topology-file-commands';
+import { defaultImage, surroundingsOf } from '../topologies/wizard/draft';
 
 const NAME = 'learn';
 
@@ -167,4 +172,21 @@ export const endExerciseCommand: Command = async (from, args) => {
     await askInDialog(t('End this exercise?'), detail, t('End Exercise'));
   }
   await endExercise(context, topology);
+};
+
+/** Starts the exercise of the given file, or of the one in the active editor. */
+export const startExerciseFileCommand: Command = async (from, [given]) => {
+  assertTrusted(text('Exercise files are not used in Restricted Mode'));
+  const uri = given instanceof Uri ? given : window.activeTextEditor?.document.uri;
+  if (!uri || !isExerciseFile(uri.path))
+    throw new Failure(text('Open a file whose name ends with {0} first.', '.redis-exercise.json'));
+  const document = await openFile(uri);
+  const plan = parseExerciseFile(document.getText(), uri.path);
+  const context = await chooseEngine(from, []);
+  await confirmWhatRuns(
+    context,
+    { spec: exerciseSpec(plan, 'learn', defaultImage()), mark: fileMark(document.uri), seed: undefined },
+    text('Create the topology of the exercise in {0}?', baseName(uri.path)),
+  );
+  await beginExercise(context, plan);
 };

@@ -1,11 +1,15 @@
 import { stepCount } from '../../core/model/exercise-steps';
 import { Cancelled, errorMessage } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
+import { getOrCreate } from '../../core/model/util/collections';
+import { hasWorked } from '../../learn/console/entry';
+import { type Confirm, ConsoleSession } from '../../learn/console/session';
 import { keepResult } from '../../learn/exercises/results';
 import { answerQuestion, askForHelp, runStepActions, watchSteps } from '../../learn/exercises/runner/runner';
-import type { StepCall } from '../../protocol';
+import type { ConsoleCall, StepCall } from '../../protocol';
 import type { CommandContext } from '../core/command-context';
-import { errorSentence } from '../core/localize';
+import { confirm } from '../core/dialogs/confirm';
+import { errorSentence, t } from '../core/localize';
 import { runCommand } from '../core/run-command';
 import { beginAgain } from './exercise';
 import { stepStatuses } from './step-statuses';
@@ -72,4 +76,43 @@ function watch(context: CommandContext, id: string): () => void {
     stopChecking();
     unsubscribe();
   };
+}
+
+/** The consoles of open dashboards, by topology id. */
+const sessions = new Map<string, ConsoleSession>();
+
+/** A dialog does not return the focus to a webview. */
+const askIn =
+  (context: CommandContext, topologyId: string): Confirm =>
+  (title, remarks) =>
+    confirm({ title, remarks, lines: [] }, t('Run Command')).finally(() => context.openDashboard(topologyId));
+
+/** @throws Failure */
+export async function runConsoleCall(
+  context: CommandContext,
+  topologyId: string,
+  call: ConsoleCall,
+): Promise<unknown> {
+  const session = getOrCreate(
+    sessions,
+    topologyId,
+    () => new ConsoleSession(context, topologyId, askIn(context, topologyId)),
+  );
+  switch (call.action) {
+    case 'replay':
+      return session.replay();
+    case 'keep':
+      return session.keepUnsent(call.unsent);
+    case 'commands':
+      return session.commands(call.node);
+    case 'run':
+      return hasWorked(await session.run(call.node, call.line, call));
+    case 'cancel':
+      return session.cancel(call.node);
+    case 'stop':
+      return session.stopStream(call.entry);
+    case 'close':
+      sessions.delete(topologyId);
+      return session.close();
+  }
 }

@@ -3,7 +3,7 @@ import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { only } from '../../core/model/util/group-by';
+import { only } from '../../core/model/util/collections';
 import { freeName } from '../../core/model/validate-spec';
 import { programsDocument } from '../../drills/drill/drill-reports';
 import { hasTrouble } from '../../drills/programs/program-impact';

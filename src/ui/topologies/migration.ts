@@ -1,13 +1,12 @@
-import { Cancelled, Failure } from '../../core/model/failure';
+import { Cancelled, Failure, withoutClaim } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
-import { withoutClaim } from '../../core/model/partly-done';
 import {
   type MigrationResult,
+  type Move,
   type MoveMethod,
   migrationEnd,
   migrationLine,
 } from '../../core/model/slots/migration-progress';
-import type { Move } from '../../core/model/slots/move';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';

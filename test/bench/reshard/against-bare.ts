@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { slotJobs } from '../../../src/core/model/parse/slot-jobs';
-import type { Move } from '../../../src/core/model/slots/move';
+import type { Move } from '../../../src/core/model/slots/migration-progress';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';
 import type { Say } from '../../lab/say';

@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { Migrations } from '../../../src/core/activity/running-migrations';
 import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
 import { silentLog } from '../../../src/core/model/log';
-import type { Move } from '../../../src/core/model/slots/move';
+import type { Move } from '../../../src/core/model/slots/migration-progress';
 import { createMonitor } from '../../../src/features';
 import { moveSlots } from '../../../src/topologies/slots/move-slots';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Migrations } from '../../../src/core/activity/running-migrations';
 import { rangesOf } from '../../../src/core/model/slot-ranges';
-import type { Move } from '../../../src/core/model/slots/move';
+import type { Move } from '../../../src/core/model/slots/migration-progress';
 import { openSlots } from '../../../src/core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { observedRole, ownSlots } from '../../../src/core/model/topology';

@@ -6,7 +6,7 @@ import { Cluster, Redis } from 'ioredis';
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { startTopology } from '../../../src/cli/library/start-topology';
 import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/library-types';
-import { readOffers, writeOffer } from '../../../src/core/docker/records/reuse-offers';
+import { readOffers, writeOffer } from '../../../src/core/docker/records/temporary-marks';
 import { removeVolume } from '../../../src/core/docker/volumes/volumes';
 import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
 import { cli, startWithInput, succeed } from '../../fixtures/command-line';

@@ -2,7 +2,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { TOOLS } from '../../../src/api/tools';
 import { removeContainer } from '../../../src/core/docker/containers/containers';
 import { LABEL } from '../../../src/core/docker/labels';
-import { writeOffer } from '../../../src/core/docker/records/reuse-offers';
+import { writeOffer } from '../../../src/core/docker/records/temporary-marks';
 import {
   listLeaseVolumes,
   listTopologyVolumes,

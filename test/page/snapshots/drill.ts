@@ -2,7 +2,7 @@ import type { TimelineEntry } from '../../../src/core/activity/entry';
 import type { ClientImpact, DrillReport, Occurrence } from '../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';
-import type { RunningDrill } from '../../../src/drills/drill/running-drill';
+import type { RunningDrill } from '../../../src/drills/drill/running-drills';
 import type { ConnectedProgram } from '../../../src/drills/programs/program-identity';
 import { NOW } from './nodes';
 

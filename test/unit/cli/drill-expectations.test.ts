@@ -5,7 +5,7 @@ import { faultMsOf } from '../../../src/cli/drills/drill-verdict';
 import type { ClientImpact, DrillReport } from '../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';
-import { checkedFaultMs } from '../../../src/drills/faults/fault-duration';
+import { checkedFaultMs } from '../../../src/drills/faults/fault-options';
 
 const impact = (forMs: number, lost: number | undefined): ClientImpact => ({
   master: 'shop-1',

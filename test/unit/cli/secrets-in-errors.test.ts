@@ -6,7 +6,7 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Output } from '../../../src/cli/core/output';
 import { createProgram } from '../../../src/cli/program';
 import { readLogin } from '../../../src/cli/topologies/arguments/password';
-import { specOf } from '../../../src/cli/topologies/arguments/topology-fields';
+import { specOf } from '../../../src/cli/topologies/arguments/spec-options';
 import { Failure } from '../../../src/core/model/failure';
 import { text } from '../../../src/core/model/text';
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { specOf } from '../../../src/cli/topologies/arguments/topology-fields';
+import { specOf } from '../../../src/cli/topologies/arguments/spec-options';
 import { loadTopologyFile } from '../../../src/topologies/topology-file/load-topology-file';
 
 test('the clients of a cluster run here, but in containers if its nodes are on several machines', () => {

@@ -1,6 +1,6 @@
 import { posix, win32 } from 'node:path';
 import { expect, test } from 'vitest';
-import { locateFiles } from '../../../src/compose/projects/label-paths';
+import { locateFiles } from '../../../src/compose/projects/project-containers';
 
 test.each([
   ['as they are', posix, '/p', '/p/a.yml,/p/b.yml', ['/p', '/p/a.yml', '/p/b.yml']],

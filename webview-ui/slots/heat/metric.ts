@@ -6,7 +6,7 @@ import {
   type SlotMetric,
   type SlotStats,
 } from '../../../src/core/model/slots/slot-stats';
-import { getOrCreate, oncePer } from '../../../src/core/model/util/cache';
+import { getOrCreate, oncePer } from '../../../src/core/model/util/collections';
 import { number, t } from '../../l10n';
 import type { Polled } from './poller';
 

@@ -4,7 +4,7 @@ import { existing, Failure, throwIfCancelled } from '../../../core/model/failure
 import { NEVER } from '../../../core/model/operation-context';
 import type { Spec } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
-import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../../drills/faults/fault-names';
+import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../../drills/faults/fault-options';
 import { commandLabel } from '../../../drills/programs/child-program';
 import type { ForwardedNodes } from '../../../drills/programs/forward-nodes';
 import type { OpenEndpoint } from '../../../drills/programs/master-endpoint';
@@ -34,11 +34,11 @@ import { withRequestOptions } from '../arguments/request-options';
 import {
   type CommandRequest,
   fieldsOf,
+  randomName,
   requestOf,
   type SpecOptions,
   withSpecOptions,
 } from '../arguments/spec-options';
-import { randomName } from '../arguments/topology-fields';
 import { runProgram } from './run-program';
 import { SPRING, withSpring } from './spring-variables';
 

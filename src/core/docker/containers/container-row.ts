@@ -1,7 +1,6 @@
 import { isIP } from 'node:net';
 import type Dockerode from 'dockerode';
-import { HOST_NAME } from '../../model/addresses/addresses';
-import type { ContainerPlace } from '../../model/addresses/node-address';
+import { type ContainerPlace, HOST_NAME } from '../../model/addresses/addresses';
 import { serviceOf } from '../../model/compose-labels';
 import { shortContainerId } from '../../model/format';
 import type { ContainerFacts, ContainerState } from '../../model/snapshot';

@@ -3,7 +3,7 @@ import type Dockerode from 'dockerode';
 import { errorMessage, Failure, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
-import { getOrCreate } from '../../model/util/cache';
+import { getOrCreate } from '../../model/util/collections';
 import { timeLimits } from '../../time-limits';
 import { MAX_TIMER_MS } from '../../wait';
 import { isPodman, recordFixedAddresses, removeAtOnce, withFixedAddresses } from '../connection/podman';

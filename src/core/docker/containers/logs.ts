@@ -1,5 +1,5 @@
 import { maskedEntries } from '../../known-passwords';
-import { lastRun } from '../../logs/last-run';
+import { lastRun } from '../../logs/parse-log';
 import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
 import { type Engine, isBuiltIn, request, requestStream } from '../engine';

@@ -12,7 +12,7 @@ import { Failure } from '../../model/failure';
 import type { BundledModules } from '../../model/observed/evidence';
 import { sharesNetwork } from '../../model/spec';
 import { text } from '../../model/text';
-import { getOrCreate } from '../../model/util/cache';
+import { getOrCreate } from '../../model/util/collections';
 import { withLoaderRights } from '../../stored/node-files';
 import type { Engine } from '../engine';
 import { isNotFound, isRefusal } from '../engine-errors';

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
 import { Failure, throwIfCancelled } from '../../model/failure';
+import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
-import { type Engine, isBuiltIn } from '../engine';
+import { type Engine, isBuiltIn, request } from '../engine';
 import { ignoreFailure, ignoreNotFound, ignoring, isConflict, isNotFound } from '../engine-errors';
 import { exec } from '../exec/exec';
 import { readNodeLabels } from '../labels';
@@ -115,4 +116,18 @@ async function refusalToExit(engine: Engine, id: string): Promise<string | undef
   const lines = attempt.split('\n').map((line) => line.replace(/^.*? [#*] /, '').trim());
   const at = lines.findIndex((line) => line.startsWith('Error trying to save the DB'));
   return at < 0 ? undefined : lines.slice(Math.max(0, at - 1), at + 1).join('; ');
+}
+
+/** A server names its process after its program, as in `/usr/bin/redis-server *:6379`, or at least after its address. */
+const SERVER_TITLE =
+  /^(?:\S*\/)?(?:redis|valkey|keydb)-server\b|^\S+ (?:\S+:\d+|unixsocket:\S+)(?: \[cluster\])?$/;
+
+/** Whether a server runs in a container, also one that nobody can reach. @throws Failure, Cancelled */
+export async function hasServerProcess(engine: Engine, id: string, signal: AbortSignal): Promise<boolean> {
+  const what = text('The processes of container {0} could not be listed', shortContainerId(id));
+  const ask = (abortSignal: AbortSignal): Promise<{ Processes: string[][] | null }> =>
+    engine.docker.getContainer(id).top({ abortSignal });
+  // In a conflict, the container has stopped meanwhile, or waits for its restart.
+  const listed = await request(engine, what, ask, { signal }).catch(ignoring(isConflict));
+  return (listed?.Processes ?? []).some((columns) => SERVER_TITLE.test(columns.at(-1)?.trim() ?? ''));
 }

@@ -149,7 +149,7 @@ class ExecStream extends SocketLike {
     this.connection.write(chunk, done);
   }
 
-  /** Over a named pipe, this ends the output too. To read on after the end of the input, see framed-input.ts. */
+  /** Over a named pipe, this ends the output too. To read on after the end of the input, see exec-streams.ts. */
   override _final(done: () => void): void {
     this.connection.end();
     done();

@@ -3,11 +3,12 @@
  * marks, and any one of them is enough:
  * - an empty volume, which outlasts the containers;
  * - a file on each node, which outlasts unused volumes;
- * - its offer for reuse (reuse-offers.ts), or the pin of its run (run-lease.ts).
+ * - its offer for reuse, or the pin of its run (run-lease.ts).
  *
  * A topology without a mark is an ordinary one, so losing marks never costs data.
  */
 
+import { randomUUID } from 'node:crypto';
 import { readPins } from '../../locks/run-lease';
 import { DATA_DIR } from '../../model/config/node-paths';
 import type { TemporaryState } from '../../model/snapshot';
@@ -18,7 +19,50 @@ import { putFiles, readFile } from '../files/files';
 import type { TarFile } from '../files/tar';
 import { LABEL, type TopologyLabels, writeTopologyLabels } from '../labels';
 import { createVolume, listTopologyVolumes, removeVolume, type VolumeRow } from '../volumes/volumes';
-import { offersIn, type ReuseOffer } from './reuse-offers';
+
+/** While a topology of `run --reuse` is unused, an empty volume offers it to the next run. */
+export interface ReuseOffer {
+  readonly volume: string;
+  readonly topology: string;
+  readonly name: string;
+  /** The id of its image. */
+  readonly image: string;
+  /** A digest of what was asked for. */
+  readonly request: string;
+  /** A digest of how it was set up when it was new. */
+  readonly setup: string;
+  /** When it is due for removal, ms since 1970. */
+  readonly until: number;
+}
+
+/** @throws Failure */
+export function writeOffer(
+  engine: Engine,
+  { topology, name, image, request, setup, until }: Omit<ReuseOffer, 'volume'>,
+): Promise<void> {
+  const labels = {
+    ...writeTopologyLabels({ topology, name }),
+    [LABEL.reusable]: [until, image, request, setup].join(' '),
+  };
+  return createVolume(engine, { name: `${name}-unused-${randomUUID().slice(0, 8)}`, labels });
+}
+
+/** @throws Failure */
+export const readOffers = async (engine: Engine): Promise<ReuseOffer[]> =>
+  offersIn(await listTopologyVolumes(engine));
+
+/** The newest first, so that spare ones run out. */
+export function offersIn(volumes: readonly VolumeRow[]): ReuseOffer[] {
+  const offers = volumes.flatMap(({ name: volume, labels }) => {
+    const [until, image, request, setup] = labels[LABEL.reusable]?.split(' ') ?? [];
+    const topology = labels[LABEL.topology];
+    const name = labels[LABEL.name];
+    return topology && name && image && request && setup
+      ? [{ volume, topology, name, image, request, setup, until: Number(until) }]
+      : [];
+  });
+  return offers.sort((a, b) => b.until - a.until);
+}
 
 const MARK_FILE = 'temporary';
 

@@ -4,7 +4,7 @@ import { machineOf } from '../../model/addresses/addresses';
 import { errorMessage, Failure } from '../../model/failure';
 import { NEVER } from '../../model/operation-context';
 import { text } from '../../model/text';
-import { groupBy } from '../../model/util/group-by';
+import { groupBy } from '../../model/util/collections';
 import { scaled } from '../../time-limits';
 import { dial } from '../connection/podman';
 import type { ListedContainer } from '../containers/container-row';

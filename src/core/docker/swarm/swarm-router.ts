@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
 import { LEASE_VOLUME } from '../../locks/lease';
-import { lastEighth } from '../../model/addresses/subnets';
+import { lastEighth } from '../../model/addresses/addresses';
 import { Failure } from '../../model/failure';
 import { text } from '../../model/text';
-import { distinctBy } from '../../model/util/group-by';
+import { distinctBy } from '../../model/util/collections';
 import { timeLimits } from '../../time-limits';
 import { retry } from '../../wait';
 import type { ListedContainer } from '../containers/container-row';

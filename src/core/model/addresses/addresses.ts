@@ -1,4 +1,4 @@
-import type { ContainerFacts } from '../snapshot';
+import type { ContainerFacts, NodeSnapshot } from '../snapshot';
 
 /** Where to reach a node's published port. */
 export interface Published {
@@ -67,3 +67,102 @@ export function hostInContainer(port: number, container: Partial<ContainerFacts>
 
 /** The host name nodes announce to clients on the engine's machine, where every port is published. */
 export const HOST_NAME = '127.0.0.1';
+
+/**
+ * The addresses available to containers in an IPv4 subnet. The returned function gives the nth address, counting from 0
+ * and skipping the network, broadcast, and gateway addresses.
+ * @throws RangeError if the subnet is invalid, or (from the function) if it has no such address.
+ */
+export function hostAddresses(subnet: string, gateway: string): (index: number) => string {
+  const [base = '', prefixText = ''] = subnet.split('/');
+  const prefix = Number(prefixText);
+  const network = toNumber(base);
+  if (network === undefined || !/^\d{1,2}$/.test(prefixText) || prefix > 32) {
+    throw new RangeError(`not an IPv4 subnet: ${subnet}`);
+  }
+  const size = 2 ** (32 - prefix);
+  const first = network - (network % size) + 1;
+  const last = first + size - 3;
+  const taken = toNumber(gateway);
+  return (index) => {
+    const plain = first + index;
+    const address = taken !== undefined && taken >= first && plain >= taken ? plain + 1 : plain;
+    if (!Number.isInteger(index) || index < 0 || address > last) {
+      throw new RangeError(`${subnet} has no address number ${index}`);
+    }
+    return fromNumber(address);
+  };
+}
+
+/** Whether an IPv4 address belongs to a subnet. */
+export function isInSubnet(address: string, subnet: string): boolean {
+  const [base = '', prefix] = subnet.split('/');
+  const block = (one: string) => Math.floor((toNumber(one) ?? Number.NaN) / 2 ** (32 - Number(prefix)));
+  return block(address) === block(base);
+}
+
+/** The last eighth of an IPv4 subnet. */
+export function lastEighth(subnet: string): string {
+  const [base = '', prefix] = subnet.split('/');
+  const size = 2 ** (32 - Number(prefix));
+  return `${fromNumber((toNumber(base) ?? 0) + (size / 8) * 7)}/${Number(prefix) + 3}`;
+}
+
+const fromNumber = (address: number): string =>
+  [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join('.');
+
+function toNumber(address: string): number | undefined {
+  const parts = address.split('.');
+  if (parts.length !== 4 || !parts.every((part) => /^\d{1,3}$/.test(part) && Number(part) < 256))
+    return undefined;
+  return parts.reduce((sum, part) => sum * 256 + Number(part), 0);
+}
+
+/** The host at which other nodes reach it; undefined if its container has no address now. */
+export const hostOf = ({ container, host }: Pick<NodeSnapshot, 'container' | 'host'>): string | undefined =>
+  container?.ip ?? host;
+
+/** Whether others use this address for the node. */
+export function isAt(node: NodeSnapshot, ip: string, port: number): boolean {
+  const { name, container, addresses } = node;
+  if (addresses?.includes(`${ip}:${port}`)) return true;
+  return node.port === port && (hostOf(node) === ip || name === ip || container?.name === ip);
+}
+
+/** Where a server sees itself. */
+export interface OwnAddress {
+  /** Whether we reach it without a port forward, proxy or address translation. */
+  readonly isDirect: boolean;
+  /** An address of its own network interface; undefined if no connection shows one. */
+  readonly host: string | undefined;
+  readonly port: number;
+}
+
+/** Where a container is in the networks of its engine. */
+export interface ContainerPlace {
+  readonly facts: ContainerFacts;
+  readonly rawLabels: Readonly<Record<string, string>>;
+  /** Its address in each of its networks. Empty if it is not running or uses the host's network. */
+  readonly addresses: readonly ContainerAddress[];
+  /** The networks it is connected to, or will be when it runs. */
+  readonly networks: readonly string[];
+  /** TCP ports that it publishes or that its image exposes. */
+  readonly ports: readonly ContainerPort[];
+  /** Has no network of its own: its ports are those of the engine's host. */
+  readonly hostNetwork: boolean;
+  /** The id of the container whose network it shares, if any. */
+  readonly joins?: string | undefined;
+}
+
+interface ContainerAddress {
+  readonly network: string;
+  readonly ip: string;
+  /** The engine host's address in that network. */
+  readonly gateway: string | undefined;
+}
+
+interface ContainerPort {
+  readonly inside: number;
+  /** The port on the engine's host; undefined if not published. */
+  readonly outside: number | undefined;
+}

@@ -1,4 +1,4 @@
-import { isAt } from '../addresses/node-address';
+import { isAt } from '../addresses/addresses';
 import type { SlotRange } from '../slot-ranges';
 import type {
   Answer,
@@ -9,7 +9,7 @@ import type {
   SentinelView,
   TopologySnapshot,
 } from '../snapshot';
-import { oncePer } from '../util/cache';
+import { oncePer } from '../util/collections';
 import { changedSecretOf, turnsUsAway } from './refusals';
 
 /** What a server says about another one. */

@@ -1,4 +1,4 @@
-import { isAt } from '../addresses/node-address';
+import { isAt } from '../addresses/addresses';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { allPeerReports, bestOf } from './peer-reports';
 

@@ -1,5 +1,6 @@
 import { type DataFile, isBelow, type Mount, type NodeEvidence } from '../observed/evidence';
 import type { NodeSnapshot } from '../snapshot';
+import { type Text, text } from '../text';
 import { observedRole } from '../topology';
 
 /** The mount through which a path of a container leads, which is the innermost one. */
@@ -54,3 +55,13 @@ export function blockingMount({ evidence }: NodeSnapshot, path: string) {
     mounts.find((m) => !m.writable && isBelow(folder, m.destination))
   );
 }
+
+export const isAnonymous = ({ source }: Mount): boolean => /^[0-9a-f]{64}$/.test(source);
+
+/** For a configuration file that an image or a script may have put into a volume only at the first start. */
+export const keptInVolume = (path: string, volume: Mount): Text =>
+  text(
+    'the volume {0} keeps its own {1} for the next container: change that too, unless a script replaces it at each start',
+    volume.source,
+    path,
+  );

@@ -1,5 +1,5 @@
 import { type Text, text } from '../text';
-import { groupBy } from '../util/group-by';
+import { groupBy } from '../util/collections';
 import { directivesIn, lastOf, linesOf } from './directives';
 import type { SettingChange } from './edit';
 

@@ -3,7 +3,7 @@ import { isMajority } from '../sizes';
 import type { ClusterPeer, ClusterView, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { clusterOf, mastersOf, nameAt, nodeAt, observedRole, peersById, viewsOf } from '../topology';
-import { oncePer } from '../util/cache';
+import { oncePer } from '../util/collections';
 import { sentinelViews } from './node-health';
 
 /** The failovers in progress, derived from this one snapshot; nothing is remembered between rounds. */

@@ -18,13 +18,11 @@ import type {
 import { masterNameOf } from '../spec';
 import { type Text, type TextArg, text } from '../text';
 import { isAt, knows, masterOf, nameAt, observedRole, sentinelsMaster, viewsOf } from '../topology';
+import { groupBy, mostCommon } from '../util/collections';
 import { deepEqual } from '../util/deep-equal';
-import { groupBy, mostCommon } from '../util/group-by';
-import { hasMasterAcross } from './describe-split';
-import { fullSyncOf } from './full-sync';
 import { isInLoop } from './replica-chains';
-import { lastingLag } from './replica-lag';
-import { isCutOff, splitOf, successorOf } from './sides';
+import { fullSyncOf, lastingLag } from './replica-progress';
+import { hasMasterAcross, isCutOff, splitOf, successorOf } from './sides';
 
 export const health = (level: Level, sentence: Text): Health => ({ level, sentence });
 

@@ -26,7 +26,7 @@ import {
   viewsOf,
 } from '../topology';
 import { userAction } from '../user-actions';
-import { only } from '../util/group-by';
+import { only } from '../util/collections';
 import { type FailoverCourse, failoverCourses, isWaitingToRetry } from './failover-progress';
 import { isBeingChecked, nodeHealth } from './node-health';
 

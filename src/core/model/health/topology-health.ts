@@ -2,8 +2,8 @@ import { turnsUsAway, writeRefusal } from '../answers/refusals';
 import { describeProgress, isBeingWired } from '../exercise-steps';
 import { shortNameList } from '../node-names';
 import { isOutOfSight } from '../rules/address-place';
-import { groupAlike, sayOnce } from '../rules/alike';
 import { causesIn, type Finding, repairableFindings } from '../rules/rule';
+import { groupAlike, sayOnce } from '../rules/symptoms';
 import { countSlots, formatSlots } from '../slot-ranges';
 import { lostSlots, slotOwners } from '../slots/slot-owners';
 import type { Health, Level, NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -24,7 +24,6 @@ import {
   topologyStructure,
 } from '../topology';
 import { describeMissing } from './describe-missing';
-import { describeSplit, hurtsClients, splitHeadline } from './describe-split';
 import {
   containerHealth,
   health,
@@ -36,7 +35,7 @@ import {
   troubles,
   worse,
 } from './node-health';
-import { splitOf } from './sides';
+import { describeSplit, hurtsClients, splitHeadline, splitOf } from './sides';
 
 function replicationHealth(snapshot: TopologySnapshot): Health {
   const data = dataNodes(snapshot);

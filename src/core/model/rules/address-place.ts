@@ -1,11 +1,9 @@
 // Where an address leads. Rules ask here, so that none takes an address that it does not know for an outdated one.
 
-import { isAddress, isHostAlias, isLocalhost, isPublic } from '../addresses/addresses';
-import { hostOf } from '../addresses/node-address';
-import { isInSubnet } from '../addresses/subnets';
+import { hostOf, isAddress, isHostAlias, isInSubnet, isLocalhost, isPublic } from '../addresses/addresses';
 import { allPeerReports } from '../answers/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { oncePer } from '../util/cache';
+import { oncePer } from '../util/collections';
 
 /**
  * - `container`: that of a container or pod of the topology, or any other in their subnets, even if nobody has it now.

@@ -1,5 +1,5 @@
 import type { NodeSnapshot } from '../snapshot';
-import { mostCommon } from '../util/group-by';
+import { mostCommon } from '../util/collections';
 
 /** A server on the host network can reach containers on all networks and vice versa. */
 export const HOST = 'host';

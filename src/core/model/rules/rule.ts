@@ -2,7 +2,7 @@ import { maskSecrets } from '../mask';
 import type { NodeSnapshot, ReplicaFacts, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { userAction } from '../user-actions';
-import { oncePer } from '../util/cache';
+import { oncePer } from '../util/collections';
 import { type Remedy, type Repair, type RepairKind, type RepairOrAdvice, repairWith } from './remedy';
 import type { RuleId } from './rule-id';
 
@@ -197,4 +197,48 @@ export function currentFinding<F extends Finding>(found: readonly F[], id: strin
   const about = new Set(id.slice(rule.length + 1).split(' '));
   if (about.has(SEVERAL_NODES)) return found.find((f) => f.rule === rule);
   return found.find((f) => f.rule === rule && f.about.split(' ').some((word) => about.has(word)));
+}
+
+/** Something that could not be checked. */
+export interface Gap {
+  /** `findings`: an exercise hides all of them. */
+  readonly input: Input | 'findings';
+  /** What, and why. */
+  readonly reason: Text;
+  /** Node ids. */
+  readonly nodes: readonly string[];
+  /** The rules that need the input. */
+  readonly rules: readonly RuleId[];
+}
+
+/** One thing that an automatic failover needs, and whether the topology has it. */
+export interface FailoverCondition {
+  /** Part of the JSON results, so it never changes. */
+  readonly id:
+    | 'monitoring'
+    | 'quorum'
+    | 'votes'
+    | 'peers'
+    | 'candidate'
+    | 'commands'
+    | 'logins'
+    | 'names'
+    | 'writes';
+  readonly what: Text;
+  readonly outcome: 'confirmed' | 'violated' | 'notChecked';
+  /** Undefined if it is confirmed. */
+  readonly reason?: Text | undefined;
+  /** The ids of the warnings and errors that violate it. There are none if the user chose to do without it. */
+  readonly findings: readonly string[];
+  /** Set if it is violated in a way that does not rule out a failover, as by one sentinel of three. */
+  readonly isSurvivable?: true;
+}
+
+/** A topology with its evidence, and everything that is wrong with it. */
+export interface Examination {
+  readonly topology: TopologySnapshot;
+  readonly findings: readonly Finding[];
+  /** What could not be checked. */
+  readonly gaps?: readonly Gap[];
+  readonly conditions?: readonly FailoverCondition[];
 }

@@ -1,12 +1,14 @@
+import type { FoundKeys } from '../observed/evidence';
 import {
   countSlots,
+  includesSlot,
   rangesWhere,
   SLOT_COUNT,
   type SlotRange,
   slotsWithout,
   uniteSlots,
 } from '../slot-ranges';
-import type { TopologySnapshot } from '../snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { clusterOf, mastersOf, observedRole, ownSlots, peersOf, slotsElsewhere } from '../topology';
 import { deepEqual } from '../util/deep-equal';
 
@@ -109,4 +111,20 @@ function claimsByClusterId(snapshot: TopologySnapshot) {
 export function openSlots({ nodes }: TopologySnapshot): number[] {
   const open = nodes.flatMap((n) => clusterOf(n)?.open ?? []);
   return [...new Set(open.map(({ slot }) => slot))].sort((a, b) => a - b);
+}
+
+/**
+ * The keys that a master has in slots of other masters; undefined if none are known. They were counted up to a minute
+ * ago, so slots that it now owns or imports are left out.
+ */
+export function strandedOn(node: NodeSnapshot): FoundKeys | undefined {
+  const found = node.evidence?.strandedKeys;
+  const view = clusterOf(node);
+  if (found?.kind !== 'found' || !view || observedRole(node) !== 'master') return undefined;
+  if (!found.slots) return found;
+  const foreign = view.peers.flatMap(({ id, slots }) => (id === view.myId ? [] : slots));
+  const open = new Set(view.open.map(({ slot }) => slot));
+  const slots = found.slots.filter(({ slot }) => includesSlot(foreign, slot) && !open.has(slot));
+  const keys = slots.reduce((sum, one) => sum + one.keys, 0);
+  return keys > 0 ? { ...found, keys, slots } : undefined;
 }

@@ -1,4 +1,4 @@
-import type { OwnAddress } from '../../model/addresses/node-address';
+import type { OwnAddress } from '../../model/addresses/addresses';
 import { type Place, parsePlace } from '../../model/addresses/server-url';
 import { parseInfo } from '../../model/parse/info';
 import type { NodeConnection } from '../connection';

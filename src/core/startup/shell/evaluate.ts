@@ -6,9 +6,8 @@ import { isKnown, isOneValue, spanOf, type Traced, unknownText, unknownValue } f
 import { Unknown, unlistedSyntax } from '../unknown';
 import { matches } from './conditions';
 import { Expander } from './expand';
-import { redirected } from './redirect';
 import { type Context, type Evaluate, type Exit, inChild, inProcess, type Run } from './run';
-import { simpleCommand } from './simple-command';
+import { redirected, simpleCommand } from './simple-command';
 import { mapOutcome, type Outcome, type State } from './state';
 import type { Command } from './syntax';
 

@@ -10,7 +10,7 @@ import type {
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { sourceCan } from '../../../core/model/sources';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { Group } from './group-servers';
 import { type AddressRecord, idsIn } from './sighting';
 

@@ -1,4 +1,4 @@
-import type { ContainerPlace } from '../../../core/model/addresses/node-address';
+import type { ContainerPlace } from '../../../core/model/addresses/addresses';
 import { projectOf } from '../../../core/model/compose-labels';
 import { namespaceOf } from './sighting';
 

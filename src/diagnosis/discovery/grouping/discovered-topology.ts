@@ -2,7 +2,7 @@ import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { ownViews, unaskedAnswer } from '../../../core/model/answers/node-answers';
 import type { Answer, ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import type { Shape } from '../../../core/model/spec';
-import { oncePer } from '../../../core/model/util/cache';
+import { oncePer } from '../../../core/model/util/collections';
 import { addressesOfHost } from './address-resolver';
 import type { Group, MissingPeer } from './group-servers';
 import { addressOf } from './peer-finder';

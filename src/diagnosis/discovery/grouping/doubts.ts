@@ -1,6 +1,6 @@
 import { shareHistory } from '../../../core/model/copies/compare-replies';
 import type { Doubt } from '../../../core/model/snapshot';
-import { only } from '../../../core/model/util/group-by';
+import { only } from '../../../core/model/util/collections';
 import { inOneProject, shareNetwork } from './compose';
 import type { Group } from './group-servers';
 import { familyOf, isLoneClusterNode, isNamedReplica } from './intent';

@@ -1,8 +1,7 @@
 import { isAddress, isLocalhost } from '../../../core/model/addresses/addresses';
 import { projectOf } from '../../../core/model/compose-labels';
 import { shareHistory } from '../../../core/model/copies/compare-replies';
-import { getOrCreate } from '../../../core/model/util/cache';
-import { only } from '../../../core/model/util/group-by';
+import { getOrCreate, only } from '../../../core/model/util/collections';
 import { AddressResolver, hostToDial } from './address-resolver';
 import { areNeighbors, inOneProject } from './compose';
 import { DisjointSets } from './disjoint-sets';

@@ -2,7 +2,7 @@ import { isAddress, isHostAlias, isLocalhost, isPublic } from '../../../core/mod
 import { projectOf, serviceOf } from '../../../core/model/compose-labels';
 import { shareHistory } from '../../../core/model/copies/compare-replies';
 import { countSlots, SLOT_COUNT, uniteSlots } from '../../../core/model/slot-ranges';
-import { only } from '../../../core/model/util/group-by';
+import { only } from '../../../core/model/util/collections';
 import { hasAddress, hostnamesOf } from './address-resolver';
 import { areNeighbors, inOneProject, isGuestOf, ownNetworksOf, shareNetwork } from './compose';
 import { type PeerReference, peerReferences } from './peer-references';

@@ -1,6 +1,5 @@
 import { isAddress } from '../../../core/model/addresses/addresses';
-import { getOrCreate } from '../../../core/model/util/cache';
-import { only } from '../../../core/model/util/group-by';
+import { getOrCreate, only } from '../../../core/model/util/collections';
 import type { AddressResolver } from './address-resolver';
 import { areNeighbors } from './compose';
 import { type PeerReference, peerReferences } from './peer-references';

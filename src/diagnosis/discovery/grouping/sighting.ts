@@ -1,4 +1,4 @@
-import type { ContainerPlace, OwnAddress } from '../../../core/model/addresses/node-address';
+import type { ContainerPlace, OwnAddress } from '../../../core/model/addresses/addresses';
 import type { Place } from '../../../core/model/addresses/server-url';
 import type { PeerReport } from '../../../core/model/answers/peer-reports';
 import type { PodFacts } from '../../../core/model/observed/pod-facts';

@@ -9,12 +9,11 @@ import { isListed } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { isAt, isMasterElsewhere, nodeAt } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import { distinctBy, groupBy } from '../../../core/model/util/group-by';
+import { distinctBy, groupBy } from '../../../core/model/util/collections';
 import { setting, settingLine } from '../../links/ends';
 import { clusteredIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
-import { defineRule, type Found } from '../define-rule';
-import { checkItsMachine, unlessOutOfSight } from '../out-of-sight';
+import { checkItsMachine, defineRule, type Found, unlessOutOfSight } from '../define-rule';
 import { replicasIn } from '../roles';
 import {
   type ClusterMember,

@@ -4,9 +4,8 @@ import { countSlots, formatSlots, includesSlot, rangesWhere } from '../../../cor
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { isAloneByChoice, nodeAt } from '../../../core/model/topology';
-import { distinctBy, groupBy } from '../../../core/model/util/group-by';
-import { defineRule, type Found, quoteSome } from '../define-rule';
-import { unlessOutOfSight } from '../out-of-sight';
+import { distinctBy, groupBy } from '../../../core/model/util/collections';
+import { defineRule, type Found, quoteSome, unlessOutOfSight } from '../define-rule';
 import { isGone, lostElectorate, mayServeOthers } from './cluster-membership';
 import {
   type ClusterMember,

@@ -4,8 +4,7 @@ import { type EvidenceLine, evidenceLine, oncePerSnapshot } from '../../../core/
 import { eachSlot, rangesOf, SLOT_COUNT, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { peersById } from '../../../core/model/topology';
-import { oncePer } from '../../../core/model/util/cache';
-import { distinctBy, groupBy } from '../../../core/model/util/group-by';
+import { distinctBy, groupBy, oncePer } from '../../../core/model/util/collections';
 
 /** A responding cluster node and its view. */
 export interface ClusterMember {

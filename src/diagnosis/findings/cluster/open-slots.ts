@@ -3,11 +3,10 @@
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
 import { type EvidenceLine, evidenceLine, observation } from '../../../core/model/rules/rule';
 import { formatSlots, rangesOf } from '../../../core/model/slot-ranges';
-import { strandedOn } from '../../../core/model/slots/stranded-keys';
+import { strandedOn } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { getOrCreate } from '../../../core/model/util/cache';
-import { groupBy } from '../../../core/model/util/group-by';
+import { getOrCreate, groupBy } from '../../../core/model/util/collections';
 import { defineRule, type Found, onEach } from '../define-rule';
 import { type ClusterMember, claimedAt, membersIn, slotClaims, unownedSlots } from './cluster-views';
 

@@ -13,7 +13,7 @@ import { symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { processOf, runnerOf } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { boundAddresses, setting, settingLine } from '../../links/ends';
 import { defineRule, type Found, type FoundOnNode, onEachNode, quoteSome } from '../define-rule';
 import { logCommand, tryCommand } from '../next-step';

@@ -8,8 +8,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { ownSlots, topologyStructure, votingMasters } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import { vitalMachines } from '../../../topologies/create/placement';
-import { unseenMachinesOf } from '../../../topologies/create/unseen-machines';
+import { unseenMachinesOf, vitalMachines } from '../../../topologies/create/placement';
 import { defineRule, type Found } from '../define-rule';
 import { shardsIn } from '../roles';
 

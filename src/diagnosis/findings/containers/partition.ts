@@ -1,5 +1,4 @@
-import { describeSplit, hurtsClients, splitConsequence } from '../../../core/model/health/describe-split';
-import { splitOf } from '../../../core/model/health/sides';
+import { describeSplit, hurtsClients, splitConsequence, splitOf } from '../../../core/model/health/sides';
 import { namesOf } from '../../../core/model/node-names';
 import { idsOf, observation } from '../../../core/model/rules/rule';
 import { text } from '../../../core/model/text';

@@ -3,7 +3,7 @@ import { someNames } from '../../../core/model/node-names';
 import type { DataFile } from '../../../core/model/observed/evidence';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { defineRule, type Found, quoteSome } from '../define-rule';
 
 /** A server's use of a file. Servers of other topologies have no id here. */

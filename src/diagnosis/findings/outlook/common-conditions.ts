@@ -1,6 +1,5 @@
 import { someNames } from '../../../core/model/node-names';
-import type { FailoverCondition } from '../../../core/model/rules/examination';
-import type { Finding } from '../../../core/model/rules/rule';
+import type { FailoverCondition, Finding } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';

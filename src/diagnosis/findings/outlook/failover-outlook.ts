@@ -1,4 +1,4 @@
-import type { FailoverCondition } from '../../../core/model/rules/examination';
+import type { FailoverCondition } from '../../../core/model/rules/rule';
 import { type Text, text } from '../../../core/model/text';
 
 export const outcomeWords = ({ outcome }: FailoverCondition): Text =>

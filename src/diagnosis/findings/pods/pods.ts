@@ -8,7 +8,7 @@ import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule
 import { symptomsOfAbsence } from '../../../core/model/rules/symptoms';
 import { render, type Text, text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { describeLine, logLine } from '../../kubernetes/kubectl-lines';
 import { isRestarting } from '../containers/exits';
 import { defineRule, type Explained, type Found, quoteSome } from '../define-rule';

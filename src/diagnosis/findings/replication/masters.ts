@@ -16,14 +16,13 @@ import {
   observedRole,
   rightfulMaster,
 } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';
 import { boundAddresses, LINK_INPUTS } from '../../links/ends';
 import { isProtected } from '../../links/handshake';
 import { masterPlace } from '../../repair/plans/repair-plan';
-import { defineRule, type Found, quoteSome } from '../define-rule';
-import { unlessOutOfSight } from '../out-of-sight';
+import { defineRule, type Found, quoteSome, unlessOutOfSight } from '../define-rule';
 import { mastersIn, replicasIn } from '../roles';
 import { masterLine, opinionsIn } from '../sentinel/sentinel-views';
 import { failoverEvidence, stalledFailover } from '../sentinel/stalled-failover';

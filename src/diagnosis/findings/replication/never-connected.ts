@@ -11,7 +11,7 @@ import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core
 import { homeOf, isListed } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { addressOf, hostOf, isAt, keysOf, masterOf, nodeAt, onlyMaster } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { isOwnHost, LINK_INPUTS, type Mismatch } from '../../links/ends';
 import { bindMismatch, portMismatch } from '../../links/route';
 import { clusteredIn } from '../../repair/plans/cluster';

@@ -1,6 +1,6 @@
 import { bufferOverflows } from '../../../core/logs/log-causes';
 import { formatBytes } from '../../../core/model/format';
-import { lastingLag } from '../../../core/model/health/replica-lag';
+import { lastingLag } from '../../../core/model/health/replica-progress';
 import type { LogEntry } from '../../../core/model/observed/evidence';
 import { evidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';

@@ -1,6 +1,6 @@
 import { type KnownMessage, meaningOf, SYNC_MESSAGES } from '../../../core/logs/known-messages';
 import { latestEntries, unresolvedNames } from '../../../core/logs/log-causes';
-import { fullSyncOf } from '../../../core/model/health/full-sync';
+import { fullSyncOf } from '../../../core/model/health/replica-progress';
 import { isOutOfSight } from '../../../core/model/rules/address-place';
 import { areApart, commonNetwork } from '../../../core/model/rules/networks';
 import {
@@ -29,7 +29,7 @@ import {
   nodeAt,
   observedRole,
 } from '../../../core/model/topology';
-import { only } from '../../../core/model/util/group-by';
+import { only } from '../../../core/model/util/collections';
 import { mayBeOver, missingName, whyUnresolved } from '../../kubernetes/pod-names';
 import { checkLink, isRunning } from '../../links/check-link';
 import {
@@ -44,6 +44,7 @@ import { joinRemedy } from '../../links/route';
 import {
   type Conditional,
   type Cure,
+  checkItsMachine,
   defineRule,
   type Explained,
   type Found,
@@ -51,7 +52,6 @@ import {
   type RuleDefinition,
 } from '../define-rule';
 import { commandOn, unexplainedLink } from '../next-step';
-import { checkItsMachine } from '../out-of-sight';
 import { type ReplicaNode, replicasIn } from '../roles';
 import { breakLoop } from './replica-loop';
 

@@ -5,7 +5,7 @@ import { evidenceLine, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { viewsOf } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { defineRule } from '../define-rule';
 import { mastersIn } from '../roles';

@@ -29,7 +29,7 @@ import {
   observedRole,
   viewsOf,
 } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { mayBeOver, whyUnresolved } from '../../kubernetes/pod-names';
 import {
   alsoUnreached,

@@ -7,7 +7,7 @@ import { exitsOf, MISSING_SENTINELS } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { hostOf, nodeAt, observedRole, onlyMaster } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
 import { LINK_INPUTS, type Link } from '../../links/ends';

@@ -15,7 +15,7 @@ import type {
 import { isListed } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { isAt, sentinelNodes } from '../../../core/model/topology';
-import { lacksContext, mayBeOurs } from '../../../topologies/create/unseen-machines';
+import { lacksContext, mayBeOurs } from '../../../topologies/create/placement';
 import { resetCommand } from '../../../topologies/failover/sentinel-reset';
 import type { Unreached } from '../../links/check-link';
 import { defineRule, type Found, foundOnce } from '../define-rule';

@@ -4,7 +4,7 @@ import { evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { viewsOf } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { defineRule, type Found, quoteSome } from '../define-rule';
 import { shardsIn } from '../roles';
 import { monitoredIn } from '../sentinel/sentinel-views';

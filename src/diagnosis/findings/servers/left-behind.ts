@@ -8,7 +8,7 @@ import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { containerOf, masterOf } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { shardFor } from '../../../topologies/failover/plan-failover';
 import { canPutBack, heldNodes } from '../../repair/plans/left-behind';
 import { defineRule, type FoundOnNode, onEachNode } from '../define-rule';

@@ -1,5 +1,5 @@
 import { render, type Text } from '../../../core/model/text';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 
 /** No verb has to agree with a name that stands before such a mark. */
 const TAKES_LIST = /\{0\}[,.:]/;

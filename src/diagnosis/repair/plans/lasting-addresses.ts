@@ -1,6 +1,5 @@
 /** An address that the engine has assigned is another one at the next start. This finds what lasts instead. */
-import { isAddress } from '../../../core/model/addresses/addresses';
-import { lastEighth } from '../../../core/model/addresses/subnets';
+import { isAddress, lastEighth } from '../../../core/model/addresses/addresses';
 import { atLeast, versionOf } from '../../../core/model/images/server-version';
 import type { NetworkEvidence } from '../../../core/model/observed/evidence';
 import { networksOf } from '../../../core/model/rules/networks';

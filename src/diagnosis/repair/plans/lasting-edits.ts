@@ -1,8 +1,7 @@
 import { isAddress } from '../../../core/model/addresses/addresses';
 import { cleaningEntryPoint } from '../../../core/model/config/bundled-modules';
-import { mountAt } from '../../../core/model/config/data-files';
+import { isAnonymous, keptInVolume, mountAt } from '../../../core/model/config/data-files';
 import { usualName } from '../../../core/model/config/directives';
-import { isAnonymous, keptInVolume } from '../../../core/model/config/file-in-volume';
 import type { Mount } from '../../../core/model/observed/evidence';
 import { configWords, shellWord } from '../../../core/model/quoting';
 import { networksOf } from '../../../core/model/rules/networks';
@@ -10,7 +9,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { render, type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import type { ConfigSource } from '../../../core/startup/container';
 import { imageNamed } from '../../../core/startup/images';
 import { setting as settingOf } from '../../links/ends';

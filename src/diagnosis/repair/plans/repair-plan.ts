@@ -13,7 +13,7 @@ import { formatSlots, type SlotRange } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf, masterOf, observedRole } from '../../../core/model/topology';
-import { distinctBy, groupBy } from '../../../core/model/util/group-by';
+import { distinctBy, groupBy } from '../../../core/model/util/collections';
 import { READ_CERTIFICATES } from '../../../topologies/create/tls';
 import {
   nodeRef,

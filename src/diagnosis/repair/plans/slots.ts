@@ -7,8 +7,7 @@ import {
   slotsInBoth,
   slotsWithout,
 } from '../../../core/model/slot-ranges';
-import { openSlots } from '../../../core/model/slots/slot-owners';
-import { strandedOn } from '../../../core/model/slots/stranded-keys';
+import { openSlots, strandedOn } from '../../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { peersById } from '../../../core/model/topology';

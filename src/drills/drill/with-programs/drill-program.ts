@@ -7,7 +7,7 @@ import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { onlyMaster } from '../../../core/model/topology';
-import { faultNamed } from '../../faults/fault-names';
+import { faultNamed } from '../../faults/fault-options';
 import type { BackgroundProgram } from '../../programs/child-program';
 import type { ForwardedNodes } from '../../programs/forward-nodes';
 import { NOTICED_MS } from '../../programs/program-impact';
@@ -22,10 +22,9 @@ import {
   programsBefore,
   type StartingProgram,
 } from './await-program';
-import { type ConnectionHelp, withConnectionHint } from './connection-hint';
+import { type ConnectionHelp, PlainClientWatch, withConnectionHint } from './connection-hint';
 import type { DrilledEndpoint, DrilledPrograms } from './drill-observers';
-import { PlainClientWatch } from './plain-client';
-import { markStillRunning } from './program-run';
+import { markStillRunning } from './program-figures';
 import { RequestLoad, type RequestOptions } from './request-load';
 
 /** How long an offered URL may take to answer. Its server has said that it listens. ms */

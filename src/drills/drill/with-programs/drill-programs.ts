@@ -4,7 +4,7 @@ import type { ProgramImpact } from '../../../core/model/observed/program-impact'
 import type { OperationContext } from '../../../core/model/operation-context';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { rest } from '../../../core/wait';
-import { USUAL_FAULT_MS } from '../../faults/fault-duration';
+import { USUAL_FAULT_MS } from '../../faults/fault-options';
 import { builtWith } from '../../programs/advice/catalog';
 import type { ProgramEvidence } from '../../programs/evidence';
 import { LINGER_MS } from '../../programs/forwarded/dropped-writes';

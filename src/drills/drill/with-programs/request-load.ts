@@ -5,7 +5,7 @@ import type { RequestSummary, Requests } from '../../../core/model/observed/dril
 import type { OperationContext } from '../../../core/model/operation-context';
 import { text } from '../../../core/model/text';
 import { poll, waitWhile } from '../../../core/wait';
-import { SLOW_REQUEST_MS } from './program-run';
+import { SLOW_REQUEST_MS } from './program-figures';
 
 const POLL_MS = 250;
 

@@ -1,7 +1,7 @@
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import type { Shape } from '../../../core/model/spec';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import { distinctBy } from '../../../core/model/util/group-by';
+import { distinctBy } from '../../../core/model/util/collections';
 import {
   type CatalogEntry,
   type ClientLibrary,

@@ -2,13 +2,13 @@
 
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { text } from '../../../core/model/text';
-import { LETTUCE } from '../../../topologies/connection-code/libraries/java-libraries';
 import {
+  LETTUCE,
   masterWatchdog,
   SPRING_WATCHDOG,
   springProperties,
   watchdog,
-} from '../../../topologies/connection-code/libraries/spring-boot-settings';
+} from '../../../topologies/connection-code/libraries/java-libraries';
 import type { CureStep, Framework } from './framework';
 import { tracksMaster } from './waiting-advice';
 

@@ -4,7 +4,7 @@ import type { Shape } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import type { Fix } from '../../../topologies/connection-code/libraries/client-library';
 import type { FailureKind } from '../../../topologies/connection-code/libraries/failure-kinds';
-import { MAX_FAULT_MS } from '../../faults/fault-duration';
+import { MAX_FAULT_MS } from '../../faults/fault-options';
 import { workList } from '../program-impact';
 import { type AdvisedClient, endlessWaits, longestWaitSeconds } from './failed-clients';
 

@@ -1,5 +1,5 @@
 import type { ClientWork } from '../../../core/model/observed/program-impact';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand } from '../exchange';
 import { commandPattern } from './pattern-trackers';
 

@@ -1,6 +1,6 @@
 import { plainClientName } from '../../../core/model/parse/client-list';
 import { keyName } from '../../../core/model/slots/key-names';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import {
   type ConnectionListener,
   type ForwardedCommand,

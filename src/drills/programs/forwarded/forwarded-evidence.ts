@@ -2,9 +2,8 @@ import type { ClientBehavior, ProgramImpact } from '../../../core/model/observed
 import type { NewError, ProgramEvidence, ProgramState, WorkEvidence } from '../evidence';
 import { LATE_REPLY_MS } from '../exchange';
 import type { Workload } from '../work/workload';
-import { LostWrites } from './forwarded-losses';
+import { LeftConnection, LostWrites } from './forwarded-losses';
 import { hasClientMoved, hasCompanionMoved, ownEvidence, type ProgramView, waitsOn } from './forwarded-waits';
-import { LeftConnection } from './left-connection';
 import { commandPattern, type PatternTracker } from './pattern-trackers';
 import type { ProgramTraffic } from './program-traffic';
 import { isPassing, isRefusal } from './reply-record';

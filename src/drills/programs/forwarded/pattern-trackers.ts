@@ -1,5 +1,5 @@
 import { keyName, patternOf, stemOf } from '../../../core/model/slots/key-names';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand, ForwardedReply } from '../exchange';
 import { ArrivalTimes, needsWatching, REGULAR_BURSTS } from '../work/arrival-times';
 import { CommandTracker, type Recovery } from '../work/command-tracker';

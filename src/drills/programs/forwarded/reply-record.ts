@@ -1,4 +1,4 @@
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { NewError } from '../evidence';
 import { ArrivalTimes, CHANCE, REGULAR_BURSTS } from '../work/arrival-times';
 

@@ -1,6 +1,6 @@
 import type { Fault } from '../../../core/model/observed/drill-report';
 import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import { silences } from '../../faults/faults';
 import { ClientOptions } from '../client-options';
 import type { ForwardedCommand } from '../exchange';

@@ -2,7 +2,7 @@ import type { Refusal } from '../../../core/model/observed/program-impact';
 import { type ListedClient, OWN_CLIENT_NAME } from '../../../core/model/parse/client-list';
 import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
 import { isScriptCall } from '../../../core/model/parse/monitor';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { WorkEvidence } from '../evidence';
 import { isActive, isConsumer } from '../forwarded/connection-work';
 import { needsWatching, REGULAR_BURSTS } from '../work/arrival-times';

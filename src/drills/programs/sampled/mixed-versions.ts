@@ -1,5 +1,5 @@
 import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 import { keyWithoutLibrary } from '../program-identity';
 import type { ProgramRecord } from './program-log';
 import { GONE_MS, missing, type Period, workloadsOf } from './sampled-workloads';

@@ -1,6 +1,6 @@
 import { addressOf, type ListedClient } from '../../../core/model/parse/client-list';
 import { KNOWN_WAITING, waitsOnRequest } from '../../../core/model/parse/command-flags';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { WorkEvidence } from '../evidence';
 import { PatternTrackers } from '../forwarded/pattern-trackers';
 import { isScript, isWork } from '../work/work-kinds';

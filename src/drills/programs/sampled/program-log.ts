@@ -1,6 +1,6 @@
 import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
 import { isProgram, type ListedClient } from '../../../core/model/parse/client-list';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import { isActive, isConsumer, type KnownSample, usualRate, whatTheyDid } from '../forwarded/connection-work';
 import { identityOf, programKey } from '../program-identity';
 import { Succession } from '../succession';

@@ -1,5 +1,5 @@
 import type { ProgramIdentity, ProgramImpact, Refusal } from '../../../core/model/observed/program-impact';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { ProgramEvidence, Wait, WorkEvidence } from '../evidence';
 import { SUBSCRIPTION } from '../forwarded/connection-work';
 import { type DroppedWrites, LINGER_MS } from '../forwarded/dropped-writes';

@@ -1,7 +1,7 @@
 import { waitsOnRequest } from '../../../core/model/parse/command-flags';
 import type { SlotRange } from '../../../core/model/slot-ranges';
 import { slotOf } from '../../../core/model/slots/key-names';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand } from '../exchange';
 import { isUpkeep } from '../sampled/node-sample';
 

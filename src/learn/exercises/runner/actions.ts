@@ -24,8 +24,7 @@ import { cutOff, reconnect } from '../../../topologies/partition/cut';
 import { planPartition } from '../../../topologies/partition/plan-partition';
 import { confirmKilled, confirmStarted, confirmStopped } from '../../../topologies/verify/node-states';
 import { type Checked, runChecks } from './checks';
-import { Clients, excerpt } from './clients';
-import { compare, expectsSomething, sendLine } from './commands';
+import { Clients, compare, excerpt, expectsSomething, sendLine } from './commands';
 import { nodesFor } from './plan-nodes';
 
 /** Enough for a failover after a split vote, on a busy machine. ms */

@@ -9,8 +9,7 @@ import { type Text, text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
 import { timeLimits } from '../../../core/time-limits';
 import { wordsIn } from '../plan-of';
-import { Clients, excerpt } from './clients';
-import { compare, sendLine } from './commands';
+import { Clients, compare, excerpt, sendLine } from './commands';
 import { nodesFor } from './plan-nodes';
 
 export interface Checked {

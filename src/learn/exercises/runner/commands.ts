@@ -1,13 +1,89 @@
 import { type Expected, type Nodes, PLACEHOLDER } from '../../../core/model/exercise-plan';
-import { Failure } from '../../../core/model/failure';
+import type { Seen } from '../../../core/model/exercise-progress';
+import { Cancelled, errorMessage, existing, Failure, throwIfCancelled } from '../../../core/model/failure';
 import { decode, type TypedReply } from '../../../core/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
+import { getOrCreate } from '../../../core/model/util/collections';
+import type { ServerAccess } from '../../../core/monitor/roles';
+import { ConsoleConnection } from '../../../core/redis/console-connection';
 import { redirectionIn } from '../../console/addresses';
-import { splitLine } from '../../console/command-line';
+import { joinWords, splitLine } from '../../console/command-line';
+import { maskLine, maskReply } from '../../console/hide-passwords';
+import { printReply } from '../../console/print-reply';
 import { whyNotAllowed } from './allowed-commands';
-import type { Answered, Clients } from './clients';
 import { filledIn } from './plan-nodes';
+
+interface Answered {
+  readonly seen: Seen;
+  /** Without passwords. */
+  readonly reply: TypedReply;
+}
+
+/** A value is cut after this many characters. */
+const MAX_LINE = 300;
+
+/** Scattered slots would fill hundreds of pages. */
+const MAX_LINES = 60;
+
+/** The part of a reply that is kept as evidence. */
+export const excerpt = ({ reply, isCut, ...rest }: Seen): Seen => ({
+  ...rest,
+  reply: reply.slice(0, MAX_LINES).map((line) => line.slice(0, MAX_LINE)),
+  isCut: isCut || reply.length > MAX_LINES || reply.some((line) => line.length > MAX_LINE),
+});
+
+/** An exercise's own connections, one to each node, so that MULTI, ASKING and WAIT work as in redis-cli. */
+export class Clients {
+  readonly #connections = new Map<string, ConsoleConnection>();
+
+  /** @param timeoutMs for each reply */
+  constructor(
+    private readonly monitor: ServerAccess,
+    private readonly timeoutMs: number,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** @throws Failure */
+  async passwordOf({ id }: NodeSnapshot): Promise<string | undefined> {
+    return (await this.monitor.targetTo(id)?.login?.())?.password;
+  }
+
+  /** An error of the server is a reply like any other. @throws Failure, Cancelled */
+  async send(node: NodeSnapshot, command: readonly Uint8Array[]): Promise<Answered> {
+    const { id, name, container } = node;
+    if (container?.state === 'paused') throw new Failure(text('{0} is paused', name));
+    if (container?.state !== 'running') throw new Failure(text('{0} is not running', name));
+    const passwords = new Set([(await this.passwordOf(node)) ?? []].flat());
+    const masked = maskLine(joinWords(command.map(decode)), passwords);
+    const connection = getOrCreate(this.#connections, id, () => new ConsoleConnection());
+    const what = text('{0} did not reply to {1}', name, masked.line);
+    try {
+      const open = (): Promise<void> => connection.open(existing(this.monitor.targetTo(id)));
+      // Sentinels close all connections of a node that they reconfigure. Nothing has been sent yet.
+      await open().catch((error: unknown) => (error instanceof Failure ? Promise.reject(error) : open()));
+      const read = await connection.send(
+        command,
+        AbortSignal.any([this.signal, AbortSignal.timeout(this.timeoutMs)]),
+      );
+      const reply = maskReply(read.reply, masked, passwords);
+      return {
+        reply,
+        seen: { node: name, line: masked.line, reply: printReply(reply, masked.words), isCut: read.isCut },
+      };
+    } catch (error) {
+      throwIfCancelled(this.signal);
+      throw new Failure(what, {
+        ...(!(error instanceof Cancelled) && { why: errorMessage(error) }),
+        cause: error,
+      });
+    }
+  }
+
+  [Symbol.dispose](): void {
+    for (const connection of this.#connections.values()) connection.close();
+  }
+}
 
 /** Nodes that disagree about a slot would otherwise send a command back and forth. */
 const MAX_REDIRECTIONS = 5;

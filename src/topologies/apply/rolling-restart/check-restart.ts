@@ -4,14 +4,13 @@ import { changedDirectives } from '../../../core/model/config/edit';
 import { holdsIn } from '../../../core/model/copies/take-down-record';
 import { Failure } from '../../../core/model/failure';
 import { formatBytes } from '../../../core/model/format';
-import { onUntestedVersion } from '../../../core/model/images/untested-version';
-import { refuseLoss } from '../../../core/model/loss';
+import { onUntestedVersion } from '../../../core/model/images/official-images';
 import { isFullCache } from '../../../core/model/memory-limits';
-import { NEVER, type OperationContext } from '../../../core/model/operation-context';
+import { NEVER, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf, dataNodes, topologyStructure, usesTls } from '../../../core/model/topology';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { loadedModules } from '../../backup/restore/modules';
 import { dumpFileOf, idle, tidy, written } from '../../backup/snapshots/consistent-save';
@@ -19,8 +18,7 @@ import { checkFailover } from '../../failover/check-readiness';
 import { REWRITE } from '../../failover/failover-plan';
 import { assertNoOpenSlots, planFailover } from '../../failover/plan-failover';
 import { explained } from '../../nodes/node-handle';
-import { readInfo } from '../../nodes/node-state';
-import { readMemory } from '../../nodes/read-memory';
+import { readInfo, readMemory } from '../../nodes/node-state';
 import { settleAll } from '../../nodes/wait';
 import { assertTls, fetchImage, serverVersionOf } from '../../servers/inspect-image';
 import { changedConfig, nodesLacking, readConfig, reportedValues } from '../../servers/node-config';
@@ -37,10 +35,9 @@ import {
   withTrialServer,
 } from '../../servers/trial-server';
 import type { Values } from '../settings';
-import { type Carry, carryNotes, planCarries, withCarried } from './carry-settings';
-import { interruptedMasters } from './hand-over';
-import { liveConfigReader } from './live-config';
-import { returnOf } from './predecessor';
+import { type Carry, carryNotes, liveConfigReader, planCarries, withCarried } from './carry-settings';
+import { interruptedMasters, type Rollout, settledTopology } from './hand-over';
+import { returnOf } from './restart-node';
 import {
   distinctTexts,
   isDataNode,
@@ -51,7 +48,6 @@ import {
   type RestartCheck,
   stoppedNodes,
 } from './restart-plan';
-import { type Rollout, settledTopology } from './rollout';
 
 /**
  * Tries a change on temporary servers with copies of the nodes' configuration and data, and then tries the old image on

@@ -14,8 +14,7 @@ import { containerOf, mastersOf } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
 import type { NodeConnection } from '../../../core/redis/connection';
 import { nodeRef, replicaOfCommand } from '../../failover/failover-plan';
-import { warnOf } from '../../nodes/node-handle';
-import type { Remark } from '../../nodes/remark';
+import { type Remark, warnOf } from '../../nodes/node-handle';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { takeDown } from '../../start-stop/take-down';
 

@@ -1,19 +1,16 @@
-import { Failure } from '../../../core/model/failure';
+import { afterChanges, Failure } from '../../../core/model/failure';
 import { LockLost, NEVER } from '../../../core/model/operation-context';
-import { afterChanges } from '../../../core/model/partly-done';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { nameList, type Text, text } from '../../../core/model/text';
 import { masterOf, membersOf, topologyStructure } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
-import { removeUnkeptSnapshots } from '../../backup/snapshots/sync-snapshot';
+import { removeUnkeptSnapshots } from '../../backup/snapshots/data-files';
 import { nodeHandles } from '../../nodes/node-handle';
 import { releaseAfterFailure, releaseHolds } from '../../start-stop/release-holds';
-import { handOver } from './hand-over';
-import { predecessorOf } from './predecessor';
+import { handOver, type Rollout, settledTopology } from './hand-over';
 import { CopyChecks, countRejected, lastRejected, ReplicaDiffers, ReplicaRejects } from './proven-copy';
-import { restartNode } from './restart-node';
+import { predecessorOf, restartNode } from './restart-node';
 import { nextStep } from './restart-plan';
-import { type Rollout, settledTopology } from './rollout';
 
 export interface Restarted {
   /** Names of the nodes, in order. */

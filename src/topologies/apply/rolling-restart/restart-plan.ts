@@ -4,7 +4,7 @@ import { namesOf } from '../../../core/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { render, type Text, text } from '../../../core/model/text';
 import { isReached, observedRole, topologyStructure } from '../../../core/model/topology';
-import { distinctBy } from '../../../core/model/util/group-by';
+import { distinctBy } from '../../../core/model/util/collections';
 import { successorIn } from '../../failover/plan-failover';
 import type { Values } from '../settings';
 

@@ -5,8 +5,7 @@ import type { Backup } from '../../../core/model/backup';
 import { assertChecks } from '../../../core/model/checks';
 import { Failure } from '../../../core/model/failure';
 import { monitoredName } from '../../../core/model/health/node-health';
-import { LossRefused } from '../../../core/model/loss';
-import { LockLost, type OperationContext } from '../../../core/model/operation-context';
+import { LockLost, LossRefused, type OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { mastersOf } from '../../../core/model/topology';
@@ -23,12 +22,11 @@ import { checkTopology } from '../../verify/verify-topology';
 import type { Values } from '../settings';
 import { carryOver, planCarries } from './carry-settings';
 import { assertManaged, checkRestart } from './check-restart';
-import { finishHandOver } from './hand-over';
+import { finishHandOver, type Rollout, SETTLED_MS } from './hand-over';
 import { ReplicaDiffers } from './proven-copy';
 import { settleContainers } from './put-back';
 import { BackedOut, type Restarted, restartAll } from './restart-all';
 import { distinctTexts, type NodeChange, needsImage, type RestartCheck, stoppedNodes } from './restart-plan';
-import { type Rollout, SETTLED_MS } from './rollout';
 
 export interface RestartOutcome extends Restarted {
   /** The data from before a change of the image. */

@@ -1,7 +1,7 @@
 /** A new topology has nothing to lose, so its master can load a file that no temporary server has tried. */
 
 import { inspectContainer } from '../../../core/docker/containers/containers';
-import { stageFile } from '../../../core/docker/files/staged-file';
+import { stageFile } from '../../../core/docker/files/file-streams';
 import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
 import { LockLost, type OperationContext } from '../../../core/model/operation-context';
 import { text } from '../../../core/model/text';
@@ -11,11 +11,10 @@ import { runIn, settingOf } from '../../compare-data/keyspace';
 import { StartOver } from '../../create/create-topology';
 import { isForeseen } from '../../nodes/node-handle';
 import { DUMP_FILE } from '../backup-layout';
-import { checkBeginnings } from '../check-beginning';
 import { measure } from '../data-file';
 import { dataMasters } from '../data-masters';
 import type { DataSource, FoundData } from '../data-sources';
-import { assertCanDecompress, copyIn } from '../import-data';
+import { assertCanDecompress, checkBeginnings, copyIn } from '../import-data';
 import { dumpFileOf, written } from '../snapshots/consistent-save';
 import { loadSnapshot, unconfirmedReplicas } from './load-snapshot';
 import { unfitNodes, unfitServers } from './prepare-loading';

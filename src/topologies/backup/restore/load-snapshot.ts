@@ -1,6 +1,6 @@
 /** Makes a running master load its snapshot file. Unlike a restart, that keeps its role, clients, users and settings. */
 
-import type { StagedFile } from '../../../core/docker/files/staged-file';
+import type { StagedFile } from '../../../core/docker/files/file-streams';
 import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { parseInfo } from '../../../core/model/parse/info';

@@ -8,7 +8,7 @@ import { hasContainer } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
 import { type Libraries, librariesOf } from '../../compare-data/beside-keys';
 import { runIn, type Server, scanKeys, sum, tryIn } from '../../compare-data/keyspace';
-import { readMemory } from '../../nodes/read-memory';
+import { readMemory } from '../../nodes/node-state';
 import type { LoadedServer } from './loaded-server';
 import { type ModuleDataPlan, planModuleData } from './module-data';
 import type { Module } from './modules';

@@ -1,16 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
-import { refuseLoss } from '../../../core/model/loss';
 import { evictedBetween, evictionReport, fullReport, type Memory } from '../../../core/model/memory-limits';
+import { refuseLoss } from '../../../core/model/operation-context';
 import { commandCounts } from '../../../core/model/parse/client-list';
 import { type Text, text } from '../../../core/model/text';
 import { type Libraries, librariesOf } from '../../compare-data/beside-keys';
 import { infoOf, keysIn, listOf, runIfKnown, runIn, type Server, sum } from '../../compare-data/keyspace';
-import { memoryAfterEviction, readMemory } from '../../nodes/read-memory';
+import { memoryAfterEviction, readMemory } from '../../nodes/node-state';
 import { settleAll } from '../../nodes/wait';
 import { dataMasters } from '../data-masters';
-import { compareKeys, type Differences, keysByDatabase } from './compare-keys';
 import {
   type LoadedShard,
   loadSnapshot,
@@ -19,10 +18,10 @@ import {
   unconfirmedReplicas,
 } from './load-snapshot';
 import { resetMaster } from './module-data';
+import { compareKeys, type Differences, keysByDatabase } from './overlap';
 import { isSameCache, type RestorePlan } from './prepare-restore';
-import { progressCounter } from './progress';
 import { restoreKeys } from './restore-keys';
-import type { Master, Restore } from './restore-target';
+import { type Master, progressCounter, type Restore } from './restore-target';
 import type { StagedShard } from './stage-snapshots';
 
 export interface Replaced {

@@ -9,8 +9,7 @@ import { listBackups, removeVolume } from '../../../core/docker/volumes/volumes'
 import { beginWork } from '../../../core/locks/work-lease';
 import type { Backup } from '../../../core/model/backup';
 import { errorMessage, Failure } from '../../../core/model/failure';
-import { refuseLoss } from '../../../core/model/loss';
-import { LockLost, NEVER, type OperationContext } from '../../../core/model/operation-context';
+import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
 import { SENDER_KEY } from '../../../core/model/sample-traffic';
 import { type Text, text } from '../../../core/model/text';
 import { withAllowedSizes } from '../../../core/model/validate-spec';

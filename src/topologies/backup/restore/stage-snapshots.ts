@@ -1,5 +1,5 @@
+import { stageFile } from '../../../core/docker/files/file-streams';
 import { copyFile } from '../../../core/docker/files/files';
-import { stageFile } from '../../../core/docker/files/staged-file';
 import { errorMessage, throwIfCancelled } from '../../../core/model/failure';
 import { LockLost } from '../../../core/model/operation-context';
 import { parseInfo } from '../../../core/model/parse/info';
@@ -8,7 +8,7 @@ import { containerOf } from '../../../core/model/topology';
 import type { EngineAccess } from '../../../core/monitor/roles';
 import { keysIn, runIn, settingOf } from '../../compare-data/keyspace';
 import { isForeseen } from '../../nodes/node-handle';
-import { readMemory } from '../../nodes/read-memory';
+import { readMemory } from '../../nodes/node-state';
 import { settleAll } from '../../nodes/wait';
 import { DUMP_FILE } from '../backup-layout';
 import { type DumpFile, dumpFileOf, written } from '../snapshots/consistent-save';

@@ -1,14 +1,22 @@
 import { posix } from 'node:path';
+import { readLogTail } from '../../../core/docker/containers/logs';
 import type { Engine } from '../../../core/docker/engine';
 import { exec } from '../../../core/docker/exec/exec';
+import { putFiles } from '../../../core/docker/files/files';
 import { Failure } from '../../../core/model/failure';
 import { NEVER } from '../../../core/model/operation-context';
+import { EMPTY_SNAPSHOT, isLeftBySync } from '../../../core/model/rdb/sync-snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
+import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
+import { readStartup, type Startup } from '../../../core/startup/read-startup';
 import { infoOf, sendAll } from '../../compare-data/keyspace';
 import type { RedisCommand } from '../../failover/failover-plan';
-import { NotYet, waitUntil } from '../../nodes/wait';
+import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
+import { PRIVATE_FILE } from '../../servers/inspect-image';
 import { reportedValues } from '../../servers/node-config';
-import { idle, type SavingMaster, WRITTEN_MS } from './consistent-save';
+import { dumpFileOf, idle, type SavingMaster, tidy, WRITTEN_MS } from './consistent-save';
+import { readSnapshotBeginning } from './decode-snapshot';
 
 const PREAMBLE = 'aof-use-rdb-preamble';
 
@@ -66,4 +74,65 @@ export async function removeAppendOnlyFile(
   const { exitCode, stderr } = await exec(engine, containerId, ['rm', '-rf', '--', ...paths]);
   if (exitCode !== 0)
     throw new Failure(text('The append-only file of {0} could not be removed', name), { why: stderr.trim() });
+}
+
+/** A replica logs several lines a second while its master is away. */
+export const LOG_LINES = 20_000;
+
+/**
+ * Runs before stopped nodes start. Masters and replicas synchronize through a snapshot even without persistence, and a
+ * server loads any snapshot that it finds: keys that were deleted since would be back.
+ * @throws Failure
+ */
+export async function discardSyncSnapshots(monitor: NodeControl, nodeIds: readonly string[]): Promise<void> {
+  const engine = await monitor.connect();
+  const discard = async (nodeId: string): Promise<void> => {
+    const { node, topology } = monitor.store.findNode(nodeId) ?? {};
+    if (topology?.origin !== 'created' || node?.container?.state !== 'exited' || node.intended === 'sentinel')
+      return;
+    const { id } = node.container;
+    const startup = await readStartup(engine, id);
+    if (!(await hasSyncSnapshot(monitor, { node, topology }, startup))) return;
+    const { snapshotFile } = startup;
+    // No file can be deleted in a stopped container.
+    const content = Buffer.from(EMPTY_SNAPSHOT, 'latin1');
+    const file = { path: posix.basename(snapshotFile), content, ...PRIVATE_FILE };
+    await putFiles(engine, id, posix.dirname(snapshotFile), [file]);
+  };
+  await settleAll(nodeIds.map(discard));
+}
+
+/** Whether {@link discardSyncSnapshots} would discard a node's snapshot. @throws Failure */
+export async function hasSyncSnapshot(
+  monitor: NodeControl,
+  { node, topology }: { readonly node: NodeSnapshot; readonly topology: TopologySnapshot },
+  { persistence, snapshotFile }: Startup,
+): Promise<boolean> {
+  if (topology.origin !== 'created' || node.container?.state !== 'exited' || persistence !== 'none')
+    return false;
+  const engine = await monitor.connect();
+  const { id } = node.container;
+  const { bytes, unknown } = (await readSnapshotBeginning(engine, id, snapshotFile)) ?? {};
+  if (unknown)
+    monitor.log.warn(
+      `${node.name}: ${snapshotFile} is kept, though a synchronization may have left it: ${unknown}`,
+    );
+  return bytes !== undefined && isLeftBySync(bytes, await readLogTail(engine, id, LOG_LINES));
+}
+
+/**
+ * Deletes the snapshots of those running servers that write none on their own, so that they find no outdated one, whoever
+ * starts them next.
+ * @throws Failure, NoRoute, NoReply
+ */
+export async function removeUnkeptSnapshots(
+  monitor: EngineAccess,
+  servers: readonly (SavingMaster & { readonly containerId: string })[],
+): Promise<void> {
+  const engine = await monitor.connect();
+  await settleAll(
+    servers.map(async (server) =>
+      tidy(engine, server.containerId, server, await dumpFileOf(server), monitor.log),
+    ),
+  );
 }

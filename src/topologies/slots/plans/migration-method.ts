@@ -1,7 +1,6 @@
 import { records } from '../../../core/model/parse/sentinel';
 import { type SlotJob, stateOf } from '../../../core/model/parse/slot-jobs';
-import type { MoveMethod } from '../../../core/model/slots/migration-progress';
-import type { Move } from '../../../core/model/slots/move';
+import type { Move, MoveMethod } from '../../../core/model/slots/migration-progress';
 import type { NodeSnapshot, ServerFacts, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';

@@ -1,6 +1,6 @@
 import { Failure } from '../../../core/model/failure';
 import { countSlots, slotsInBoth } from '../../../core/model/slot-ranges';
-import type { Move } from '../../../core/model/slots/move';
+import type { Move } from '../../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { membersOf, ownSlots, type Shard, topologyStructure } from '../../../core/model/topology';

@@ -1,10 +1,10 @@
 import { countSlots, eachSlot, formatSlots, rangesOf, type SlotRange } from '../../../core/model/slot-ranges';
-import type { Move } from '../../../core/model/slots/move';
+import type { Move } from '../../../core/model/slots/migration-progress';
 import { openSlots, slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { hostOf, observedRole, ownSlots, peersOf, topologyStructure } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/group-by';
+import { groupBy } from '../../../core/model/util/collections';
 
 /** A number of slots to move between two masters, before the individual slots are chosen. */
 interface PlannedTransfer {

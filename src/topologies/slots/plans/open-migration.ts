@@ -13,7 +13,7 @@ import {
   selfPeer,
 } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 
 /** A master that reports an open slot, and which node it names as the other end. */
 interface OpenEnd {

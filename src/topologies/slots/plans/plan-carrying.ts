@@ -2,7 +2,7 @@
 
 import type { MoveMethod } from '../../../core/model/slots/migration-progress';
 import { type Text, text } from '../../../core/model/text';
-import { distinctBy } from '../../../core/model/util/group-by';
+import { distinctBy } from '../../../core/model/util/collections';
 
 export interface Library {
   readonly name: string;

@@ -9,7 +9,7 @@ import {
   type SlotRange,
 } from '../../../core/model/slot-ranges';
 import { keySlot } from '../../../core/model/slots/key-slot';
-import type { Move } from '../../../core/model/slots/move';
+import type { Move } from '../../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { findNodeByName } from '../../../core/model/topology';

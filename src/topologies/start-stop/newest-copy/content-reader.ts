@@ -5,7 +5,7 @@ import type { OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { containerOf, isPaused, isUp, keysOf } from '../../../core/model/topology';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { NodeControl } from '../../../core/monitor/roles';
 import {
   hasContentsOf,
@@ -18,7 +18,7 @@ import { isForeseen } from '../../nodes/node-handle';
 import { reportingWait, settleAll } from '../../nodes/wait';
 import type { TemporaryServer } from '../../servers/temporary-server';
 import { keysIn } from '../master-data';
-import { loadFiles } from './load-files';
+import { loadFiles } from './data-files';
 import type { Examined } from './read-member';
 import type { Comparison } from './shard';
 

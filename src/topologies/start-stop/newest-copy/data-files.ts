@@ -1,13 +1,27 @@
+import { randomInt } from 'node:crypto';
 import { posix } from 'node:path';
+import { inspectContainer } from '../../../core/docker/containers/containers';
+import { readScripts } from '../../../core/docker/containers/start-server';
 import type { Engine } from '../../../core/docker/engine';
-import { readFile, statFile } from '../../../core/docker/files/files';
+import { copyFile, putFiles, readFile, statFile } from '../../../core/docker/files/files';
+import { inspectImage } from '../../../core/docker/images/images';
+import { addModulesOf } from '../../../core/model/config/bundled-modules';
 import type { DataFiles } from '../../../core/model/copies/examined-copy';
 import { snapshotPosition } from '../../../core/model/copies/file-contents';
 import type { FilePart } from '../../../core/model/copies/stop-record';
+import { configWord } from '../../../core/model/quoting';
+import { loadFailure } from '../../../core/model/rdb/load-failure';
 import { isEmptySnapshot } from '../../../core/model/rdb/snapshot-fields';
+import { randomPassword } from '../../../core/model/secrets';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
+import { text } from '../../../core/model/text';
+import { containerOf } from '../../../core/model/topology';
+import { isServerProgram } from '../../../core/startup/images';
 import type { Startup } from '../../../core/startup/read-startup';
 import { readSnapshotBeginning } from '../../backup/snapshots/decode-snapshot';
+import { REPLAY_LINES } from '../../backup/snapshots/replay';
 import { settleAll } from '../../nodes/wait';
+import { startTemporaryServer, type TemporaryServer } from '../../servers/temporary-server';
 
 /** @returns undefined if there are none @throws Failure */
 export async function findDataFiles(
@@ -88,4 +102,84 @@ async function findAppendOnlyFile(
   if (mayHaveData) return { ...found, content: 'unknown' };
   // A rewrite leaves no trace of keys that were deleted.
   return { ...found, content: /\.1\.base\.\w+$/.test(base.path) ? 'blank' : 'empty' };
+}
+
+const FOLDER = '/loaded';
+
+/**
+ * Starts a temporary server with a copy of a stopped node's data. The node's own files stay as they are.
+ * @throws Failure, Cancelled
+ */
+export async function loadFiles(
+  engine: Engine,
+  node: NodeSnapshot,
+  { directives, appendOnlyManifest }: Startup,
+  files: DataFiles,
+  signal: AbortSignal,
+): Promise<TemporaryServer> {
+  const { id } = containerOf(node);
+  const container = await inspectContainer(engine, id, signal);
+  const password = randomPassword(randomInt);
+  const name = configWord(posix.basename(files.path));
+  const appendOnly = [
+    ...REPLAY_LINES,
+    `appendfilename ${configWord(posix.basename(appendOnlyManifest, '.manifest'))}`,
+    ...(files.path === files.parts[0]?.path ? [] : [`appenddirname ${name}`]),
+  ];
+  const lines = [
+    `requirepass ${password}`,
+    `dir ${FOLDER}`,
+    'databases 1024',
+    'save ""',
+    ...(files.kind === 'aof' ? appendOnly : [`dbfilename ${name}`]),
+    ...directives
+      .filter(([directive]) => directive === 'loadmodule')
+      .map((words) => words.map(configWord).join(' ')),
+  ];
+  const fill = async (helperId: string, port: number): Promise<void> => {
+    const owner = { uid: 0, gid: 0 };
+    const conf = {
+      ...owner,
+      path: 'loaded.conf',
+      mode: 0o600,
+      content: `port ${port}\n${lines.join('\n')}\n`,
+    };
+    await putFiles(engine, helperId, '/', [conf], {
+      folders: [{ ...owner, path: FOLDER.slice(1), mode: 0o700 }],
+      signal,
+    });
+    await copyFile(
+      engine,
+      { container: id, path: files.path },
+      { container: helperId, folder: FOLDER },
+      signal,
+    );
+  };
+  const options = {
+    name: node.name,
+    image: container.Image,
+    setup: addModulesOf(await startScripts(engine, container, signal), '/loaded.conf'),
+    command: '"$(command -v valkey-server || command -v redis-server)" /loaded.conf',
+    waitingFor: text('{0}: waiting for a temporary server to start with this node’s files', node.name),
+    fill,
+    login: async () => ({ password }),
+    failure: (output: string) => loadFailure(node.name, container.Config.Image, output),
+  };
+  return startTemporaryServer(engine, options, signal);
+}
+
+/**
+ * The scripts that may have given a server its modules. Those of the image count too, because a command such as
+ * `redis-stack-server` loads the same modules in a way that cannot be read. @throws Failure, Cancelled
+ */
+async function startScripts(
+  engine: Engine,
+  container: Awaited<ReturnType<typeof inspectContainer>>,
+  signal: AbortSignal,
+): Promise<string> {
+  // A module that the node lacks could leave data in a backup that the node cannot load.
+  if (isServerProgram(posix.basename(container.Path))) return '';
+  const { entrypoint, cmd } = await inspectImage(engine, container.Image, signal);
+  const words = [container.Path, ...container.Args, ...entrypoint, ...cmd];
+  return (await readScripts(engine, container, words, signal)).join('\n');
 }

@@ -1,6 +1,5 @@
 import { Failure } from '../../../core/model/failure';
-import { refuseLoss } from '../../../core/model/loss';
-import { NEVER, type OperationContext } from '../../../core/model/operation-context';
+import { NEVER, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { isAbsent, isPresent } from '../../../core/model/topology';
@@ -9,8 +8,7 @@ import { rest } from '../../../core/wait';
 import { failingOver } from '../../failover/plan-failover';
 import type { Task } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
-import { type Plan, stepsOf } from './decision';
-import { describeLoss } from './describe-loss';
+import { describeLoss, type Plan, stepsOf } from './decision';
 import { findShards } from './find-shards';
 import { ShardReader } from './shard-reader';
 

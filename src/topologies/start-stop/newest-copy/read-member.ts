@@ -25,7 +25,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { containerOf, isPaused, isUp, masterOf, nodeAt, serversBeside } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup, type Startup } from '../../../core/startup/read-startup';
-import { hasSyncSnapshot, LOG_LINES } from '../../backup/snapshots/sync-snapshot';
+import { hasSyncSnapshot, LOG_LINES } from '../../backup/snapshots/data-files';
 import type { Server } from '../../nodes/node-handle';
 import { readInfo } from '../../nodes/node-state';
 import { keysIn } from '../master-data';

@@ -12,7 +12,7 @@ import type { Info } from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { containerOf, isAbsent, isPaused, isUp, observedRole } from '../../../core/model/topology';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
 import { isServerTrouble, warnOf } from '../../nodes/node-handle';

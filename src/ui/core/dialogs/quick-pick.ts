@@ -1,6 +1,6 @@
 import { type InputBoxOptions, type QuickPickItem, type QuickPickOptions, window } from 'vscode';
 import { Cancelled } from '../../../core/model/failure';
-import { only } from '../../../core/model/util/group-by';
+import { only } from '../../../core/model/util/collections';
 
 /**
  * Asks for one item, in a list that stays open when it loses the focus. When a list closes, VS Code returns the focus to the

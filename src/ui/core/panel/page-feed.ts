@@ -4,18 +4,17 @@ import type { Timelines } from '../../../core/activity/timelines';
 import { withCause } from '../../../core/model/failure';
 import type { ClientAccess } from '../../../core/model/observed/client-access';
 import type { ShownStart } from '../../../core/model/observed/next-start';
-import type { FailoverCondition } from '../../../core/model/rules/examination';
-import type { Finding } from '../../../core/model/rules/rule';
+import type { FailoverCondition, Finding } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { render, type Text } from '../../../core/model/text';
 import { usesTls } from '../../../core/model/topology';
 import { deepEqual } from '../../../core/model/util/deep-equal';
-import type { Diagnoser } from '../../../core/monitor/diagnoser';
 import type { ReplicationHistory } from '../../../core/monitor/history/history-recorder';
 import type { OutagePeriod } from '../../../core/monitor/history/outage-log';
 import type { HistoryData } from '../../../core/monitor/history/replication-history';
+import type { Diagnoser } from '../../../core/monitor/roles';
 import type { EngineStatus } from '../../../core/monitor/store';
-import type { RunningDrill } from '../../../drills/drill/running-drill';
+import type { RunningDrill } from '../../../drills/drill/running-drills';
 import type { ConnectedProgram } from '../../../drills/programs/program-identity';
 import type {
   MigrationStatus,

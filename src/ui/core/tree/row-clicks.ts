@@ -1,5 +1,5 @@
 import { commands, Disposable } from 'vscode';
-import { getOrCreate } from '../../../core/model/util/cache';
+import { getOrCreate } from '../../../core/model/util/collections';
 
 let registered = 0;
 

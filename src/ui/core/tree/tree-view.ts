@@ -1,14 +1,84 @@
-import { Disposable, EventEmitter, type TreeView, window } from 'vscode';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Disposable, type Event, EventEmitter, type TreeView, window } from 'vscode';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { EngineMonitor } from '../../../core/monitor/engine-monitor';
 import type { EngineSessions } from '../../../core/monitor/engine-sessions';
 import type { TopologySource } from '../../../core/monitor/roles';
 import { t } from '../localize';
-import { RowKeeper } from './row-keeper';
 import { rowIdOf } from './row-loader';
 import { selectRow } from './selection';
 import { TopologyTree } from './topology-tree';
+
+/**
+ * A failover causes several refreshes in a row. VS Code silently drops a `reveal` that one of them overtakes, and a late
+ * one can undo a `reveal` that worked. So the selection is checked this often after its row was displaced.
+ */
+const SELECTION_CHECKS = 10;
+const CHECK_EVERY_MS = 250;
+
+/** Restores the selection and the expanded rows, which VS Code can lose while it loads the tree. */
+export class RowKeeper implements Disposable {
+  readonly #parts: Disposable;
+  /** The rows that were last selected. The view's own `selection` leaves out rows that it is reloading. */
+  #selected: readonly string[] = [];
+  /** How many calls of `#keepSelected` are running. While any is, an empty selection is VS Code's doing. */
+  #restoring = 0;
+  /** Rows that were just expanded and are waiting for the loading to finish. Collapsing any row cancels them all. */
+  readonly #expanding = new Set<string>();
+
+  /** @param onDidDisplaceRows fires with the rows that VS Code may deselect */
+  constructor(
+    private readonly view: TreeView<string>,
+    onDidDisplaceRows: Event<readonly string[]>,
+    private readonly log: Log,
+  ) {
+    this.#parts = Disposable.from(
+      onDidDisplaceRows((ids) => void this.#keepSelected(ids)),
+      view.onDidChangeSelection(({ selection }) => {
+        if (selection.length > 0 || this.#restoring === 0) this.#selected = selection.map(rowIdOf);
+      }),
+      view.onDidExpandElement(({ element }) => void this.#keepExpanded(element)),
+      view.onDidCollapseElement(() => this.#expanding.clear()),
+    );
+  }
+
+  dispose(): void {
+    this.#parts.dispose();
+  }
+
+  async #keepSelected(displaced: readonly string[]): Promise<void> {
+    const [id, ...others] = this.#selected;
+    // An extension can only select one row.
+    if (id === undefined || others.length > 0 || !displaced.includes(id)) return;
+    this.#restoring++;
+    for (let check = 0; check < SELECTION_CHECKS && this.#selected[0] === id; check++) {
+      if (check === 0 || this.view.selection.length === 0)
+        await this.#reveal(id, { select: true, expand: true });
+      await sleep(CHECK_EVERY_MS);
+    }
+    this.#restoring--;
+  }
+
+  /** VS Code silently collapses a row again if it was expanded while its parent was loading (asyncDataTree.ts). */
+  async #keepExpanded(id: string): Promise<void> {
+    this.#expanding.add(id);
+    // This returns once the loading has finished. The user may have changed their mind by then.
+    await this.#reveal(id, { select: false });
+    if (this.#expanding.delete(id)) await this.#reveal(id, { select: false, expand: true });
+  }
+
+  /** Does nothing while the view is hidden, because `reveal` would open it. */
+  async #reveal(id: string, options: { select: boolean; expand?: boolean }): Promise<void> {
+    if (!this.view.visible) return;
+    try {
+      await this.view.reveal(id, { ...options, focus: false });
+    } catch (error) {
+      // The row may have been removed meanwhile.
+      this.log.debug(`row ${id}: ${errorMessage(error)}`);
+    }
+  }
+}
 
 /** The tree view. Engines are connected to when it is first visible, and watched only while it is visible. */
 export class TopologyView implements Disposable {

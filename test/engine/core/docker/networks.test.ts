@@ -15,7 +15,7 @@ import {
   networkAddresses,
   removeNetwork,
 } from '../../../../src/core/docker/networks/networks';
-import { hostAddresses } from '../../../../src/core/model/addresses/subnets';
+import { hostAddresses } from '../../../../src/core/model/addresses/addresses';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { IMAGE, type Lab, openLab } from './lab';
 

@@ -15,8 +15,11 @@ import { render } from '../../../../src/core/model/text';
 import { containerOf, topologyStructure } from '../../../../src/core/model/topology';
 import { ClientConnections, removeKeys } from '../../../../src/drills/drill/drill-client';
 import { drillOutcome, longestWait } from '../../../../src/drills/drill/drill-result';
-import { undoInterruptedDrill, undoInterruptedDrills } from '../../../../src/drills/drill/interrupted-drills';
 import { drill } from '../../../../src/drills/drill/run-drill';
+import {
+  undoInterruptedDrill,
+  undoInterruptedDrills,
+} from '../../../../src/drills/drill/undo-interrupted-drill';
 import { disconnects } from '../../../../src/drills/faults/faults';
 import { applicationOn } from '../../../../src/features';
 import { interruptedDrillNotes } from '../../../../src/topologies/find-topologies';

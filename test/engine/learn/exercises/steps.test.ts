@@ -3,7 +3,7 @@ import type { ClosableApplication } from '../../../../src/core/application';
 import { markdownText } from '../../../../src/core/document';
 import { currentStep, STEPS } from '../../../../src/core/model/exercise-steps';
 import { seriousIn } from '../../../../src/core/model/health/topology-health';
-import { LossRefused } from '../../../../src/core/model/loss';
+import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';

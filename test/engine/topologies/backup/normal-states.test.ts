@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { exec } from '../../../../src/core/docker/exec/exec';
 import type { Backup } from '../../../../src/core/model/backup';
-import { LossRefused } from '../../../../src/core/model/loss';
+import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { containerOf, ownSlots } from '../../../../src/core/model/topology';
 import { totalKeys } from '../../../../src/topologies/backup/backup-layout';

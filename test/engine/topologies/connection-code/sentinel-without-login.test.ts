@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
 import { containerOf, observedRole } from '../../../../src/core/model/topology';
-import { aclLogIn } from '../../../../src/core/redis/queries/query-records';
+import { aclLogIn } from '../../../../src/core/redis/queries/query-evidence';
 import { PYTHON } from '../../../fixtures/client-programs';
 import { succeed } from '../../../fixtures/command-line';
 import { node, pollTopology, quickFailover } from '../../../fixtures/fixture';

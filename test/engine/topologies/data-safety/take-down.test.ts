@@ -4,14 +4,12 @@ import { afterAll, expect, test } from 'vitest';
 import { putFiles, readPlainFile } from '../../../../src/core/docker/files/files';
 import { readTakeDownRecords } from '../../../../src/core/docker/records/take-down-records';
 import { sentinelViews } from '../../../../src/core/model/health/node-health';
-import { LossRefused } from '../../../../src/core/model/loss';
-import { LockLost } from '../../../../src/core/model/operation-context';
+import { LockLost, LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { containerOf, observedRole, sentinelsMaster } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
-import type { Remark } from '../../../../src/topologies/nodes/remark';
+import { ownConnection, type Remark } from '../../../../src/topologies/nodes/node-handle';
 import { DataNotLoaded } from '../../../../src/topologies/start-stop/confirm-data';
 import {
   killNodes,

@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { pauseContainer, unpauseContainer } from '../../../../src/core/docker/containers/containers';
 import { NEVER } from '../../../../src/core/model/operation-context';
 import type { NodeConnection } from '../../../../src/core/redis/connection';
-import { provePingsAnswered } from '../../../../src/topologies/failover/answered-pings';
+import { provePingsAnswered } from '../../../../src/topologies/failover/cluster-failover';
 import { nodeHandles } from '../../../../src/topologies/nodes/node-handle';
 import { Fixture } from '../../../fixtures/fixture';
 

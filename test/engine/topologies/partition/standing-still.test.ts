@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, assert, expect, onTestFinished, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { Cancelled, existing } from '../../../../src/core/model/failure';
-import { LossRefused } from '../../../../src/core/model/loss';
+import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';

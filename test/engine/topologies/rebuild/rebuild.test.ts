@@ -5,7 +5,7 @@ import { readFile } from '../../../../src/core/docker/files/files';
 import { LABEL, writeTopologyLabels } from '../../../../src/core/docker/labels';
 import { networkAddresses, removeNetwork } from '../../../../src/core/docker/networks/networks';
 import { createVolume, removeVolume } from '../../../../src/core/docker/volumes/volumes';
-import { LossRefused } from '../../../../src/core/model/loss';
+import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec, type Shape, type Spec } from '../../../../src/core/model/spec';
 import { keysOf, observedRole } from '../../../../src/core/model/topology';

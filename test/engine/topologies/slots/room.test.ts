@@ -1,12 +1,11 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Migrations } from '../../../../src/core/activity/running-migrations';
 import { failureSentence } from '../../../../src/core/model/failure';
-import { LossRefused } from '../../../../src/core/model/loss';
-import type { OperationContext } from '../../../../src/core/model/operation-context';
+import { LossRefused, type OperationContext } from '../../../../src/core/model/operation-context';
 import type { MoveMethod } from '../../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { readMemory } from '../../../../src/topologies/nodes/read-memory';
+import { readMemory } from '../../../../src/topologies/nodes/node-state';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
 import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';

@@ -10,7 +10,7 @@ import { createBackup, discardBackup } from '../../../../src/topologies/backup/c
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';
 import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
-import { readMemory } from '../../../../src/topologies/nodes/read-memory';
+import { readMemory } from '../../../../src/topologies/nodes/node-state';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { proposeReshard } from '../../../../src/topologies/slots/migration';
 import { endAllTraffic } from '../../../../src/topologies/traffic/running-traffic';

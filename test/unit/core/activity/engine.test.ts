@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { aboutContainer, engineTimelineEvent } from '../../../../src/core/activity/engine-events';
 import { Timeline } from '../../../../src/core/activity/timeline';
+import { aboutContainer, engineTimelineEvent } from '../../../../src/core/activity/timeline-event';
 import { observed } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 

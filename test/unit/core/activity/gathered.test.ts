@@ -1,9 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { engineTimelineEvent } from '../../../../src/core/activity/engine-events';
 import type { TimelineEntry } from '../../../../src/core/activity/entry';
 import { UNDER_WAY } from '../../../../src/core/activity/grouped-events';
 import { Timeline } from '../../../../src/core/activity/timeline';
-import type { EngineAction, TimelineEvent } from '../../../../src/core/activity/timeline-event';
+import {
+  type EngineAction,
+  engineTimelineEvent,
+  type TimelineEvent,
+} from '../../../../src/core/activity/timeline-event';
 import { render, type Text, text } from '../../../../src/core/model/text';
 import { eventsFrom } from '../../../../webview-ui/state/events';
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { aboutContainer, engineTimelineEvent } from '../../../../src/core/activity/engine-events';
 import type { TimelineEntry } from '../../../../src/core/activity/entry';
 import { sentinelTimelineEvent } from '../../../../src/core/activity/sentinel-events';
 import { Timeline } from '../../../../src/core/activity/timeline';
+import { aboutContainer, engineTimelineEvent } from '../../../../src/core/activity/timeline-event';
 import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observed, sentinel, topology } from '../../../fixtures/offline/observed';

@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
-import { engineTimelineEvent } from '../../../../src/core/activity/engine-events';
 import { LogTimes } from '../../../../src/core/activity/log-times';
 import { ServerClock } from '../../../../src/core/activity/server-clock';
 import { Timeline } from '../../../../src/core/activity/timeline';
-import type { FailoverPart, TimelineEvent } from '../../../../src/core/activity/timeline-event';
+import {
+  engineTimelineEvent,
+  type FailoverPart,
+  type TimelineEvent,
+} from '../../../../src/core/activity/timeline-event';
 import { troublesOver } from '../../../../src/core/activity/troubles';
 import { render, text } from '../../../../src/core/model/text';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';

@@ -7,7 +7,7 @@ import { TimedOut, within } from '../../../../src/core/docker/engine';
 import { readEngineEvent } from '../../../../src/core/docker/events';
 import { tunnelScript } from '../../../../src/core/docker/exec/exec';
 import { LABEL } from '../../../../src/core/docker/labels';
-import { hostAddresses } from '../../../../src/core/model/addresses/subnets';
+import { hostAddresses } from '../../../../src/core/model/addresses/addresses';
 
 test('addresses leave out the network, the gateway and the broadcast', () => {
   const at = hostAddresses('172.18.0.0/16', '172.18.0.1');

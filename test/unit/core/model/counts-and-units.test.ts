@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { formatDuration } from '../../../../src/core/model/format';
+import { describeWrites, formatDuration } from '../../../../src/core/model/format';
 import { render, text } from '../../../../src/core/model/text';
-import { describeWrites } from '../../../../src/core/model/write-count';
 
 const chinese: Record<string, string> = JSON.parse(readFileSync('l10n/bundle.l10n.zh-cn.json', 'utf8'));
 

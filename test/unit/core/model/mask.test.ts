@@ -14,7 +14,7 @@ import { render, text } from '../../../../src/core/model/text';
 import { containerOf } from '../../../../src/core/model/topology';
 import { specProblems } from '../../../../src/core/model/validate-spec';
 import { ServerError } from '../../../../src/core/redis/reply';
-import type { Inspected } from '../../../../src/diagnosis/evidence/mount-evidence';
+import type { Inspected } from '../../../../src/diagnosis/evidence/container-evidence';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { shownCommand } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import { diagnosticsReport } from '../../../../src/diagnosis/reports/diagnostics-report';

@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
-import { Cancelled, type Failure, failureSentence } from '../../../../src/core/model/failure';
-import { LossRefused } from '../../../../src/core/model/loss';
-import { afterChanges, NOTHING_CHANGED, nothingChanged } from '../../../../src/core/model/partly-done';
+import {
+  afterChanges,
+  Cancelled,
+  type Failure,
+  failureSentence,
+  NOTHING_CHANGED,
+  nothingChanged,
+} from '../../../../src/core/model/failure';
+import { LossRefused } from '../../../../src/core/model/operation-context';
 import { type Text, text } from '../../../../src/core/model/text';
 import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
 import { templateCalls } from '../../project/manifest/templates';

@@ -3,10 +3,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
-import type { NodeConnection } from '../../../../src/core/redis/connection';
-import { Connections } from '../../../../src/core/redis/connection-pool';
-import { LookupStalls } from '../../../../src/core/redis/lookup-stalls';
+import { Connections, type NodeConnection } from '../../../../src/core/redis/connection';
 import { NoReply } from '../../../../src/core/redis/reply';
+import { LookupStalls } from '../../../../src/core/redis/stalls';
 import { createMonitor } from '../../../../src/features';
 import { FakeSwarm } from '../docker/fake-swarm';
 

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { SentinelStalls } from '../../../../src/core/redis/sentinel-stalls';
+import { SentinelStalls } from '../../../../src/core/redis/stalls';
 
 function inTilt(isWaitingForDns: () => Promise<boolean>): SentinelStalls {
   const stalls = new SentinelStalls({ key: 's', name: 's', isSentinel: true, isWaitingForDns });

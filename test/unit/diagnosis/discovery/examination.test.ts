@@ -4,8 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { silentLog } from '../../../../src/core/model/log';
-import { NodeConnection } from '../../../../src/core/redis/connection';
-import { Connections } from '../../../../src/core/redis/connection-pool';
+import { Connections, NodeConnection } from '../../../../src/core/redis/connection';
 import type { Startup } from '../../../../src/core/startup/read-startup';
 import { DiscoveredContainer } from '../../../../src/diagnosis/discovery/discovered-container';
 import {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
-import { Connections } from '../../../../src/core/redis/connection-pool';
+import { Connections } from '../../../../src/core/redis/connection';
 import { Discovery } from '../../../../src/diagnosis/discovery/discovery';
 import { SavedLogins } from '../../../../src/diagnosis/discovery/saved-logins';
 import { row } from './servers';

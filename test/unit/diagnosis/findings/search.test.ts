@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { bundlesAnnouncedSearch, isAnnouncedSearch } from '../../../../src/core/model/config/loopback-relay';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { searchVersionIn } from '../../../../src/core/redis/queries/query-evidence';
-import { searchCutOff } from '../../../../src/diagnosis/findings/servers/search';
+import { searchCutOff } from '../../../../src/diagnosis/findings/cluster/modules';
 import { master, observed, topology, view } from '../../../fixtures/offline/observed';
 
 function findings(hostname: string | undefined, searchMisses: number[] | undefined): string[] {

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { sourceCan } from '../../../../src/core/model/sources';
 import type { ApiContainer, ApiPod } from '../../../../src/diagnosis/kubernetes/api-types';
 import { candidatesIn } from '../../../../src/diagnosis/kubernetes/candidates';
+import { parseSelector } from '../../../../src/diagnosis/kubernetes/pod-list';
 import { passwordSecrets, passwordsIn } from '../../../../src/diagnosis/kubernetes/secret-sources';
-import { parseSelector } from '../../../../src/diagnosis/kubernetes/selector';
 
 const pod = (spec: ApiPod['spec']): ApiPod => ({ metadata: { name: 'p', uid: 'u' }, spec });
 

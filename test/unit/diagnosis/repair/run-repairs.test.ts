@@ -1,13 +1,12 @@
 // Real servers cannot be made to ignore a repair, or to produce a given problem after one.
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { Cancelled, Failure } from '../../../../src/core/model/failure';
+import { Cancelled, Failure, nothingChanged } from '../../../../src/core/model/failure';
 import { NEVER } from '../../../../src/core/model/operation-context';
-import { nothingChanged } from '../../../../src/core/model/partly-done';
 import { type Repair, repairWith } from '../../../../src/core/model/rules/remedy';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { render, text } from '../../../../src/core/model/text';
 import { recheck } from '../../../../src/diagnosis/findings/repairs/remaining';
-import * as checks from '../../../../src/diagnosis/repair/check-repair';
+import * as checks from '../../../../src/diagnosis/repair/await-effect';
 import { plan, type RepairStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import * as preparation from '../../../../src/diagnosis/repair/prepare-repair';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';

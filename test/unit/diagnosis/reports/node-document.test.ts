@@ -5,7 +5,7 @@ import { parseInfo } from '../../../../src/core/model/parse/info';
 import { fieldsOf, sentinelView } from '../../../../src/core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import type { Inspected } from '../../../../src/diagnosis/evidence/mount-evidence';
+import type { Inspected } from '../../../../src/diagnosis/evidence/container-evidence';
 import type { NodeFindings, ServerFound } from '../../../../src/diagnosis/reports/node-report';
 import { nodeDocument } from '../../../../src/diagnosis/reports/node-report';
 import { verifyDocument } from '../../../../src/diagnosis/reports/verify-report';

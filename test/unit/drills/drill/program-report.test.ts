@@ -1,9 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { programLines } from '../../../../src/cli/drills/client-report';
+import { plainDrill, programLines } from '../../../../src/cli/drills/client-report';
 import { expectationsOf, junitReport, runExpectations } from '../../../../src/cli/drills/drill-expectations';
 import { drillLines } from '../../../../src/cli/drills/drill-lines';
 import { withFailedChecks } from '../../../../src/cli/drills/drill-verdict';
-import { plainDrill } from '../../../../src/cli/drills/plain-drill';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { isText, render, text } from '../../../../src/core/model/text';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Conversation } from '../../../../src/drills/forwarder/conversation';
-import { CommandTranslator } from '../../../../src/drills/forwarder/translators';
+import { CommandTranslator } from '../../../../src/drills/forwarder/translate-addresses';
 
 function encode(line: string): string {
   const words = line.split(' ');

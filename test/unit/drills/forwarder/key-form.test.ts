@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
+import { CommandScanner } from '../../../../src/drills/forwarder/scanners';
 import { formOf, hasForm } from '../../../../src/drills/programs/forwarded/pattern-trackers';
 
 const key = fc.string({ unit: fc.constantFrom(...'/09:'), maxLength: 5 });

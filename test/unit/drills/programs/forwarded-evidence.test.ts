@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { plainPrograms } from '../../../../src/cli/drills/plain-drill';
+import { plainPrograms } from '../../../../src/cli/drills/client-report';
 import { programAdvice } from '../../../../src/drills/programs/advice/program-advice';
 import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 

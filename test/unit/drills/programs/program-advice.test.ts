@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { CLIENT_NAME, connectionInfo, throughEndpoint } from '../../../../src/core/model/connection-info';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
-import { markStillRunning } from '../../../../src/drills/drill/with-programs/program-run';
+import { markStillRunning } from '../../../../src/drills/drill/with-programs/program-figures';
 import { CLIENT_LIBRARIES } from '../../../../src/drills/programs/advice/catalog';
 import {
   adviceFor as allAdviceFor,

@@ -3,8 +3,8 @@ import type { ListedClient } from '../../../../src/core/model/parse/client-list'
 import { writingCommands } from '../../../../src/core/model/parse/command-flags';
 import { withoutArguments } from '../../../../src/core/model/parse/monitor';
 import { render } from '../../../../src/core/model/text';
-import { MonitorParser } from '../../../../src/core/redis/monitor-parser';
-import { isProgramImpact } from '../../../../src/core/stored/program-reports';
+import { MonitorParser } from '../../../../src/core/redis/command-feed';
+import { isProgramImpact } from '../../../../src/core/stored/activity';
 import { adviceFor } from '../../../../src/drills/programs/advice/program-advice';
 import { type DroppedWrites, WriteTally } from '../../../../src/drills/programs/forwarded/dropped-writes';
 import { identityOf } from '../../../../src/drills/programs/program-identity';

@@ -3,8 +3,8 @@
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { ListedClient } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
-import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
 import { Conversation } from '../../../../src/drills/forwarder/conversation';
+import { CommandScanner } from '../../../../src/drills/forwarder/scanners';
 import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import {
   forwardedEvidence,

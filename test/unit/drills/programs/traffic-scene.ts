@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { isProgramImpact } from '../../../../src/core/stored/program-reports';
+import { isProgramImpact } from '../../../../src/core/stored/activity';
 import type { ForwardedCommand, ForwardedReply } from '../../../../src/drills/programs/exchange';
 import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import { forwardedEvidence } from '../../../../src/drills/programs/forwarded/forwarded-evidence';

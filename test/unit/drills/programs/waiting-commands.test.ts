@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseClientList } from '../../../../src/core/model/parse/client-list';
 import { waitingCommands, writingCommands } from '../../../../src/core/model/parse/command-flags';
-import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
+import { CommandScanner } from '../../../../src/drills/forwarder/scanners';
 import { isConsumer } from '../../../../src/drills/programs/forwarded/connection-work';
 import type { NodeSample } from '../../../../src/drills/programs/sampled/node-sample';
 import { WorkKinds } from '../../../../src/drills/programs/work/work-kinds';

@@ -6,7 +6,7 @@ import { render } from '../../../../src/core/model/text';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import { EXERCISE_FORMAT, parseExerciseFile } from '../../../../src/learn/exercises/file/exercise-file';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
-import { problemsInFile } from '../../../../src/topologies/topology-file/file-problems';
+import { problemsInFile } from '../../../../src/topologies/topology-file/topology-file';
 import { readText } from '../../../fixtures/offline/project-files';
 import { chineseStyleProblems } from '../../../lab/chinese-style';
 import { projectDir } from '../../../lab/paths';

@@ -1,8 +1,11 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { DEFAULT_IMAGE, OFFICIAL_IMAGES } from '../../../../src/core/model/images/official-images';
-import { NEWEST_TESTED } from '../../../../src/core/model/images/untested-version';
+import {
+  DEFAULT_IMAGE,
+  NEWEST_TESTED,
+  OFFICIAL_IMAGES,
+} from '../../../../src/core/model/images/official-images';
 import { readJson, readText, root } from '../../../fixtures/offline/project-files';
 import { CORE_IMAGES } from '../../../lab/images';
 

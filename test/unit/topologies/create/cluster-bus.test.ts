@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { withTestedImage } from '../../../../src/cli/core/advice';
 import { Failure } from '../../../../src/core/model/failure';
-import { type ServerVersion, versionOf } from '../../../../src/core/model/images/server-version';
 import {
   NEWEST_TESTED,
   onUntestedVersion,
   UntestedVersion,
-} from '../../../../src/core/model/images/untested-version';
+} from '../../../../src/core/model/images/official-images';
+import { type ServerVersion, versionOf } from '../../../../src/core/model/images/server-version';
 import { text } from '../../../../src/core/model/text';
 import { withBusSetting } from '../../../../src/topologies/create/cluster-bus';
 

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { LossRefused } from '../../../../src/core/model/loss';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { LossRefused, NEVER } from '../../../../src/core/model/operation-context';
 import { render } from '../../../../src/core/model/text';
 import { carry, planForMoves } from '../../../../src/topologies/slots/carry-beside-keys';
 import type { MigrationNodes } from '../../../../src/topologies/slots/migration-node';

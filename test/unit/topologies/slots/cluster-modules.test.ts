@@ -4,8 +4,7 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import type { ServerAccess } from '../../../../src/core/monitor/roles';
 import { ServerError } from '../../../../src/core/redis/reply';
-import { refreshTimeSeries } from '../../../../src/topologies/nodes/refresh-time-series';
-import { searchFaults } from '../../../../src/topologies/nodes/search-faults';
+import { refreshTimeSeries, searchFaults } from '../../../../src/topologies/nodes/modules';
 import { changed, cluster, stopped } from '../../../fixtures/offline/broken';
 
 /** The modules of Redis 8 are in no package, so these servers reply as their sources say. */

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import { eachSlot, rangesOf } from '../../../../src/core/model/slot-ranges';
-import type { Move } from '../../../../src/core/model/slots/move';
+import type { Move } from '../../../../src/core/model/slots/migration-progress';
 import type { MasterSlots, MovePlan } from '../../../../src/topologies/slots/plans/moves';
 
 /** Masters m0, m1 … with these slots. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import { parseRanges } from '../../../../src/core/model/slot-ranges';
-import { areMoves } from '../../../../src/core/model/slots/move';
+import { areMoves } from '../../../../src/core/model/slots/migration-progress';
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
 import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { containerOf } from '../../../../src/core/model/topology';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { LABEL } from '../../../../src/core/docker/labels';
-import { offersIn } from '../../../../src/core/docker/records/reuse-offers';
+import { offersIn } from '../../../../src/core/docker/records/temporary-marks';
 import { errorMessage } from '../../../../src/core/model/failure';
 import { NEVER } from '../../../../src/core/model/operation-context';
 import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';

@@ -7,7 +7,7 @@ import { FEATURES } from '../../../../src/features';
 import * as consequences from '../../../../src/topologies/start-stop/node-consequences';
 import { fileMark } from '../../../../src/topologies/topology-file/file-mark';
 import { type CommandContext, contextOn } from '../../../../src/ui/core/command-context';
-import { startExerciseFileCommand } from '../../../../src/ui/learn/exercise-file';
+import { startExerciseFileCommand } from '../../../../src/ui/learn/exercise';
 import { registerTasks } from '../../../../src/ui/topologies/tasks';
 import type { TaskDefinition } from '../../../../src/ui/topologies/topology-file-commands';
 import {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { problemsInFile } from '../../../../src/topologies/topology-file/file-problems';
+import { problemsInFile } from '../../../../src/topologies/topology-file/topology-file';
 
 const underlined = (content: string): string[] =>
   problemsInFile(content, '/work/shop.redis-topology.json').map(

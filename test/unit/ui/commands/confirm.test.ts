@@ -1,7 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { refuseLoss } from '../../../../src/core/model/loss';
-import type { OperationContext } from '../../../../src/core/model/operation-context';
+import { type OperationContext, refuseLoss } from '../../../../src/core/model/operation-context';
 import { text } from '../../../../src/core/model/text';
 import { proposeRemoval } from '../../../../src/topologies/create/propose-creation';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { window } from 'vscode';
 import { ProgramTerminal } from '../../../../src/ui/drills/program-terminal';
 
-vi.mock('../../../../src/ui/drills/python-environment', () => ({
+vi.mock('../../../../src/ui/drills/program-terminal', () => ({
   withPythonEnvironment: async (env: object) => env,
 }));
 

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type ExpectStatic, test } from 'vitest';
-import { USUAL_FAULT_MS } from '../../../../../src/drills/faults/fault-duration';
+import { USUAL_FAULT_MS } from '../../../../../src/drills/faults/fault-options';
 import { CLIENT_LIBRARIES, FRAMEWORKS } from '../../../../../src/drills/programs/advice/catalog';
 import type { FailureKind } from '../../../../../src/topologies/connection-code/libraries/failure-kinds';
 import { quickFailover } from '../../../../fixtures/fixture';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../../src/core/model/text';
-import { describeLoss } from '../../../../../src/topologies/start-stop/newest-copy/describe-loss';
+import { describeLoss } from '../../../../../src/topologies/start-stop/newest-copy/decision';
 
 test('the advice to start both nodes together says that the later master may stay, and where the data is then', () => {
   const { next } = describeLoss({ kind: 'overwritten', node: 'old', other: 'promoted' }, (id) => id);

@@ -1,8 +1,11 @@
+import { HOST_NAME } from '../../../core/model/addresses/addresses';
 import { someNames } from '../../../core/model/node-names';
 import { idsOf, observation } from '../../../core/model/rules/rule';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { ownSlots } from '../../../core/model/topology';
-import { defineRule } from '../define-rule';
+import { ownSlots, selfPeer } from '../../../core/model/topology';
+import { SEARCH_ADVICE, SEARCH_HANGS } from '../../../topologies/create/announced-search';
+import { defineRule, onNodesThat } from '../define-rule';
 
 export const timeSeriesOneShard = defineRule({
   id: 'time-series-one-shard',
@@ -30,4 +33,28 @@ export const timeSeriesOneShard = defineRule({
       remedy: text('Send TIMESERIES.REFRESHCLUSTER to every node, and again after each restart or failover.'),
     };
   },
+});
+
+/** The evidence can be a minute older than a change of what the nodes announce. */
+const missesMasters = (node: NodeSnapshot) =>
+  node.evidence?.searchMisses?.length && selfPeer(node)?.hostname === HOST_NAME;
+
+export const searchCutOff = defineRule({
+  id: 'search-cut-off',
+  needs: ['cluster', 'container'],
+  summary: 'The search module cannot reach the other masters at 127.0.0.1',
+  // Most clusters with the module never use it, and “status” must not fail for those.
+  severities: ['info'],
+  find: onNodesThat(missesMasters, (nodes) => ({
+    about: 'cluster',
+    what: text('Search commands hang on {0}', someNames(nodes)),
+    brief: text('Search commands hang'),
+    why: SEARCH_HANGS,
+    evidence: nodes.slice(0, 5).map((node) => {
+      const { searchVersion, searchMisses = [] } = node.evidence ?? {};
+      const missed = searchMisses.map((port) => `${HOST_NAME}:${port}`).join(', ');
+      return observation(node, `module search ${searchVersion}; nothing listens at ${missed}`);
+    }),
+    remedy: SEARCH_ADVICE,
+  })),
 });

@@ -84,6 +84,11 @@ sometimes('burst', 4000, async (below) => {
 sometimes('report', 8000, () => client.zrange(`${name}:ranking`, 0, 9));
 sometimes('cleanup', 20_000, () => client.unlink(`${name}:ranking`));
 sometimes('produce', 800, (_, unit) => client.rpush(jobs, unit));
+let lastJobAt;
 sometimes('consume', 20, async () => {
-  if (await blocking.blpop(jobs, 1)) await client.hincrby(`${name}:stats`, 'jobs', 1);
+  const job = await blocking.blpop(jobs, 1);
+  // If a job hangs on one connection and the next BLPOP on the other, the consumer has been waiting all that time.
+  if (lastJobAt) log('waited', Date.now() - lastJobAt);
+  lastJobAt = job && Date.now();
+  if (job) await client.hincrby(`${name}:stats`, 'jobs', 1);
 });

@@ -14,14 +14,14 @@ import { isIdentitySetting, type ServerSettings } from '../../core/model/config/
 import { errorMessage, Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { isBelow } from '../../core/model/observed/evidence';
-import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { LockLost, NEVER } from '../../core/model/operation-context';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, findNodeByName } from '../../core/model/topology';
 import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
 import { putBack } from '../../topologies/apply/rolling-restart/put-back';
 import { type Changes, replaceNode } from '../../topologies/apply/rolling-restart/replace-node';
-import type { Remark } from '../../topologies/nodes/node-handle';
+import type { Remark, Task } from '../../topologies/nodes/node-handle';
 import { readInfo } from '../../topologies/nodes/node-state';
 import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
@@ -47,12 +47,11 @@ const FILE = 'sentinel.conf';
  * @throws Failure, Cancelled
  */
 export async function recreateNode(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
+  task: Task<Provisioner>,
   step: RecreateStep,
-  operation: OperationContext,
   remarks: Text[],
 ): Promise<void> {
+  const { monitor, topology } = task;
   const engine = await monitor.connect();
   const node = nodeOfStep(topology, step);
   const changes = await changesFor(engine, node, step);
@@ -64,7 +63,7 @@ export async function recreateNode(
     remarks.push(...(await keepSettings(monitor, node, settings)));
   };
   try {
-    await replaceNode(monitor, topology, node, { ...changes, restore }, operation, remarks);
+    await replaceNode(task, node, { ...changes, restore }, remarks);
   } catch (error) {
     // The old container may have been started again, which loses the same settings.
     if (settings && !(error instanceof LockLost))
@@ -212,8 +211,7 @@ export async function settleNode(context: StepContext, step: SettleStep): Promis
     await stopServer(engine, id);
     await removeContainer(engine, id, undefined, true);
   };
-  if (old)
-    await takeDown(monitor, [{ node, topology }], { comesBack: true }, operation, { stop, start }, remarks);
+  if (old) await takeDown(context, [{ node, topology }], { comesBack: true }, { stop, start }, remarks);
   else await start();
   const said = remarks.map(({ what }) => what);
   if (node.intended !== 'sentinel') {

@@ -21,10 +21,10 @@ import { sendCommands } from './send-commands';
 export async function renewCertificate(context: StepContext, step: RenewCertificatesStep): Promise<void> {
   const { monitor, topology, operation } = context;
   const node = nodeOfStep(topology, step);
-  const issued = await issueCertificate(monitor, topology, node, operation);
+  const issued = await issueCertificate(context, node);
   if (step.how === 'restart') await restartNodes(monitor, [node.id], operation);
   if (step.how === 'reload')
-    await sendCommands(monitor, topology, { ...step, kind: 'command', commands: [READ_CERTIFICATES] });
+    await sendCommands(context, { ...step, kind: 'command', commands: [READ_CERTIFICATES] });
   if (issued && step.how !== 'atNextStart') await waitUntilServed(context, node, issued);
 }
 

@@ -74,7 +74,7 @@ export async function runRepair(
       plan.losses ?? [],
       nothingChanged(text('If you go on, data that would be lost is backed up first.')),
     );
-    const remarks = await keepOverwritten(context.monitor, topology, plan.overwrites ?? [], operation);
+    const remarks = await keepOverwritten({ ...context, topology, operation }, plan.overwrites ?? []);
     const conflicts: Failure[] = [];
     const repair = { ...context, operation, remarks, conflicts };
     for (const [i, step] of plan.steps.entries()) {
@@ -140,7 +140,7 @@ async function doStep(context: StepContext, step: RepairStep): Promise<void> {
   const { monitor, migrations, topology, operation, remarks } = context;
   switch (step.kind) {
     case 'command': {
-      const obstacle = await sendCommands(monitor, topology, step);
+      const obstacle = await sendCommands(context, step);
       if (obstacle && obstacle !== step.obstacle)
         remarks.push(...unsavedRemarks([{ node: step.node.name, obstacle }]));
       else if (!step.obstacle && topology.origin === 'discovered' && writesFile(step))
@@ -163,7 +163,7 @@ async function doStep(context: StepContext, step: RepairStep): Promise<void> {
       return;
     }
     case 'recreate':
-      return recreateNode(monitor, topology, step, operation, remarks);
+      return recreateNode(context, step, remarks);
     case 'join':
       return joinNetwork(context, step);
     case 'renewCertificates':
@@ -173,7 +173,7 @@ async function doStep(context: StepContext, step: RepairStep): Promise<void> {
     case 'settle':
       return settleNode(context, step);
     case 'release': {
-      const [held] = await releaseHolds(monitor, topology.id, operation, { waitMs: RELEASED_MS });
+      const [held] = await releaseHolds(context, topology.id, { waitMs: RELEASED_MS });
       if (held) throw new Failure(held.what);
       return;
     }
@@ -181,7 +181,7 @@ async function doStep(context: StepContext, step: RepairStep): Promise<void> {
       return finishCreation(monitor, topology.id, operation);
     case 'endAddition':
       if (step.how === 'finish') remarks.push(...(await finishAddition(monitor, step.node.id, operation)));
-      else await removeAddition(monitor, topology, step.addition, operation);
+      else await removeAddition(context, step.addition);
       return;
     case 'rebuild': {
       const ids = startableNodes(topology).map(({ id }) => id);

@@ -14,7 +14,7 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { FOLLOW_NOBODY, PROMOTE, type RedisCommand } from '../../topologies/failover/failover-plan';
-import { retryable } from '../../topologies/nodes/node-handle';
+import { retryable, type Task } from '../../topologies/nodes/node-handle';
 import { readStartConfigs, saveSettings } from '../../topologies/nodes/start-config';
 import { type CommandStep, changesOf, PASSWORD, shownCommand } from './plans/repair-plan';
 
@@ -23,11 +23,8 @@ import { type CommandStep, changesOf, PASSWORD, shownCommand } from './plans/rep
  * @returns why a restart may undo that; undefined if nothing was found
  * @throws Failure with the node, the command and the server's reply; connection errors
  */
-export async function sendCommands(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  step: CommandStep,
-): Promise<SaveObstacle | undefined> {
+export async function sendCommands(task: Task, step: CommandStep): Promise<SaveObstacle | undefined> {
+  const { monitor, topology } = task;
   const logins = await loginsFor(monitor, topology, step);
   const wanted = [...step.commands, ...(logins.sentinel ? (step.withPassword ?? []) : [])];
   const commands = wanted.map((command) => {

@@ -4,14 +4,13 @@ import { monitoredName } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { DrillSettings } from '../../core/model/observed/drill-report';
 import { DRILL_SETTINGS } from '../../core/model/observed/drill-report';
-import type { OperationContext } from '../../core/model/operation-context';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, topologyStructure } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { shardFor } from '../../topologies/failover/plan-failover';
-import { failWith } from '../../topologies/nodes/node-handle';
+import { failWith, type Work } from '../../topologies/nodes/node-handle';
 import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
 
 type Named = Pick<NodeRef, 'id' | 'name'>;
@@ -66,10 +65,9 @@ export async function settingsToCompare(
  * @returns what it had forgotten, and what could not be set again
  */
 export async function restoreSettings(
-  monitor: ServerAccess,
+  { monitor, operation: { proveLock } }: Work,
   { id, name }: Named,
   before: ServerSettings,
-  { proveLock }: OperationContext,
 ): Promise<Text[]> {
   const notRestored = (why: string): Text =>
     text('{0} may lack settings that it had before the drill: {1}', name, why);

@@ -98,7 +98,7 @@ export async function drill(
   monitor.attention(watcher, topologyId);
   const drilled: Drilled = { monitor, topology, plan, record, clients, programs, witness, work };
   const restore = async (): Promise<void> => {
-    if (running) remarks.push(...(await restoreSettings(monitor, node, running, work)));
+    if (running) remarks.push(...(await restoreSettings({ monitor, operation: work }, node, running)));
   };
   const positions = setInterval(() => work.show?.({ programs: programs.positions() }), POSITIONS_MS);
   let isBroken = false;
@@ -199,7 +199,7 @@ async function breakNode(drilled: Drilled) {
   try {
     await work.proveLock?.();
     work.step(begin(plan.victim.name));
-    add(await beginFault(monitor, record, plan, work, noteEarlyEnd));
+    add(await beginFault({ monitor, operation: work }, record, plan, noteEarlyEnd));
     // An engine can take seconds to act, and until then clients have nothing to recover from. A restart is over by now.
     const begun = endsByItself === 'atOnce' ? from : performance.now();
     await witness.confirm(work.signal);
@@ -209,7 +209,7 @@ async function breakNode(drilled: Drilled) {
     let keptUpMs = 0;
     const keepUp = async (): Promise<void> => {
       const lastedMs = performance.now() - begun;
-      await continueFault(monitor, record, { beforeMs: keptUpMs, lastedMs }, work);
+      await continueFault({ monitor, operation: work }, record, { beforeMs: keptUpMs, lastedMs });
       keptUpMs = lastedMs;
     };
     if (work.runbook) script = await rehearse(work.runbook, from, work, keepUp);
@@ -244,7 +244,7 @@ async function breakNode(drilled: Drilled) {
     programs.beforeUndoing();
     if (end) work.step(end(plan.victim.name));
     add(
-      await endFault(monitor, record, work).catch((error: unknown) => {
+      await endFault({ monitor, operation: work }, record).catch((error: unknown) => {
         throw stillBroken(plan.victim.name, record, error);
       }),
     );

@@ -6,9 +6,9 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { isAbsent, isPaused, isUp } from '../../core/model/topology';
-import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
+import type { Provisioner } from '../../core/monitor/roles';
 import { drillsOf } from '../../topologies/find-topologies';
-import { explained, type Remark } from '../../topologies/nodes/node-handle';
+import { explained, type Remark, type Work } from '../../topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { runHeal } from '../../topologies/partition/run-heal';
 import { runOperation } from '../../topologies/run-operation';
@@ -27,10 +27,10 @@ const MASTER_MS = 60_000;
  * @throws Failure, Cancelled
  */
 export async function undoDrill(
-  monitor: Provisioner,
+  work: Work<Provisioner>,
   drill: InterruptedDrill,
-  operation: OperationContext,
 ): Promise<{ readonly keysDeleted: boolean; readonly remarks: readonly Text[] } | undefined> {
+  const { monitor, operation } = work;
   const record = await takeOverAttached(await monitor.connect(), drill.id);
   if (!record) return undefined;
   const { node, topology } = monitor.store.findNode(drill.node) ?? {};
@@ -43,20 +43,19 @@ export async function undoDrill(
     const restoring =
       topology && drill.fault === 'partition'
         ? runHeal(monitor, topology.id, operation).then(({ remarks }) => remarks)
-        : restoreNode(monitor, drill, node, operation).then((all) => all.map(({ what }) => what));
+        : restoreNode(work, drill, node).then((all) => all.map(({ what }) => what));
     const said = await restoring.catch((error: unknown) => {
       record.abandon();
       throw explained(doing, error);
     });
     remarks.push(...said);
     const config = drill.settings && new Map(Object.entries(drill.settings));
-    if (config)
-      remarks.push(...(await restoreSettings(monitor, node, { config, users: undefined }, operation)));
+    if (config) remarks.push(...(await restoreSettings(work, node, { config, users: undefined })));
   }
   try {
     return {
       remarks,
-      keysDeleted: topology !== undefined && (await deleteKeys(monitor, topology.id, drill, operation)),
+      keysDeleted: topology !== undefined && (await deleteKeys(work, topology.id, drill)),
     };
   } finally {
     await record.release();
@@ -66,12 +65,12 @@ export async function undoDrill(
 
 /** Nobody watches this drill any longer, so a replaced master is not left to accept writes and discard them. */
 async function restoreNode(
-  monitor: Provisioner,
+  work: Work<Provisioner>,
   drill: InterruptedDrill,
   node: NodeSnapshot,
-  operation: OperationContext,
 ): Promise<readonly Remark[]> {
-  const end = () => endFault(monitor, drill, operation);
+  const { monitor, operation } = work;
+  const end = () => endFault(work, drill);
   if (isAbsent(node) && !isPaused(node)) return reconnectNode(monitor, node, operation, end);
   const unsaved = drill.persistence === 'none' ? [node.id] : [];
   const remarks = isPaused(node)
@@ -82,12 +81,9 @@ async function restoreNode(
 }
 
 /** @returns false if no master accepts the deletion @throws Cancelled */
-async function deleteKeys(
-  monitor: ServerAccess,
-  topologyId: string,
-  { keys }: InterruptedDrill,
-  { signal }: OperationContext,
-): Promise<boolean> {
+async function deleteKeys(work: Work, topologyId: string, { keys }: InterruptedDrill): Promise<boolean> {
+  const { monitor } = work;
+  const { signal } = work.operation;
   await monitor.relist();
   if (!monitor.store.get(topologyId)?.nodes.some(({ container }) => container?.state === 'running'))
     return false;
@@ -146,7 +142,7 @@ export async function undoInterruptedDrill(
   if (!topology || !node) return undefined;
   const doing = text('Restoring {0} after an interrupted failure drill', node.name);
   const undone = await runOperation(app, topology, { doing, leavesNothing: true }, operation, (own) =>
-    undoDrill(app.monitor, drill, own),
+    undoDrill({ monitor: app.monitor, operation: own }, drill),
   );
   if (!undone) return undefined;
   const done =

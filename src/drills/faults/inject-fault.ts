@@ -1,12 +1,14 @@
 // Runs the steps of a fault, which its `FaultKind` describes.
+
 import { attachedNetworks } from '../../core/docker/networks/networks';
 import type { ServerSettings } from '../../core/model/config/server-settings';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NEVER } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
+import type { Work } from '../../topologies/nodes/node-handle';
 import type { DrillPlan } from '../drill/plan-drill';
 import { pickSettings } from '../drill/read-drill-settings';
 import { disconnects, FAULT_KINDS } from './faults';
@@ -31,7 +33,7 @@ export async function recordOf(
   const record = { node, container, neighbors, fault, persistence, networks, keys, pausesInstead, settings };
   const { remembers } = FAULT_KINDS[fault];
   if (!remembers) return record;
-  const victim = victimOf(monitor, record, { signal: NEVER, step: () => {} });
+  const victim = victimOf({ monitor, operation: { signal: NEVER, step: () => {} } }, record);
   return { ...record, [remembers.field]: await remembers.read(victim) };
 }
 
@@ -41,15 +43,14 @@ export async function recordOf(
  * @throws Failure
  */
 export async function beginFault(
-  monitor: Provisioner,
+  work: Work<Provisioner>,
   record: DrillRecord,
   plan: DrillPlan,
-  operation: OperationContext,
   onEndedEarly?: (remark: Text) => void,
 ): Promise<readonly Text[]> {
   const remarks: Text[] = [];
   const endedEarly = (remark: (node: string) => Text): void => onEndedEarly?.(remark(plan.victim.name));
-  const victim = victimOf(monitor, record, operation, remarks);
+  const victim = victimOf(work, record, remarks);
   await FAULT_KINDS[record.fault].begin?.(victim, record, { atMostMs: plan.atMostMs, endedEarly });
   return remarks;
 }
@@ -61,12 +62,11 @@ export async function beginFault(
  * @throws Failure, LockLost, NoRoute, NoReply, ServerError
  */
 export function continueFault(
-  monitor: Provisioner,
+  work: Work<Provisioner>,
   record: DrillRecord,
   { beforeMs, lastedMs }: { readonly beforeMs: number; readonly lastedMs: number },
-  operation: OperationContext,
 ): Promise<void> {
-  const victim = victimOf(monitor, record, operation);
+  const victim = victimOf(work, record);
   return FAULT_KINDS[record.fault].keepUp?.(victim, beforeMs, lastedMs) ?? victim.wait();
 }
 
@@ -75,12 +75,8 @@ export function continueFault(
  * @returns a remark if a replica had to become master first
  * @throws Failure
  */
-export async function endFault(
-  monitor: Provisioner,
-  record: DrillRecord,
-  operation: OperationContext,
-): Promise<readonly Text[]> {
+export async function endFault(work: Work<Provisioner>, record: DrillRecord): Promise<readonly Text[]> {
   const remarks: Text[] = [];
-  await FAULT_KINDS[record.fault].end?.(victimOf(monitor, record, operation, remarks), record);
+  await FAULT_KINDS[record.fault].end?.(victimOf(work, record, remarks), record);
   return remarks;
 }

@@ -10,7 +10,7 @@ import { startServer } from '../../core/docker/containers/start-server';
 import { disconnectNetworks, reconnectNetworks } from '../../core/docker/networks/networks';
 import { existing, Failure } from '../../core/model/failure';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NEVER } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
 import {
@@ -21,7 +21,7 @@ import {
   tidy,
   trySaving,
 } from '../../topologies/backup/snapshots/consistent-save';
-import { explained } from '../../topologies/nodes/node-handle';
+import { explained, type Work } from '../../topologies/nodes/node-handle';
 import { settleAll } from '../../topologies/nodes/wait';
 import { cutOff, reconnect } from '../../topologies/partition/cut';
 import { planPartition } from '../../topologies/partition/plan-partition';
@@ -35,12 +35,8 @@ import { endScript, runScript, startScript } from './scripts';
  * The node of a drill's record. Its methods throw Failure, NoRoute, NoReply and ServerError.
  * @param remarks receives what the user should know, such as that a replica had to become master
  */
-export function victimOf(
-  monitor: Provisioner,
-  record: DrillRecord,
-  operation: OperationContext,
-  remarks: Text[] = [],
-): Victim {
+export function victimOf(work: Work<Provisioner>, record: DrillRecord, remarks: Text[] = []): Victim {
+  const { monitor, operation } = work;
   const { node: id, container, neighbors = [], pausesInstead } = record;
   const { node: known, topology } = monitor.store.findNode(id) ?? {};
   const name = known?.name ?? id;
@@ -67,15 +63,16 @@ export function victimOf(
     async start() {
       const engine = await monitor.connect();
       // Not cancelable: the node must be restored even if the drill was canceled.
-      const work = { ...operation, signal: NEVER };
+      const uncancelable = { ...operation, signal: NEVER };
       await monitor.relist();
       const start = async (): Promise<void> => {
         await startServer(engine, container);
         await monitor.relist();
       };
       const unsaved = record.persistence === 'none' ? [id] : [];
-      const said = await bringBack(monitor, [id], work, start, { comesBack: true, isFault: true, unsaved });
-      const found = await confirmStarted(monitor, [id], work);
+      const options = { comesBack: true, isFault: true, unsaved };
+      const said = await bringBack(monitor, [id], uncancelable, start, options);
+      const found = await confirmStarted(monitor, [id], uncancelable);
       remarks.push(...[...said, ...found].map(({ what }) => what));
     },
     async pause() {
@@ -92,7 +89,7 @@ export function victimOf(
     reconnect: async () =>
       pausesInstead ? unpause() : reconnectNetworks(await monitor.connect(), container, endpoints),
     async partition() {
-      await cutOff(monitor, planPartition(await monitor.query(existing(topology).id), [id]), operation);
+      await cutOff(work, planPartition(await monitor.query(existing(topology).id), [id]));
     },
     heal: () => reconnect(monitor, existing(topology).id, operation),
     async setting(directive) {

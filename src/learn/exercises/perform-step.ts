@@ -4,7 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
 import { lossByFollowing } from '../../diagnosis/repair/plans/discarded-data';
-import { explained } from '../../topologies/nodes/node-handle';
+import { explained, type Task } from '../../topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { startNodes, stopNodes } from '../../topologies/start-stop/lifecycle';
 import { joinWords } from '../console/command-line';
@@ -42,7 +42,7 @@ export async function performStep(
           ? text('Note the keys that you need, and write them again afterwards.')
           : text('Write the keys that you need to the master first.'),
       );
-      await perform(monitor, topology, actions, operation);
+      await perform({ monitor, topology, operation }, actions);
       for (const action of actions) performed.add(keyOf(action));
       const missing = shortcomings(step, topology).map(({ what }) => render(what));
       return new NotYet(missing.join(' ') || 'a finding is still open');
@@ -67,12 +67,8 @@ const lossesOf = (actions: readonly StepAction[], topology: TopologySnapshot): T
       : [];
   });
 
-async function perform(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
-  actions: readonly StepAction[],
-  operation: OperationContext,
-): Promise<void> {
+async function perform(task: Task<Provisioner>, actions: readonly StepAction[]): Promise<void> {
+  const { monitor, topology, operation } = task;
   const step = topology.exercise?.done;
   const record = (node: string, line: string, ...reply: string[]): void => {
     transcriptOf(monitor, topology.id).add({ by: 'lab', step, node, line, reply, state: 'done' });

@@ -2,16 +2,15 @@ import { Readable } from 'node:stream';
 import type { Application } from '../../core/application';
 import { errorMessage } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import type { Server } from '../../topologies/nodes/node-handle';
 import { keepTopology, whileReading } from '../../topologies/temporary/keep-topology';
 import { type ListedCommand, parseCommandList } from '../console/command-list';
 import { mayWrite } from '../console/precautions';
 import { argumentsMayWrite, readsCommands } from './container';
 import { batchesOf } from './piped-redirections';
 
-export interface CliCall {
-  readonly topology: TopologySnapshot;
-  readonly node: NodeSnapshot;
+export interface CliCall extends Server {
   readonly args: readonly string[];
   /** Undefined on a terminal, where what the user types is not seen before the server gets it. */
   readonly input: Readable | undefined;

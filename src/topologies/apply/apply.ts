@@ -109,7 +109,7 @@ async function applyChange(
   };
   const effects = applying(agreed);
   return runOperation(app, topology, { doing, effects, entry }, operation, async (own) => {
-    const plan = await prepareApply(monitor, topology.id, request, own, agreed);
+    const plan = await prepareApply({ monitor, operation: own }, topology.id, request, agreed);
     if (!isAgreed(plan, agreed))
       throw new Failure(text('{0} has changed since the plan was made', topology.name), {
         next: text('Nothing was changed.'),
@@ -169,7 +169,7 @@ export async function proposeApply(
 ): Promise<ApplyProposal> {
   assertPossible(topology, 'apply');
   const loaded = await loadedTopology(app, topology, 'apply', operation);
-  const plan = await prepareApply(app.monitor, loaded.id, request, operation);
+  const plan = await prepareApply({ monitor: app.monitor, operation }, loaded.id, request);
   const unapplied = await unappliedRemarks(app.monitor, request, plan);
   const restart = plan.steps.find((step) => step.kind === 'restart');
   const shown = { doing: text('Checking {0}', loaded.name), leavesNothing: true };

@@ -1,11 +1,10 @@
 import { Failure } from '../../core/model/failure';
-import { LossRefused, type OperationContext } from '../../core/model/operation-context';
+import { LossRefused } from '../../core/model/operation-context';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
-import { remainingNodes } from '../nodes/node-handle';
+import { remainingNodes, type Work } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { assertAddressesFor } from '../scaling/allocate-addresses';
 import { COPY_DATA_MS } from '../scaling/join-cluster';
@@ -30,17 +29,15 @@ import type { ApplyRequest } from './wanted-spec';
  * @throws CannotChangeInPlace, Failure, Cancelled
  */
 export async function prepareApply(
-  monitor: NodeControl,
+  work: Work,
   topologyId: string,
   request: ApplyRequest,
-  operation: OperationContext,
   earlier?: ApplyPlan,
 ): Promise<ApplyPlan> {
+  const { monitor, operation } = work;
   await monitor.relist();
   const asked = await monitor.query(topologyId, { retry: true });
-  const topology = asked.unfinishedChange?.rebalance
-    ? await onceSlotsRest(monitor, topologyId, operation)
-    : asked;
+  const topology = asked.unfinishedChange?.rebalance ? await onceSlotsRest(work, topologyId) : asked;
   const goal = reachableGoal(topology, request);
   const directives = concernedDirectives(topology, goal);
   const isTried =
@@ -50,7 +47,7 @@ export async function prepareApply(
     ? earlier.settings
     : await trySettings(monitor, topology, goal.wanted, directives, operation);
   const plan = planApply(await readRunning(monitor, topology, settings), goal, settings);
-  const losses = await checkSize(monitor, plan, operation);
+  const losses = await checkSize(work, plan);
   return {
     ...plan,
     losses: [...plan.losses, ...losses.map(({ what }) => what)],
@@ -59,11 +56,9 @@ export async function prepareApply(
 }
 
 /** Waits for atomic migrations that an interrupted change has started, and until all nodes know their result. */
-export function onceSlotsRest(
-  monitor: ServerAccess,
-  topologyId: string,
-  { signal, step }: OperationContext,
-): Promise<TopologySnapshot> {
+export function onceSlotsRest(work: Work, topologyId: string): Promise<TopologySnapshot> {
+  const { monitor } = work;
+  const { signal, step } = work.operation;
   const what = text('Waiting for the servers to finish moving slots');
   const notYet = (because: string): NotYet => {
     step(what);
@@ -99,18 +94,14 @@ export function additionOf(step: AdditionStep): AdditionRequest {
  * @returns the losses that moving slots and removing masters would cause
  * @throws Failure, Cancelled
  */
-async function checkSize(
-  monitor: NodeControl,
-  plan: ApplyPlan,
-  operation: OperationContext,
-): Promise<SizeLoss[]> {
+async function checkSize({ monitor, operation }: Work, plan: ApplyPlan): Promise<SizeLoss[]> {
   const { topology } = plan;
   const additions = allSteps(plan).filter(isAddition).map(additionOf);
   await assertAddressesFor(await monitor.connect(), topology, additions);
   const unaccepted = { ...operation, acceptLoss: false };
   return [
-    ...(await refusedBy(checkInheritance(monitor, topology, removedBy(plan), unaccepted))),
-    ...(await lossesOfMoves(monitor, plan, unaccepted)),
+    ...(await refusedBy(checkInheritance({ monitor, topology, operation: unaccepted }, removedBy(plan)))),
+    ...(await lossesOfMoves({ monitor, operation: unaccepted }, plan)),
   ];
 }
 
@@ -123,11 +114,8 @@ const refusedBy = (check: Promise<void>): Promise<SizeLoss[]> =>
     },
   );
 
-async function lossesOfMoves(
-  monitor: NodeControl,
-  plan: ApplyPlan,
-  operation: OperationContext,
-): Promise<SizeLoss[]> {
+async function lossesOfMoves(work: Work, plan: ApplyPlan): Promise<SizeLoss[]> {
+  const { monitor, operation } = work;
   const { topology } = plan;
   const steps = allSteps(plan);
   const move = steps.find((step) => step.kind === 'moveSlots');
@@ -149,7 +137,7 @@ async function lossesOfMoves(
   const shares = planShares([...slotsByMaster(topology), ...added], move.drained);
   if (shares.kind !== 'move') return [];
   if (added.length === 0 && !changesServers)
-    return refusedBy(checkMoves(monitor, topology, shares.moves, operation));
+    return refusedBy(checkMoves({ ...work, topology }, shares.moves));
   return checkOnNodes(monitor, topology, async (nodes) => {
     const counted = await countMoves(shares.moves, async (id) => nodes.of(id));
     const { method } = chooseMethod(topology, shares.moves);

@@ -107,7 +107,7 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
   switch (step.kind) {
     case 'discardAdditions':
       for (const addition of new Set(step.nodes.map((node) => node.addition)))
-        await removeAddition(monitor, plan.topology, addition, operation);
+        await removeAddition({ ...run, topology: plan.topology }, addition);
       await monitor.relist();
       return [];
     case 'finishMigration':
@@ -145,7 +145,7 @@ async function carryOut(run: Run, step: ApplyStep | SizeStep): Promise<readonly 
       // After an interruption, only this note tells that a master without slots, or one that has become a replica of
       // another, was to be removed.
       await record.note({ leaving: volumesOf(step.drained) });
-      const shares = planShares(slotsByMaster(await onceSlotsRest(monitor, id, operation)), step.drained);
+      const shares = planShares(slotsByMaster(await onceSlotsRest(run, id)), step.drained);
       if (shares.kind === 'cannot') throw new Failure(shares.why);
       if (shares.kind === 'nothing') return [];
       return keepingRoles(monitor, step.drained, () =>
@@ -197,7 +197,7 @@ async function remove(
     (name) => !volumes.includes(name),
   );
   await record.note({ leaving: [...others, ...volumes] });
-  const remarks = await removeSpareNodes(monitor, id, idsOf(nodes), operation);
+  const remarks = await removeSpareNodes({ monitor, operation }, id, idsOf(nodes));
   await record.note({ leaving: others });
   return remarks;
 }

@@ -68,7 +68,7 @@ export async function bringUp(
       prepareSeed: () => prepareSeed(app, seed),
       assertPorts: () => assertFreePorts(app, spec, portNeeds(asked ?? {})),
     };
-    if (there && (await createAgain(monitor, there, withRemarks(app, own), attempt)))
+    if (there && (await createAgain({ monitor, topology: there, operation: withRemarks(app, own) }, attempt)))
       return { id: there.id, made: true };
     const secrets = secretsFor(spec, password);
     const { remarks = [], ...brought } = await createOrStart(monitor, spec, own, { secrets, file, loadData });
@@ -123,7 +123,7 @@ export function finishTopology(
     entry: { nodes: nodes.map((node) => node.id), gathers: ['start'] as const, ended },
   };
   return runOperation(app, topology, shown, operation, async (own) => {
-    if (!(await createAgain(app.monitor, topology, withRemarks(app, own))))
+    if (!(await createAgain({ monitor: app.monitor, topology, operation: withRemarks(app, own) })))
       await finishCreation(app.monitor, id, own);
     await settlePorts(app, id, own);
   });

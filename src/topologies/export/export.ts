@@ -118,7 +118,7 @@ export async function specToExport(
   if (!spec && nodes.length === 0) assertPossible(topology, 'export');
   // Only its volumes tell whether the others were never created. Reading them is not worth a download.
   const canTell = spec && state === 'partial' && (await hasImage(await monitor.connect(), spec.image));
-  return (canTell && (await specOfUnused(monitor, topology, operation))) || intendedSpec(topology);
+  return (canTell && (await specOfUnused({ monitor, topology, operation }))) || intendedSpec(topology);
 }
 
 /** {@link specToExport}, with the settings that the servers have now. @throws Failure, Cancelled */

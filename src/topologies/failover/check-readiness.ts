@@ -9,11 +9,9 @@ import {
   memoryOf,
 } from '../../core/model/memory-limits';
 import type { NodeRef } from '../../core/model/node-ref';
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
-import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { compareReplica } from '../compare-data/compare-replica';
 import { connectNodes, type FailoverNode, failWith, type Task } from '../nodes/node-handle';
@@ -132,16 +130,14 @@ export async function checkReadiness(
 
 /** {@link checkReadiness} for the nodes of a plan that does not run yet. @throws LossRefused, Failure, Cancelled */
 export async function checkFailover(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  task: Task,
   { master, to, others }: Roles<NodeRef>,
-  operation: OperationContext,
   willBe?: (replica: Participant) => Participant,
 ): Promise<void> {
-  const handle = await connectNodes(monitor, topology, operation);
+  const handle = await connectNodes(task);
   const roles = { ...(master && { master: handle(master) }), to: handle(to), others: others.map(handle) };
-  await checkReadiness({ monitor, topology, operation }, roles, willBe).catch(
-    failWith(text('{0} could not be checked', topology.name)),
+  await checkReadiness(task, roles, willBe).catch(
+    failWith(text('{0} could not be checked', task.topology.name)),
   );
 }
 

@@ -154,7 +154,7 @@ export function proposeFailover(
         text('Connections to the old master are closed, so that clients reconnect to the new one'),
       ),
       lines: stepLines(plan.steps),
-      check: (operation) => checkFailover(app.monitor, topology, plan, operation),
+      check: (operation) => checkFailover({ monitor: app.monitor, topology, operation }, plan),
       run: (operation) => failOver(app, topology, plan.to.id, operation, options),
     };
   const [promotion] = plan.promotions;
@@ -175,7 +175,10 @@ export function proposePromotion(
     lines: stepLines(promotion.steps),
     promotes: promotion.to.name,
     check: (operation) =>
-      checkFailover(app.monitor, topology, { to: promotion.to, others: promotion.others }, operation),
+      checkFailover(
+        { monitor: app.monitor, topology, operation },
+        { to: promotion.to, others: promotion.others },
+      ),
     run: (operation) => promoteReplica(app, topology, promotion, operation),
   };
 }

@@ -1,11 +1,10 @@
 import type { Overwrite } from '../../core/model/copies/compare-replies';
 import { errorMessage, Failure, nothingChanged } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { refuseLoss } from '../../core/model/operation-context';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { backUpNode } from '../backup/create-backup';
 import { countOwnKeys, reading } from '../compare-data/compare-contents';
@@ -17,12 +16,8 @@ import { ShardReader } from '../start-stop/newest-copy/shard-reader';
  * @returns a remark about each of those
  * @throws LossRefused, Failure, Cancelled
  */
-export async function keepOverwritten(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  overwrites: readonly Overwrite[],
-  operation: OperationContext,
-): Promise<Text[]> {
+export async function keepOverwritten(task: Task, overwrites: readonly Overwrite[]): Promise<Text[]> {
+  const { monitor, topology, operation } = task;
   const differing = new Set<NodeSnapshot>();
   const losses: Text[] = [];
   for (const overwrite of overwrites) {
@@ -47,8 +42,7 @@ export async function keepOverwritten(
     ),
   );
   const remarks: Text[] = [];
-  for (const node of differing)
-    remarks.push(await backUp({ monitor, topology, operation }, node, losses.length > 0));
+  for (const node of differing) remarks.push(await backUp(task, node, losses.length > 0));
   return remarks;
 }
 

@@ -92,7 +92,7 @@ export async function promote(
       .map((node) => (isKilledUntold && monitor.store.findNode(node.id)?.node) || node)
       .filter(({ id, container }) => replaced.includes(id) && container?.state === 'exited');
     if (!isForStart) for (const node of stopped) await recordConsent(task, node);
-    await releaseHolds(monitor, topologyId, operation, { replaced });
+    await releaseHolds({ monitor, operation }, topologyId, { replaced });
     return outcome;
   } finally {
     await monitor.askAll(topologyId);
@@ -102,17 +102,17 @@ export async function promote(
 async function carryOut(task: Task, promotion: Promotion, isForStart: boolean): Promise<FailoverOutcome> {
   const { monitor, topology, operation } = task;
   const { method } = promotion;
-  const actor = await connectNodes(monitor, topology, operation);
+  const actor = await connectNodes(task);
   const steps = new StepLog(operation, monitor.log);
   const to = actor(promotion.to);
   const others = promotion.others.map(actor);
   const readiness = await checkReadiness(task, { to, others, isForStart }).catch(
     failWith(text('{0} was not promoted', to.name)),
   );
-  steps.remarks.push(...(await keepOverwritten(monitor, topology, promotion.overwrites, operation)));
+  steps.remarks.push(...(await keepOverwritten(task, promotion.overwrites)));
   // Comparing takes time, in which the master may have returned or been replaced.
   if (promotion.overwrites.length > 0) planned(await monitor.query(topology.id), promotion.to.id, method);
-  const saveRoles = await prepareSavingRoles(monitor, topology);
+  const saveRoles = await prepareSavingRoles(task);
   throwIfCancelled(operation.signal);
   const engine = await monitor.connect();
   const fenced = topology.nodes.find((n) => n.id === promotion.fenced?.id);

@@ -2,12 +2,11 @@ import { isLoadingData } from '../../core/model/answers/node-answers';
 import { Cancelled, errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
-import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { votingMasters } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { awaitLoading } from '../nodes/await-loading';
-import { connectNodes, failWith, retryable } from '../nodes/node-handle';
+import { connectNodes, failWith, retryable, type Task } from '../nodes/node-handle';
 import { checkReadiness, readConsequences } from './check-readiness';
 import { failOverCluster } from './cluster-failover';
 import { type FailoverOutcome, nodeByRef, nodeRef, type SwitchPlan } from './failover-plan';
@@ -58,7 +57,7 @@ export async function runFailover(
       remedies: ['retry'],
     });
   try {
-    return await execute(monitor, topology, plan, operation, options);
+    return await execute({ monitor, topology, operation }, plan, options);
   } finally {
     await monitor.askAll(topologyId);
   }
@@ -66,14 +65,12 @@ export async function runFailover(
 
 /** Executes a failover plan. @throws Failure, Cancelled */
 export async function execute(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  task: Task,
   plan: SwitchPlan,
-  operation: OperationContext,
   options: FailoverOptions = {},
 ): Promise<FailoverOutcome> {
-  const task = { monitor, topology, operation };
-  const actor = await connectNodes(monitor, topology, operation);
+  const { monitor, topology, operation } = task;
+  const actor = await connectNodes(task);
   const steps = new StepLog(operation, monitor.log);
   const roles = { master: actor(plan.master), to: actor(plan.to), others: plan.others.map(actor) };
   const readiness = await checkReadiness(task, roles).catch(
@@ -87,7 +84,7 @@ export async function execute(
     steps,
     signal: operation.signal,
     ...options,
-    saveRoles: await prepareSavingRoles(monitor, topology),
+    saveRoles: await prepareSavingRoles(task),
     onPromoted: () => {
       isPromoted = true;
     },

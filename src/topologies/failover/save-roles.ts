@@ -1,10 +1,8 @@
 import { type Unsaved, unsavedRemarks } from '../../core/model/config/saving';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
-import { type FailoverNode, failWith } from '../nodes/node-handle';
+import { type FailoverNode, failWith, type Task } from '../nodes/node-handle';
 import { readStartConfigs, saveSettings } from '../nodes/start-config';
 import { REWRITE } from './failover-plan';
 
@@ -12,10 +10,7 @@ import { REWRITE } from './failover-plan';
 export type SaveRoles = (master: FailoverNode, replicas: readonly FailoverNode[]) => Promise<Text[]>;
 
 /** Reads what saving takes before any role changes. @throws Failure */
-export async function prepareSavingRoles(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-): Promise<SaveRoles> {
+export async function prepareSavingRoles({ monitor, topology }: Task): Promise<SaveRoles> {
   if (topology.origin !== 'discovered' || topology.shape === 'cluster')
     return (master, replicas) => saveConfigurations([master, ...replicas], monitor.log);
   const starts = await readStartConfigs(monitor, topology).catch(

@@ -3,13 +3,13 @@ import { isSaveError, unsavedRemarks } from '../../core/model/config/saving';
 import { errorMessage, Failure, nothingChanged } from '../../core/model/failure';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
 import { maskSecrets } from '../../core/model/mask';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NEVER } from '../../core/model/operation-context';
 import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import type { Login } from '../../core/model/secrets';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { monitorCommands } from '../create/configure-sentinels';
 import { type FailoverNode, isAt, type Task } from '../nodes/node-handle';
@@ -161,14 +161,12 @@ export async function prepareSentinels(deployment: Deployment, steps: StepLog): 
 
 /** Makes the sentinels monitor another master at once, while no writer waits for them. @throws Failure, NoRoute, NoReply */
 export async function tellSentinels(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  task: Task,
   sentinels: readonly FailoverNode[],
   master: FailoverNode,
-  operation: OperationContext,
 ): Promise<Check> {
-  const deployment = await readDeployment({ monitor, topology, operation }, sentinels);
-  const update = await prepareSentinels(deployment, new StepLog(operation, monitor.log));
+  const deployment = await readDeployment(task, sentinels);
+  const update = await prepareSentinels(deployment, new StepLog(task.operation, task.monitor.log));
   await update.master(master);
   await update.settings();
   return proveSentinelsReport(master, deployment);

@@ -17,11 +17,15 @@ import { NodeConnection } from '../../core/redis/connection';
 import { NoRoute, type Target } from '../../core/redis/dial';
 import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
 
-/** An operation at work on one topology. Steps that need more than the snapshot has ask the nodes again. */
-export interface Task {
-  readonly monitor: NodeControl;
-  readonly topology: TopologySnapshot;
+/** What an operation hands to its steps. */
+export interface Work<Monitor = NodeControl> {
+  readonly monitor: Monitor;
   readonly operation: OperationContext;
+}
+
+/** An operation at work on one topology. Steps that need more than the snapshot has ask the nodes again. */
+export interface Task<Monitor = NodeControl> extends Work<Monitor> {
+  readonly topology: TopologySnapshot;
 }
 
 /** A node as it replied a moment ago. */
@@ -209,18 +213,15 @@ export interface FailoverNode extends NodeHandle {
 }
 
 /** Returns a function that resolves the node references of a plan. @throws Failure when a node no longer exists */
-export async function connectNodes(
-  monitor: ServerAccess,
-  topology: TopologySnapshot,
-  { proveLock }: OperationContext,
-): Promise<(ref: NodeRef) => FailoverNode> {
+export async function connectNodes(task: Task): Promise<(ref: NodeRef) => FailoverNode> {
+  const { monitor, topology, operation } = task;
   const nodes = await nodeHandles(monitor, topology);
   const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
   return (ref) => {
     const node = byId.get(ref.id);
     if (!node) throw new Failure(text('Node {0} no longer exists.', ref.name));
     const order: FailoverNode['order'] = async (commands, timeoutMs) => {
-      await proveLock?.();
+      await operation.proveLock?.();
       return node.connection.batch(commands, timeoutMs);
     };
     return { ...node, alsoAt: [...(node.alsoAt ?? []), `${ref.ip}:${ref.port}`], place: ref, order };

@@ -25,7 +25,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, hostOf, isUp, masterOf, observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained, failWith, isServerTrouble, ownConnection, warnOf } from '../nodes/node-handle';
+import { explained, failWith, isServerTrouble, ownConnection, type Work, warnOf } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import type { PartitionPlan } from './plan-partition';
 import { assertRoutable, removeRouteSetters, setRoutes } from './routes';
@@ -48,11 +48,7 @@ export async function checkPartition(
 }
 
 /** Cuts nodes off from the others. @throws Failure, Cancelled; the nodes are then connected, or the record remains */
-export async function cutOff(
-  monitor: NodeControl,
-  plan: PartitionPlan,
-  operation: OperationContext,
-): Promise<void> {
+export async function cutOff({ monitor, operation }: Work, plan: PartitionPlan): Promise<void> {
   const { topology, nodes, others, bindTo } = plan;
   const engine = await monitor.connect();
   const what = text('{0} could not be cut off', namesOf(nodes));

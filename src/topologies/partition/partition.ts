@@ -63,7 +63,7 @@ export function proposePartition(
     run: (operation) =>
       runOperation(app, topology, shown, operation, async (own) => {
         const now = await app.monitor.query(topology.id, { retry: true });
-        await cutOff(app.monitor, planPartition(now, ids), own);
+        await cutOff({ monitor: app.monitor, operation: own }, planPartition(now, ids));
         return { nodes: plan.nodes.map(({ name }) => name), summary };
       }),
   };

@@ -1,5 +1,3 @@
-import type { OperationContext } from '../../core/model/operation-context';
-import type { TopologySnapshot } from '../../core/model/snapshot';
 import { portsIn, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
@@ -7,6 +5,7 @@ import { choosePorts, releasePorts } from '../create/choose-ports';
 import { createTopology, type LoadData } from '../create/create-topology';
 import { secretsFor } from '../create/new-secrets';
 import { portRange } from '../create/spec-summary';
+import type { Task } from '../nodes/node-handle';
 import { removeByLabel } from '../removal/remove-topology';
 import { assertCreatorGone, specOfUnused } from './unused-remains';
 
@@ -36,17 +35,16 @@ interface SecondAttempt {
  * @throws Failure, Cancelled
  */
 export async function createAgain(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
-  operation: OperationContext,
+  task: Task<Provisioner>,
   { spec: wanted, file, password, prepareSeed, assertPorts }: SecondAttempt = {},
 ): Promise<boolean> {
+  const { monitor, topology, operation } = task;
   const { id, name, state, nodes, missing } = topology;
   if (state !== 'partial') return false;
   // Before its first container exists, a creation that is running looks the same.
   await assertCreatorGone(monitor, topology);
   const hasOnlyNetwork = nodes.length === 0 && !missing;
-  const planned = hasOnlyNetwork ? wanted : await specOfUnused(monitor, topology, operation);
+  const planned = hasOnlyNetwork ? wanted : await specOfUnused(task);
   if (!planned) return false;
   // What can still be refused comes before anything is removed.
   const spec = wanted ?? planned;

@@ -9,7 +9,6 @@ import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/vol
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure, failureSentence } from '../../core/model/failure';
 import { NEWEST_REDIS } from '../../core/model/images/official-images';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
@@ -21,6 +20,7 @@ import { recoverLabels, specFromFiles } from '../../core/stored/recover-labels';
 import { markComplete } from '../create/create-topology';
 import { nodeSpecs } from '../create/plan-topology';
 import { NODE_CERTIFICATE } from '../create/tls';
+import type { Task, Work } from '../nodes/node-handle';
 import { fetchImage } from '../servers/inspect-image';
 import { issueCertificate } from '../tls/topology-certificates';
 import { imageFor, imageForData, knownImages } from './choose-image';
@@ -42,18 +42,14 @@ import {
  * @param suggestedImage for a topology of which nothing records the image
  * @throws Failure, Cancelled
  */
-export async function rebuildTopology(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
-  operation: OperationContext,
-  suggestedImage?: string,
-): Promise<void> {
+export async function rebuildTopology(task: Task<Provisioner>, suggestedImage?: string): Promise<void> {
+  const { monitor, topology, operation } = task;
   assertOwnName(monitor, topology);
-  if (await createAgain(monitor, topology, operation)) return;
+  if (await createAgain(task)) return;
   const engine = await monitor.connect();
   const opened: string[] = [];
   try {
-    const left = await readLeftNodes(engine, topology, opened, operation);
+    const left = await readLeftNodes(engine, task, opened);
     assertFinished(topology, left);
     const rows = (await listTopologyContainers(engine)).filter(
       ({ labels }) => labels?.topology === topology.id,
@@ -85,7 +81,7 @@ export async function rebuildTopology(
     await monitor.relistAfterwards();
   }
   if (topology.state !== 'complete') await markAll(monitor, topology.id);
-  await coverAddresses(monitor, topology.id, operation);
+  await coverAddresses(task, topology.id);
 }
 
 /** A second topology of the same name may have been created while the containers of the first were gone. */
@@ -103,12 +99,8 @@ function assertOwnName({ store }: TopologyReader, { id, name }: TopologySnapshot
 }
 
 /** The missing nodes: data nodes by port, then sentinels. @param opened receives the containers to remove afterwards */
-async function readLeftNodes(
-  engine: Engine,
-  topology: TopologySnapshot,
-  opened: string[],
-  operation: OperationContext,
-): Promise<LeftNode[]> {
+async function readLeftNodes(engine: Engine, task: Task, opened: string[]): Promise<LeftNode[]> {
+  const { topology, operation } = task;
   const rows = await listTopologyVolumes(engine, operation.signal);
   const volumes = (topology.missing?.nodes ?? []).flatMap(({ remains }) =>
     rows.flatMap((row) => (row.name === remains.volumeName && readNodeVolume(row)) || []),
@@ -164,11 +156,8 @@ async function markAll(monitor: NodeControl, id: string): Promise<void> {
  * all the same: a finding then names the certificates.
  * @throws Cancelled
  */
-async function coverAddresses(
-  monitor: Provisioner,
-  topologyId: string,
-  operation: OperationContext,
-): Promise<void> {
+async function coverAddresses(work: Work<Provisioner>, topologyId: string): Promise<void> {
+  const { monitor, operation } = work;
   const topology = monitor.store.get(topologyId);
   if (!topology?.spec?.tls) return;
   const engine = await monitor.connect();
@@ -179,7 +168,7 @@ async function coverAddresses(
       const certificate = await readFile(engine, id, `${DATA_DIR}/${NODE_CERTIFICATE}`, operation.signal);
       if (certificate && new X509Certificate(certificate).checkIP(ip)) continue;
       operation.step(text('Issuing a certificate for the new address of {0}', node.name));
-      await issueCertificate(monitor, topology, node, operation);
+      await issueCertificate({ ...work, topology }, node);
     }
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

@@ -19,6 +19,7 @@ import { wasConnected } from '../../core/monitor/listing/completion-marks';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readNodeVolume } from '../../core/stored/node-volumes';
 import { releasePorts } from '../create/choose-ports';
+import type { Task } from '../nodes/node-handle';
 import { removeByLabel } from '../removal/remove-topology';
 import { fetchImage } from '../servers/inspect-image';
 import { knownImages } from './choose-image';
@@ -30,11 +31,9 @@ import { type LeftNode, readLeftNode } from './left-nodes';
  * @returns undefined if that is not certain
  * @throws Failure, Cancelled
  */
-export async function specOfUnused(
-  monitor: NodeControl,
-  { id, state, spec }: TopologySnapshot,
-  operation: OperationContext,
-): Promise<Spec | undefined> {
+export async function specOfUnused(task: Task): Promise<Spec | undefined> {
+  const { monitor, operation } = task;
+  const { id, state, spec } = task.topology;
   if (state !== 'partial' || !spec) return undefined;
   const engine = await monitor.connect();
   const topology = await monitor.query(id);

@@ -8,7 +8,7 @@ import { beginWork } from '../../core/locks/work-lease';
 import { startupLines } from '../../core/model/config/server-settings';
 import { Failure, throwIfCancelled } from '../../core/model/failure';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, observedRole } from '../../core/model/topology';
@@ -19,7 +19,7 @@ import { checkNetwork } from '../create/configure-servers';
 import { undo } from '../create/create-topology';
 import { connectTo, launchNodes } from '../create/launch-nodes';
 import { planNode } from '../create/plan-topology';
-import { explained, nodeHandles } from '../nodes/node-handle';
+import { explained, nodeHandles, type Task } from '../nodes/node-handle';
 import { readSettings } from '../nodes/server-settings';
 import { fetchImage, serverStartOf, serverVersionOf } from '../servers/inspect-image';
 import { imageIdOf, runningImage } from '../servers/running-image';
@@ -51,7 +51,7 @@ export async function addNodes(
 ): Promise<Text[]> {
   const engine = await monitor.connect();
   // New nodes copy the settings of their peers, which an interrupted restart may have left changed.
-  await releaseHolds(monitor, plan.topologyId, operation);
+  await releaseHolds({ monitor, operation }, plan.topologyId);
   const topology = await monitor.query(plan.topologyId);
   const obstacle = additionObstacle(topology, plan.request);
   if (obstacle) throw new Failure(text('No nodes can be added to {0} now: {1}', topology.name, obstacle));
@@ -90,13 +90,13 @@ export async function addNodes(
       operation,
     );
     await operation.proveLock?.();
-    remarks = await join(monitor, topology, added, plan.spec, operation, { of, slotsFollow });
+    remarks = await join({ monitor, topology, operation }, added, plan.spec, { of, slotsFollow });
     throwIfCancelled(operation.signal);
     joined = added.map((m) => m.containerId);
   } catch (error) {
     operation.step(text('Cleaning up'));
     const quietly = { ...operation, signal: NEVER, step: () => {} };
-    await undo(() => eraseAddition(monitor, topology, addition, quietly), error, {
+    await undo(() => eraseAddition({ monitor, topology, operation: quietly }, addition), error, {
       what: text('Adding nodes to {0} did not finish, and could not be fully rolled back', topology.name),
       next: text('Use {0} to remove the partly added nodes.', userAction('removeNode')),
     });
@@ -170,7 +170,7 @@ export async function finishAddition(
       added.push(connectTo(engine, { ...n, role: n.intended }, secrets, opened, authority));
     }
     await operation.proveLock?.();
-    remarks = await join(monitor, topology, added, spec, operation);
+    remarks = await join({ monitor, topology, operation }, added, spec);
     joined = added.map((m) => m.containerId);
   } catch (error) {
     throw explained(text('The new nodes could not join {0}', topology.name), error);
@@ -205,12 +205,8 @@ export async function prepareAddition(
  * @throws Failure, also if another window has finished it or if one of its nodes may have the only copy of some data;
  *   Cancelled
  */
-export async function removeAddition(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  addition: string,
-  operation: OperationContext,
-): Promise<void> {
+export async function removeAddition(task: Task, addition: string): Promise<void> {
+  const { monitor, topology } = task;
   await monitor.relist();
   const made = await madeBy(await monitor.connect(), addition);
   const members = monitor.store.get(topology.id)?.nodes ?? [];
@@ -221,15 +217,11 @@ export async function removeAddition(
     throw new Failure(text('{0} has finished joining the topology in the meantime', member.name), {
       next: text('Nothing was changed.'),
     });
-  await eraseAddition(monitor, topology, addition, operation);
+  await eraseAddition(task, addition);
 }
 
-async function eraseAddition(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  addition: string,
-  operation: OperationContext,
-): Promise<void> {
+async function eraseAddition(task: Task, addition: string): Promise<void> {
+  const { monitor, topology, operation } = task;
   const engine = await monitor.connect();
   const made = await madeBy(engine, addition);
   // A window that died while it created a node may have created only its volume.
@@ -247,5 +239,5 @@ async function eraseAddition(
         keeper.name,
       ),
     });
-  if (made.length > 0) await forgetAndErase(monitor, now, made, operation);
+  if (made.length > 0) await forgetAndErase({ ...task, topology: now }, made);
 }

@@ -17,7 +17,7 @@ import { replicateFrom, waitForServer } from '../create/configure-replication';
 import { introduce, monitor } from '../create/configure-sentinels';
 import { markComplete, PROOF_MS } from '../create/create-topology';
 import { cliCommand } from '../nodes/cli-command';
-import { isData, type NodeHandle, remainingNodes, singleMaster } from '../nodes/node-handle';
+import { isData, type NodeHandle, remainingNodes, singleMaster, type Task } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { checkTopology } from '../verify/verify-topology';
 import { copyMonitorOptions, copySettings, missingIndexes, otherVersion } from './copy-settings';
@@ -33,11 +33,9 @@ import { COPY_DATA_MS, joinCluster, replicasNeeded } from './join-cluster';
  * @throws Failure, Cancelled
  */
 export async function join(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task,
   added: readonly NodeHandle[],
   spec: Spec,
-  operation: OperationContext,
   { of, slotsFollow }: { readonly of?: string | undefined; readonly slotsFollow?: boolean } = {},
 ): Promise<Text[]> {
   const engine = await monitor.connect();

@@ -18,7 +18,7 @@ import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/mod
 import { type Text, text } from '../../core/model/text';
 import { containerOf, observedRole, ownSlots, runIdOf, topologyStructure } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
+import type { NodeControl } from '../../core/monitor/roles';
 import { isLoading } from '../../core/redis/reply';
 import { linkUp } from '../create/configure-replication';
 import { markComplete, PROOF_MS } from '../create/create-topology';
@@ -32,6 +32,8 @@ import {
   type RemovedNode,
   readClusterView,
   remainingNodes,
+  type Task,
+  type Work,
 } from '../nodes/node-handle';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { inheritBesideKeys } from '../slots/carry-beside-keys';
@@ -95,10 +97,9 @@ export async function removeNode(
  * @throws Failure, also if one of them is needed after all; Cancelled
  */
 export async function removeSpareNodes(
-  monitor: NodeControl,
+  { monitor, operation }: Work,
   topologyId: string,
   nodeIds: readonly string[],
-  operation: OperationContext,
 ): Promise<Text[]> {
   const steps = new RemovalSteps(monitor, topologyId, operation);
   const topology = await steps.fresh();
@@ -243,7 +244,7 @@ class RemovalSteps {
       if (topology.spec?.tls) await copyCaKey(engine, topology, heir.id);
     }
     const removed = topology.nodes.filter((n) => gone.has(n.id)).map(leaverOf);
-    await forgetAndErase(monitor, topology, removed, operation);
+    await forgetAndErase({ monitor, topology, operation }, removed);
     // From here on the node is gone, so errors must not suggest removing it again.
     if (plan.quorum !== undefined) await this.#lowerQuorum(remaining, plan.node, plan.quorum);
     return this.#checkRemaining(remaining, plan.node);
@@ -355,12 +356,8 @@ const AT_A_TIME = 3;
  * continues where it stopped.
  * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
  */
-export async function forgetAndErase(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  removed: readonly RemovedNode[],
-  operation: OperationContext,
-): Promise<void> {
+export async function forgetAndErase(task: Task, removed: readonly RemovedNode[]): Promise<void> {
+  const { monitor, topology, operation } = task;
   const engine = await monitor.connect();
   const nodes = await remainingNodes(monitor, topology, removed);
   await operation.proveLock?.();
@@ -374,8 +371,7 @@ export async function forgetAndErase(
     await forgetInCluster(nodes, removed, operation.signal);
   }
   await forgetInSentinels(monitor, topology, nodes, removed, operation);
-  if (removed.some(({ role }) => role !== 'sentinel'))
-    await assertMastersSurvived(monitor, topology, removed);
+  if (removed.some(({ role }) => role !== 'sentinel')) await assertMastersSurvived(task, removed);
   await operation.proveLock?.();
   // Those that are already gone are ignored.
   await forEachLimit(removed, AT_A_TIME, async (l) => {
@@ -392,11 +388,8 @@ export async function forgetAndErase(
 }
 
 /** If a master has died or restarted since the snapshot, a removed node's volume may hold the last copy. @throws Failure */
-async function assertMastersSurvived(
-  monitor: TopologyReader,
-  before: TopologySnapshot,
-  removed: readonly RemovedNode[],
-): Promise<void> {
+async function assertMastersSurvived(task: Task, removed: readonly RemovedNode[]): Promise<void> {
+  const { monitor, topology: before } = task;
   const running = new Set((await monitor.query(before.id, { retry: true })).nodes.map(runIdOf));
   const lost = before.nodes
     .filter(({ container }) => !removed.some(({ containerId }) => containerId === container?.id))

@@ -63,7 +63,7 @@ export function discardAddition(
 ): Promise<void> {
   const doing = text('Removing nodes that were only partly added');
   return runOperation(app, topology, { doing }, operation, async (own) => {
-    await removeAddition(app.monitor, topology, addition, own);
+    await removeAddition({ monitor: app.monitor, topology, operation: own }, addition);
     await app.monitor.relist();
   });
 }
@@ -202,8 +202,9 @@ export function proposeNodeRemovals(
       async check(operation) {
         if (plan.successor)
           await proposeFailover(app, topology, { node: plan.successor.name }).check?.(operation);
-        else if (plan.moves.length > 0) await checkMoves(app.monitor, topology, plan.moves, operation);
-        else await checkInheritance(app.monitor, topology, plan.leavers, operation);
+        else if (plan.moves.length > 0)
+          await checkMoves({ monitor: app.monitor, topology, operation }, plan.moves);
+        else await checkInheritance({ monitor: app.monitor, topology, operation }, plan.leavers);
       },
       run: async (operation) => ({ nodes, summary: await shrinkTopology(app, topology, plan, operation) }),
     };

@@ -8,18 +8,16 @@ import { Failure } from '../../core/model/failure';
 import { NEVER } from '../../core/model/operation-context';
 import { configWord, shellWord } from '../../core/model/quoting';
 import { lastComplaint, loadFailure } from '../../core/model/rdb/load-failure';
-import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, usesTls } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { serverCommand } from '../create/server-config';
+import type { Server } from '../nodes/node-handle';
 import { SERVER_GID, SERVER_UID, serverStartOf, serverVersionOf } from './inspect-image';
 import { configFiles, type NodeConfig } from './node-config';
 import { startTemporaryServer, type TemporaryServer } from './temporary-server';
 
-export interface Trial {
-  readonly topology: TopologySnapshot;
-  readonly node: NodeSnapshot;
+export interface Trial extends Server {
   readonly image: string;
   readonly config: NodeConfig;
   /** A snapshot to load; without one, only the configuration is tried. */

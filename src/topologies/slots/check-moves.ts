@@ -2,10 +2,10 @@ import { type OperationContext, refuseLoss } from '../../core/model/operation-co
 import type { Move, MoveMethod } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { indexesOf } from '../compare-data/beside-keys';
-import { failWith } from '../nodes/node-handle';
+import { failWith, type Task } from '../nodes/node-handle';
 import { assertAcceptWrites, writeRefusal } from './accepts-writes';
 import { carry, inheritBesideKeys, planForMoves } from './carry-beside-keys';
 import type { MigrationContext } from './migrate';
@@ -16,12 +16,8 @@ import { AVOID_CARRYING_LOSS, type CarryingPlan } from './plans/plan-carrying';
 import { AVOID_RULE_LOSS, lostCompactionRules } from './time-series-rules';
 
 /** Checks that slots can move without a loss, and moves none. @throws LossRefused, Failure, Cancelled */
-export async function checkMoves(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
-  moves: readonly Move[],
-  operation: OperationContext,
-): Promise<void> {
+export async function checkMoves(task: Task, moves: readonly Move[]): Promise<void> {
+  const { monitor, topology, operation } = task;
   await checkOnNodes(monitor, topology, async (nodes) => {
     const counted = await countMoves(moves, async (id) => nodes.of(id));
     const { method } = await safeMethod(monitor, topology, counted);
@@ -34,10 +30,8 @@ export async function checkMoves(
 
 /** Checks that no function or search index is lost with nodes that have no slots to move. @throws LossRefused, Failure */
 export async function checkInheritance(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task,
   leaving: readonly { readonly id: string }[],
-  operation: OperationContext,
 ): Promise<void> {
   await inheritBesideKeys(monitor, topology, leaving, operation, 'check').catch(
     failWith(text('{0} could not be checked', topology.name)),

@@ -17,7 +17,7 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { clusterOf, isUp, mastersOf, observedRole } from '../../core/model/topology';
 import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
-import { explained, failWith, ignoring } from '../nodes/node-handle';
+import { explained, failWith, ignoring, type Task } from '../nodes/node-handle';
 import { clusterHoldRecords, type HoldRecords } from '../start-stop/holds';
 import { WritesAtRisk } from './handover-guard';
 import { KeyLedger, KeysMissing } from './key-ledger';
@@ -34,9 +34,7 @@ const TELL_MS = 250;
 /** Within a few pings every node knows a slot's new owner. In ms. */
 const AGREE_MS = 10_000;
 
-export interface MigrationContext {
-  readonly monitor: NodeControl;
-  readonly topology: TopologySnapshot;
+export interface MigrationContext extends Task {
   readonly nodes: MigrationNodes;
   readonly counter: MigrationCounter;
   readonly control: MigrationControl;

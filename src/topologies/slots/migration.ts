@@ -167,7 +167,7 @@ export function proposeMoves(
       const { keys, bytes } = await estimateMigration(app.monitor, topology.id, moves);
       return [text('{0} keys ({1})', formatCount(keys), formatBytes(bytes))];
     },
-    check: (operation) => checkMoves(app.monitor, topology, moves, operation),
+    check: (operation) => checkMoves({ monitor: app.monitor, topology, operation }, moves),
     async run(operation) {
       const result = await migrateSlots(app, topology, moves, method, operation);
       return { ...result, summary: migrationEnd(result) };

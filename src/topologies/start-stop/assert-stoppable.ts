@@ -1,11 +1,11 @@
 import { Failure } from '../../core/model/failure';
-import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import { refuseLoss } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { isServerTrouble, type Server, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Server, type Work, warnOf } from '../nodes/node-handle';
 import { persistenceOf } from '../nodes/persistence';
 import { lossOfStrandedKeys } from '../nodes/stranded-keys';
 import { settleAll } from '../nodes/wait';
@@ -15,11 +15,8 @@ import { saveUnpaused } from './quiet-server';
  * Refuses what no precaution can make safe, before the first of several servers is stopped.
  * @throws LossRefused, Failure
  */
-export async function assertStoppable(
-  monitor: NodeControl,
-  servers: readonly Server[],
-  operation: OperationContext,
-): Promise<void> {
+export async function assertStoppable(work: Work, servers: readonly Server[]): Promise<void> {
+  const { monitor, operation } = work;
   const check = async (server: Server): Promise<Text[]> => {
     await assertCanExit(monitor, server);
     return lossOfStrandedKeys(monitor, server.node, 'start');

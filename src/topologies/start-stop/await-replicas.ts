@@ -1,12 +1,11 @@
 import { errorMessage } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { Info } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isUp, observedRole } from '../../core/model/topology';
-import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
+import type { TopologyReader } from '../../core/monitor/roles';
 import { rest } from '../../core/wait';
-import { isServerTrouble } from '../nodes/node-handle';
+import { isServerTrouble, type Work } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { LOADED_MS } from '../servers/temporary-server';
@@ -30,11 +29,8 @@ export interface ReplicaWaits {
 }
 
 /** A replica that has no link already is not waited for: a restart may be meant to cure that. @throws Failure */
-export async function replicaWaits(
-  monitor: NodeControl,
-  nodeIds: readonly string[],
-  operation: OperationContext,
-): Promise<ReplicaWaits> {
+export async function replicaWaits(work: Work, nodeIds: readonly string[]): Promise<ReplicaWaits> {
+  const { monitor } = work;
   const isChosen = ({ id }: NodeSnapshot): boolean => nodeIds.includes(id);
   const shards: { readonly ids: string[]; readonly working: NodeSnapshot[] }[] = [];
   for (const { id, nodes, exercise } of monitor.store.topologies) {
@@ -49,7 +45,7 @@ export async function replicaWaits(
   }
   const disturbed = new Set<NodeSnapshot>();
   const wait = async (nodes: readonly NodeSnapshot[], stopsNext?: string): Promise<void> => {
-    await settleAll(nodes.map((node) => awaitLink(monitor, node, node.id === stopsNext, operation)));
+    await settleAll(nodes.map((node) => awaitLink(work, node, node.id === stopsNext)));
   };
   return {
     async before(nodeId) {
@@ -82,12 +78,9 @@ const isWorking = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.link === 'up');
 
 /** Gives up on a replica that makes no progress. The checks that follow, and `status`, deal with that. */
-function awaitLink(
-  monitor: NodeControl,
-  node: NodeSnapshot,
-  stopsNext: boolean,
-  { step, signal }: OperationContext,
-): Promise<void> {
+function awaitLink(work: Work, node: NodeSnapshot, stopsNext: boolean): Promise<void> {
+  const { monitor } = work;
+  const { step, signal } = work.operation;
   return reportingWait(step, text('Waiting for {0} to rejoin', node.name), async (because) => {
     const start = performance.now();
     for (let busyAt = start; ; await rest(50, signal)) {

@@ -64,7 +64,7 @@ export async function createOrStart(
   if (there.state !== 'complete' && !(there.state === 'partial' && there.missing))
     throw notToBringUp(there, there.state);
   const stopped = startableNodes(there);
-  if (there.missing) await rebuild(monitor, there, operation, spec.image);
+  if (there.missing) await rebuild({ monitor, topology: there, operation }, spec.image);
   const remarks: Remark[] = [];
   if (stopped.length > 0) {
     const ids = stopped.map((node) => node.id);
@@ -84,7 +84,7 @@ export async function createOrStart(
   await waitUntilVerified(monitor, there.id, READY_MS, operation);
   // It is not ready for a failover while an interrupted restart still holds that off.
   if (holdsIn(await readTakeDownRecords(engine, there.id)).length > 0)
-    await locked((own) => releaseHolds(monitor, there.id, own));
+    await locked((own) => releaseHolds({ monitor, operation: own }, there.id));
   return { id: there.id, made: false, ...(remarks.length > 0 && { remarks }) };
 }
 

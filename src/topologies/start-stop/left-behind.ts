@@ -56,7 +56,7 @@ export async function releaseLeftHolds(
   if (holdsIn(await readTakeDownRecords(await app.monitor.connect(), topology.id)).length === 0) return [];
   const doing = text('Allowing failovers in {0} again', topology.name);
   return runOperation(app, topology, { doing }, operation, (own) =>
-    releaseHolds(app.monitor, topology.id, own, { waitMs: ACCEPTED_MS }),
+    releaseHolds({ monitor: app.monitor, operation: own }, topology.id, { waitMs: ACCEPTED_MS }),
   ).catch(noneIfBusy);
 }
 

@@ -28,7 +28,7 @@ import {
 import { userAction } from '../../core/model/user-actions';
 import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
 import { discardSyncSnapshots } from '../backup/snapshots/data-files';
-import { failAfter, type Remark, type Server } from '../nodes/node-handle';
+import { failAfter, type Remark, type Server, type Task } from '../nodes/node-handle';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmStarted } from '../verify/node-states';
@@ -106,7 +106,7 @@ export async function startNodes(
   const rebuilt: Text[] = [];
   for (const topology of toRebuild(monitor, nodeIds)) {
     for (const { id } of strandedIn(topology)) wanted.add(id);
-    await rebuild(monitor, topology, operation);
+    await rebuild({ monitor, topology, operation });
     rebuilt.push(text('The missing parts of {0} were created again.', topology.name));
   }
   // A node that dies from now on stays stopped, because nobody has checked what it would come back with.
@@ -155,12 +155,8 @@ const strandedIn = ({ missing, nodes }: TopologySnapshot): NodeSnapshot[] =>
  * @param suggestedImage for a topology of which nothing records the image
  * @throws Failure, LossRefused, Cancelled
  */
-export async function rebuild(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
-  operation: OperationContext,
-  suggestedImage?: string,
-): Promise<void> {
+export async function rebuild(task: Task<Provisioner>, suggestedImage?: string): Promise<void> {
+  const { monitor, topology, operation } = task;
   const stranded = strandedIn(topology);
   const loss = joinTexts((await lossByStopping(monitor, stranded)).warnings, '. ');
   const next = text(
@@ -171,7 +167,7 @@ export async function rebuild(
   if (stranded.length > 0) await stopNodes(monitor, idsOf(stranded), operation);
   // This needs their logs, which go with containers that are created again.
   await discardSyncSnapshots(monitor, idsOf(topology.nodes));
-  await rebuildTopology(monitor, topology, operation, suggestedImage);
+  await rebuildTopology(task, suggestedImage);
 }
 
 /** Docker lists a container as running for up to a second after it has exited (core/monitor/listing/container-exits.ts). ms */
@@ -224,19 +220,20 @@ export async function stopNodes(
   operation: OperationContext,
   { mayLoseData = [] }: StopOptions = {},
 ): Promise<readonly Remark[]> {
+  const work = { monitor, operation };
   const alsoDown = withNeighbors(monitor, nodesOf(monitor, nodeIds));
   const topologies = topologiesOf(monitor, alsoDown).map(({ id }) => id);
   const remarks: Remark[] = [];
   for (const id of topologies) {
     // A replica may still be held for a master that Docker has brought back, and is needed as its successor now.
-    await releaseHolds(monitor, id, operation);
+    await releaseHolds(work, id);
     const topology = await monitor.query(id, { retry: true });
     const servers = topology.nodes
       .filter((node) => alsoDown.includes(node.id))
       .map((node) => ({ node, topology }));
-    await assertStoppable(monitor, servers, operation);
-    remarks.push(...(await beforeStop({ monitor, topology, operation }, alsoDown, mayLoseData)));
-    remarks.push(...(await finishOpenSlots({ monitor, topology, operation }, alsoDown)));
+    await assertStoppable(work, servers);
+    remarks.push(...(await beforeStop({ ...work, topology }, alsoDown, mayLoseData)));
+    remarks.push(...(await finishOpenSlots({ ...work, topology }, alsoDown)));
   }
   const turnOf = ({ container }: NodeSnapshot): number => {
     const roles = nodesOf(monitor, alsoDown).flatMap((n) =>
@@ -262,7 +259,7 @@ export async function stopNodes(
       if (stopped.length > 0) await notRunning(monitor, stopped, operation.signal);
       const servers = await serversIn(monitor, wave);
       const stop: Act = async (_, id) => {
-        if (await stopContainerOf(monitor, id, servers, { alsoDown, mayLoseData }, operation, remarks))
+        if (await stopContainerOf(work, id, servers, { alsoDown, mayLoseData }, remarks))
           awaitsFailover = true;
         stopped.push(...idsOf(nodes.filter(({ container }) => container?.id === id)));
       };
@@ -271,8 +268,7 @@ export async function stopNodes(
     }
   } catch (error) {
     // The sentinels may still be waiting for a master that was stopped before the failure.
-    if (!(error instanceof LockLost))
-      for (const id of topologies) await releaseAfterFailure(monitor, id, operation);
+    if (!(error instanceof LockLost)) for (const id of topologies) await releaseAfterFailure(work, id);
     const done = already(monitor, stopped, (names) => text('Already stopped: {0}.', names));
     throw afterChanges(error, done);
   }
@@ -284,7 +280,7 @@ export async function stopNodes(
     const waitMs = awaitsFailover
       ? Math.min((detectionMs(topology) ?? ELECTED_MS) + ELECTED_MS, MAX_WAIT_MS)
       : 0;
-    remarks.push(...(await releaseHolds(monitor, topology.id, operation, { waitMs })));
+    remarks.push(...(await releaseHolds(work, topology.id, { waitMs })));
     if (!sharesNetwork(topology.spec)) continue;
     await operation.proveLock?.();
     await stopIdleHolder(await monitor.connect(), topology.id);
@@ -336,10 +332,10 @@ export async function restartNodes(
   const remarks: Remark[] = [];
   const step = (name: string) => text('Restarting {0}, which may save its data first', name);
   // A drill measures how the servers recover.
-  const replicas = await replicaWaits(monitor, isFault ? [] : nodeIds, operation);
+  const replicas = await replicaWaits({ monitor, operation }, isFault ? [] : nodeIds);
   const restart = async (id: string): Promise<void> => {
     await replicas.before(id);
-    remarks.push(...(await beforeRestart(monitor, id, mayLoseData.includes(id), operation)));
+    remarks.push(...(await beforeRestart({ monitor, operation }, id, mayLoseData.includes(id))));
     // A stopped node is only started, which can still be refused.
     const comesBack = nodesOf(monitor, [id]).some(isUp);
     const start = async (): Promise<void> => {
@@ -354,7 +350,7 @@ export async function restartNodes(
     const policy = { alsoDown: withNeighbors(monitor, nodesOf(monitor, [id])), mayLoseData, isFault };
     await each(monitor, [id], operation, step, async (_, containerId) => {
       const servers = await serversIn(monitor, [containerId]);
-      await stopContainerOf(monitor, containerId, servers, policy, operation, remarks, start);
+      await stopContainerOf({ monitor, operation }, containerId, servers, policy, remarks, start);
     });
   };
   const restarted: string[] = [];

@@ -146,10 +146,10 @@ export async function informSentinels(task: Task, master: NodeSnapshot): Promise
     const topology = await waitUntil(text('Waiting for the sentinels to respond'), look, options);
     if (misledAbout(master, topology).length === 0) return undefined;
     operation.step(text('Telling the sentinels that {0} is master', master.name));
-    const actor = await connectNodes(monitor, topology, operation);
+    const actor = await connectNodes({ ...task, topology });
     const sentinels = runningSentinels(topology).map((node) => actor(nodeRef(node)));
     const to = actor(newMasterRef(topology, findNodeByName(topology, master.id)));
-    const { outcome, evidence } = await tellSentinels(monitor, topology, sentinels, to, operation);
+    const { outcome, evidence } = await tellSentinels({ ...task, topology }, sentinels, to);
     return outcome === 'passed' ? undefined : notEverySentinel(master, evidence.join('; '));
   } catch (error) {
     if (error instanceof LockLost || !isForeseen(error)) throw error;
@@ -240,7 +240,7 @@ async function mayDemote(
 async function demote(task: Task, rivals: readonly NodeSnapshot[], master: NodeSnapshot): Promise<Text[]> {
   const { monitor, topology, operation } = task;
   const overwrites = rivals.map(({ id }) => ({ node: id, by: master.id, needsConsent: false }));
-  const remarks = await keepOverwritten(monitor, topology, overwrites, operation);
+  const remarks = await keepOverwritten(task, overwrites);
   for (const { id, name } of rivals) {
     await operation.proveLock?.();
     try {

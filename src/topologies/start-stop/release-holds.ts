@@ -11,17 +11,15 @@ import {
 import { errorMessage } from '../../core/model/failure';
 import { someNames } from '../../core/model/node-names';
 import { HELD, type Hold } from '../../core/model/observed/hold';
-import type { OperationContext } from '../../core/model/operation-context';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { isPaused, isUp, masterOf, observedRole, sentinelsMaster, viewsOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { rest } from '../../core/wait';
 import { REWRITE } from '../failover/failover-plan';
-import { isServerTrouble, type Remark, type Task, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Remark, type Task, type Work, warnOf } from '../nodes/node-handle';
 import { presentValue, provesToHave } from '../nodes/node-state';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { trustedMasterOf } from './succession';
@@ -42,9 +40,8 @@ interface ReleaseOptions {
  * @throws Failure
  */
 export async function releaseHolds(
-  monitor: NodeControl,
+  { monitor, operation }: Work,
   topologyId: string,
-  operation: OperationContext,
   { waitMs = 0, replaced = [], complete = [] }: ReleaseOptions = {},
 ): Promise<Remark[]> {
   const engine = await monitor.connect();
@@ -84,13 +81,10 @@ export async function releaseHolds(
 }
 
 /** {@link releaseHolds} for an operation whose own failure is the one to report. `status` shows what stays held. */
-export async function releaseAfterFailure(
-  monitor: NodeControl,
-  topologyId: string,
-  operation: OperationContext,
-): Promise<Remark[]> {
+export async function releaseAfterFailure(work: Work, topologyId: string): Promise<Remark[]> {
+  const { monitor } = work;
   const warn = warnOf(monitor.log, 'what holds off a failover was not set back');
-  return (await releaseHolds(monitor, topologyId, operation).catch(warn)) ?? [];
+  return (await releaseHolds(work, topologyId).catch(warn)) ?? [];
 }
 
 /** Whether a stopped master is back or gone, or has been replaced by a replica that had all its writes. */
@@ -112,7 +106,7 @@ interface Held extends Task {
 
 /** @returns a remark if the node stays held */
 async function release(held: Held): Promise<Remark | undefined> {
-  const { monitor, topology, operation, node, hold } = held;
+  const { monitor, topology, node, hold } = held;
   const setting = `${hold.setting} ${HELD[hold.setting]}`;
   try {
     const connection = await monitor.connectionTo(node.id);
@@ -120,7 +114,7 @@ async function release(held: Held): Promise<Remark | undefined> {
     if (hold.masterName !== undefined) {
       // With its own timeout, a sentinel that has not yet heard from a master that is back would take it for down at once.
       if (sentinelsMaster(topology) && !hasPromoted(node))
-        await awaitReconnection(monitor, node, hold.masterName, operation);
+        await awaitReconnection(held, node, hold.masterName);
     } else if (!(await mayBePromoted(held)))
       return { node: node.id, what: staysHeld(node, setting, topology) };
     await connection.run(setCommand(hold, hold.value));
@@ -177,10 +171,9 @@ const HELD_RECONNECTED_MS = Number(HELD['down-after-milliseconds']) / 2 + 5000;
 
 /** Waits, for a while, until a sentinel's ping to its master was answered. @throws Failure, and connection errors */
 export async function awaitReconnection(
-  monitor: NodeControl,
+  { monitor, operation: { step, signal } }: Work,
   sentinel: NodeSnapshot,
   masterName: string,
-  { step, signal }: OperationContext,
 ): Promise<void> {
   await reportingWait(step, text('Waiting for {0} to reconnect to its master', sentinel.name), async () => {
     const connection = await monitor.connectionTo(sentinel.id);

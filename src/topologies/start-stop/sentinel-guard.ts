@@ -64,7 +64,7 @@ export class SentinelGuard {
     this.hasHolds = true;
     const isPostponed = await postponeFailover(monitor, before);
     // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
-    const resume = () => releaseHolds(monitor, topology.id, operation, { complete: this.heldReplicas });
+    const resume = () => releaseHolds(this.task, topology.id, { complete: this.heldReplicas });
     const now = await afterFailover(this.task, resume);
     if (!this.#namedIn(now) || (isPostponed && !outlastsHold(before))) return;
     const replicas = now.nodes.filter((node) => observedRole(node) === 'replica' && !isNeverElected(node));
@@ -82,7 +82,7 @@ export class SentinelGuard {
    * @throws Failure
    */
   async afterStart(nodeIds: readonly string[]): Promise<void> {
-    const { monitor, topology, operation } = this.task;
+    const { monitor, topology } = this.task;
     if (dataNodes(topology).length < 2 || this.startingAmong(nodeIds).length === 0) return;
     const now = await monitor.query(topology.id);
     const master = this.#namedIn(now);
@@ -92,7 +92,7 @@ export class SentinelGuard {
         const [view] = viewsOf(node);
         if (!view) return;
         const unasked = warnOf(monitor.log, node.name, isServerTrouble);
-        await awaitReconnection(monitor, node, view.masterName, operation).catch(unasked);
+        await awaitReconnection(this.task, node, view.masterName).catch(unasked);
       }),
     );
   }

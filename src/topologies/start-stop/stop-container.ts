@@ -1,13 +1,12 @@
 import { stopServer } from '../../core/docker/containers/stop-server';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { REWRITE } from '../failover/failover-plan';
-import { type Remark, roleOf, type Server } from '../nodes/node-handle';
+import { type Remark, roleOf, type Server, type Work } from '../nodes/node-handle';
 import type { Policy } from './master-guard';
 import { withStopRecord } from './newest-copy/record-stop';
 import { takeDown } from './take-down';
@@ -30,14 +29,14 @@ export async function serversIn(monitor: NodeControl, containerIds: readonly str
  * @returns whether a replica stays held back until another one has taken over
  */
 export async function stopContainerOf(
-  monitor: NodeControl,
+  work: Work,
   containerId: string,
   asked: readonly Server[],
   policy: Omit<Policy, 'comesBack'>,
-  operation: OperationContext,
   remarks: Remark[],
   start?: () => Promise<void>,
 ): Promise<boolean> {
+  const { monitor, operation } = work;
   const engine = await monitor.connect();
   const servers = asked.filter(({ node }) => node.container?.id === containerId);
   for (const { node } of servers) await saveRoleBeforeStop(monitor, node.id);
@@ -55,7 +54,7 @@ export async function stopContainerOf(
     }
   };
   const whole = { ...policy, comesBack: start !== undefined };
-  return takeDown(monitor, servers, whole, operation, { stop, ...(start && { start }) }, remarks);
+  return takeDown(work, servers, whole, { stop, ...(start && { start }) }, remarks);
 }
 
 /** How long a canceled restart still waits to start its node again, in ms. */

@@ -22,10 +22,9 @@ import {
   onlyMaster,
   sentinelNodes,
 } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
 import { MAX_LOOKUP_MS } from '../../core/redis/stalls';
 import { isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
-import { isForeseen, type Remark } from '../nodes/node-handle';
+import { isForeseen, type Remark, type Task, type Work } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
 /**
@@ -33,12 +32,8 @@ import { NotYet, settleAll, waitUntil } from '../nodes/wait';
  * @returns a remark for each failover that was canceled, or may still go on
  * @throws Failure, Cancelled
  */
-export async function cancelSuspendedFailovers(
-  monitor: NodeControl,
-  before: TopologySnapshot,
-  startedIds: readonly string[],
-  operation: OperationContext,
-): Promise<Remark[]> {
+export async function cancelSuspendedFailovers(task: Task, startedIds: readonly string[]): Promise<Remark[]> {
+  const { monitor, topology: before, operation } = task;
   const topology = await monitor.query(before.id);
   // No failover outlasts a restart of its sentinel.
   const sentinelIds = sentinelNodes(before)
@@ -51,9 +46,10 @@ export async function cancelSuspendedFailovers(
   if (!started) return [];
   const check = async (sentinel: NodeSnapshot): Promise<Text | undefined> => {
     try {
-      const view = await failoverOf(monitor, before.id, sentinel, masterIds, operation);
+      const view = await failoverOf(task, before.id, sentinel, masterIds);
       if (!view) return undefined;
-      const act = (own: OperationContext): Promise<Text> => cancel(monitor, sentinel, view, own);
+      const act = (own: OperationContext): Promise<Text> =>
+        cancel({ monitor, operation: own }, sentinel, view);
       return await (operation.withLock ? operation.withLock(act) : act(operation));
     } catch (error) {
       if (error instanceof LockLost || !isForeseen(error)) throw error;
@@ -105,11 +101,10 @@ const isFailingOver = ({ failoverState }: SentinelView): boolean => failoverStat
  * @throws Failure, Cancelled
  */
 function failoverOf(
-  monitor: NodeControl,
+  { monitor, operation: { signal, step } }: Work,
   topologyId: string,
   { id, name }: NodeSnapshot,
   masterIds: readonly string[],
-  { signal, step }: OperationContext,
 ): Promise<SentinelView | undefined> {
   let isSilentWithoutLookup = false;
   const look = async (): Promise<SentinelView | NotYet | undefined> => {
@@ -137,12 +132,8 @@ function failoverOf(
 }
 
 /** @throws Failure, and connection errors */
-async function cancel(
-  monitor: NodeControl,
-  sentinel: NodeSnapshot,
-  { masterName }: SentinelView,
-  operation: OperationContext,
-): Promise<Text> {
+async function cancel(work: Work, sentinel: NodeSnapshot, { masterName }: SentinelView): Promise<Text> {
+  const { monitor, operation } = work;
   const connection = await monitor.connectionTo(sentinel.id);
   await operation.proveLock?.();
   // TILT mode may have ended while we waited for the lock.

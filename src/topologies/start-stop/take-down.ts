@@ -1,9 +1,15 @@
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LockLost } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
-import { explained, failWith, isServerTrouble, type Remark, type Server } from '../nodes/node-handle';
+import {
+  explained,
+  failWith,
+  isServerTrouble,
+  type Remark,
+  type Server,
+  type Work,
+} from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { assertStoppable } from './assert-stoppable';
 import { confirmData } from './confirm-data';
@@ -42,15 +48,15 @@ const STUCK_MS = 30_000;
  * @throws LossRefused, DataNotLoaded, Failure, Cancelled
  */
 export async function takeDown(
-  monitor: NodeControl,
+  work: Work,
   nodes: readonly Server[],
   policy: Policy,
-  operation: OperationContext,
   steps: Steps,
   remarks: Remark[],
 ): Promise<boolean> {
+  const { monitor, operation } = work;
   // Stopping several containers begins with this check of all their servers.
-  if (policy.comesBack) await assertStoppable(monitor, nodes, operation);
+  if (policy.comesBack) await assertStoppable(work, nodes);
   const guards = nodes
     .filter(({ node }) => observedRole(node) === 'master')
     .map(({ node, topology }) => new MasterGuard(monitor, topology, node, policy, operation));
@@ -71,19 +77,18 @@ export async function takeDown(
     }
     await steps.start();
     for (const { topology, node, last } of guards) {
-      const what = last && (await confirmData({ monitor, topology, operation }, node, last));
+      const what = last && (await confirmData({ ...work, topology }, node, last));
       if (what) remarks.push({ node: node.id, what });
     }
   } catch (error) {
     if (error instanceof LockLost) for (const guard of guards) guard.abandon();
     else {
       if (!isStopped) await settleAll(guards.map((guard) => guard.resume()));
-      for (const id of topologies) remarks.push(...(await releaseAfterFailure(monitor, id, operation)));
+      for (const id of topologies) remarks.push(...(await releaseAfterFailure(work, id)));
     }
     throw error;
   }
-  for (const id of topologies)
-    remarks.push(...(await releaseHolds(monitor, id, operation, { waitMs: TRUSTED_MS })));
+  for (const id of topologies) remarks.push(...(await releaseHolds(work, id, { waitMs: TRUSTED_MS })));
   return false;
 
   async function stopUnlessStuck(): Promise<void> {

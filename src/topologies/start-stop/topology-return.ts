@@ -316,7 +316,7 @@ export class Return implements Task {
 
   /** Runs when all nodes have started. @throws Failure, Cancelled */
   async finishRoles(): Promise<void> {
-    const { monitor, topology, nodeIds, operation } = this;
+    const { topology, nodeIds } = this;
     const master = this.#promoted;
     const misled = master && (await informSentinels(this, master));
     if (misled) this.#remarks.push({ node: master.id, what: misled });
@@ -336,7 +336,7 @@ export class Return implements Task {
     if (this.#guard.isWatched)
       this.#remarks.push(...(await cancelStalledPromotions(await this.#askedAgain())));
     if (this.#underSentinels().length > 0)
-      this.#remarks.push(...(await cancelSuspendedFailovers(monitor, topology, nodeIds, operation)));
+      this.#remarks.push(...(await cancelSuspendedFailovers(this, nodeIds)));
   }
 
   /** Runs at the end, whatever happened. @returns all remarks @throws Failure */
@@ -350,7 +350,7 @@ export class Return implements Task {
         (node) => node.id === shard.named && !isPresent(node) && !this.nodeIds.includes(node.id),
       ),
     );
-    const held = await releaseHolds(this.monitor, this.topology.id, this.operation, {
+    const held = await releaseHolds(this, this.topology.id, {
       waitMs: staysDown ? 0 : waitMs,
       complete: [...this.#guard.heldReplicas, ...this.#heirs].filter(
         (id) => !stepsOf(this.#steps, 'hold').some(({ node }) => node === id),

@@ -4,13 +4,13 @@ import type { Engine } from '../../core/docker/engine';
 import { putFiles, readFile } from '../../core/docker/files/files';
 import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
 import { errorMessage, Failure } from '../../core/model/failure';
-import type { OperationContext } from '../../core/model/operation-context';
 import type { Issuer } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
 import { CA_KEY, NO_INDEX, NODE_CERTIFICATE, SOON_MS, tlsFiles } from '../create/tls';
+import type { Task } from '../nodes/node-handle';
 import { PRIVATE_FILE } from '../servers/inspect-image';
 import { authority, reachedAt, renewed } from './authority';
 
@@ -109,10 +109,8 @@ export async function copyCaKey(
  * @throws Failure, Cancelled
  */
 export async function issueCertificate(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task<Provisioner>,
   node: NodeSnapshot,
-  operation: OperationContext,
 ): Promise<string | undefined> {
   const engine = await monitor.connect();
   const { id, name: container, ip } = containerOf(node);

@@ -147,7 +147,7 @@ export class ActionRun {
     if (action.do === 'partition') {
       const ids = nodes.map(({ id }) => id);
       const isCut = topology.partition?.nodes.toSorted().join() === ids.toSorted().join();
-      if (!isCut) await cutOff(monitor, planPartition(topology, ids), this.operation);
+      if (!isCut) await cutOff({ monitor, operation: this.operation }, planPartition(topology, ids));
       return tell(`redis-topology-lab partition ${topology.name} ${nodes.map(({ name }) => name).join(' ')}`);
     }
     const line = `docker ${action.do} ${nodes.map((node) => containerOf(node).name).join(' ')}`;

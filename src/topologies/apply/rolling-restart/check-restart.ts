@@ -231,11 +231,12 @@ const DATA_FILES = ['appendonly', 'dbfilename', 'appendfilename', 'appenddirname
 
 /** A master has to be able to fail over or, without replicas, to find its data again. */
 async function assertRestartable(
-  { monitor, topology, operation }: Rollout,
+  rollout: Rollout,
   master: NodeSnapshot,
   settings: Values,
   carries: readonly Carry[],
 ): Promise<void> {
+  const { monitor, topology } = rollout;
   assertNoOpenSlots(master, topology);
   if (loneMasters(topology).includes(master)) {
     const now = await reportedValues(await monitor.connectionTo(master.id), DATA_FILES);
@@ -251,7 +252,7 @@ async function assertRestartable(
   const plan = planFailover(topology, master.id);
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
-  await checkFailover(monitor, topology, plan, operation, (replica) => withCarried(carries, replica));
+  await checkFailover(rollout, plan, (replica) => withCarried(carries, replica));
 }
 
 async function rejectedWrites({ monitor }: Rollout, master: NodeSnapshot, replicas: number): Promise<Text[]> {

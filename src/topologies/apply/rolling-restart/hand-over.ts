@@ -3,7 +3,7 @@ import { putFiles, readFile } from '../../../core/docker/files/files';
 import { assertChecks } from '../../../core/model/checks';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import { sentinelViews } from '../../../core/model/health/node-health';
-import { LockLost, type OperationContext } from '../../../core/model/operation-context';
+import { LockLost } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import {
@@ -25,17 +25,14 @@ import { runFailover } from '../../failover/run-failover';
 import { saveConfigurations } from '../../failover/save-roles';
 import { tellSentinels } from '../../failover/sentinel-failover';
 import { makeMaster, redirect } from '../../failover/switch-roles';
-import { connectNodes, nodeHandles } from '../../nodes/node-handle';
+import { connectNodes, nodeHandles, type Task, type Work } from '../../nodes/node-handle';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { serverFile } from '../../servers/node-config';
 import { type NodeChange, unsettled } from './restart-plan';
 
 /** A change on its way to the nodes of a topology. */
-export interface Rollout<Monitor = NodeControl> {
-  readonly monitor: Monitor;
-  readonly topology: TopologySnapshot;
+export interface Rollout<Monitor = NodeControl> extends Task<Monitor> {
   readonly change: NodeChange;
-  readonly operation: OperationContext;
 }
 
 /** How long nodes may take to find each other while none of them transfers or loads data. ms */
@@ -105,12 +102,11 @@ export async function interruptedMasters(
  * @throws Failure, Cancelled
  */
 export async function handOver(
-  monitor: NodeControl,
-  topology: TopologySnapshot,
+  task: Task,
   { node: master, to }: { readonly node: NodeSnapshot; readonly to: NodeSnapshot },
-  operation: OperationContext,
   vet: () => Promise<void>,
 ): Promise<readonly Text[]> {
+  const { monitor, topology, operation } = task;
   const engine = await monitor.connect();
   const plan = planFailover(topology, to.id);
   if (topology.shape === 'cluster') {
@@ -134,7 +130,7 @@ export async function handOver(
       throw error;
     // If the old master needs a full sync, it may be unable to read it until it has restarted.
     monitor.log.warn(`${to.name} is master, but: ${errorMessage(error)}`);
-    await finishHandOver(monitor, topology.id, operation);
+    await finishHandOver(task, topology.id);
     return [
       text(
         '{0} became master, but a check during the failover failed at first: {1}',
@@ -150,11 +146,8 @@ export async function handOver(
  * new one is promoted, so there is at most one. If there is none, the old one still has every write.
  * @throws Failure, Cancelled, and connection errors
  */
-export async function finishHandOver(
-  monitor: NodeControl,
-  topologyId: string,
-  operation: OperationContext,
-): Promise<void> {
+export async function finishHandOver(work: Work, topologyId: string): Promise<void> {
+  const { monitor, operation } = work;
   const engine = await monitor.connect();
   const [old] = await interruptedMasters(engine, await monitor.query(topologyId, { relist: true }));
   if (!old) return;
@@ -175,7 +168,7 @@ export async function finishHandOver(
     },
     { signal: operation.signal, timeoutMs: SETTLED_MS, everyMs: 250 },
   );
-  const resolve = await connectNodes(monitor, topology, operation);
+  const resolve = await connectNodes({ ...work, topology });
   const data = dataNodes(topology);
   // The nodes may have been used or restarted since, so the old master is only preferred among equals.
   const [newest = old] = data.toSorted(
@@ -188,7 +181,7 @@ export async function finishHandOver(
   for (const replica of replicas) await redirect(replica, master);
   if (sentinelViews(topology).some(({ view }) => !isAt(chosen, view.masterIp, view.masterPort))) {
     const sentinels = sentinelNodes(topology).map(nodeRef).map(resolve);
-    assertChecks([await tellSentinels(monitor, topology, sentinels, master, operation)]);
+    assertChecks([await tellSentinels({ ...work, topology }, sentinels, master)]);
   }
   await resolve(nodeRef(old)).order(chosen.id === old.id ? [RELEASE] : [DROP_CLIENTS, RELEASE], 3000);
   await saveConfigurations([master, ...replicas], monitor.log);

@@ -9,8 +9,9 @@ import type { Engine } from '../../../core/docker/engine';
 import { putFiles, readFile } from '../../../core/docker/files/files';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { OperationContext } from '../../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerOf } from '../../../core/model/topology';
+import type { Task } from '../../nodes/node-handle';
 import { configFiles, readConfig } from '../../servers/node-config';
 
 /** Both containers share the configuration file. The old one keeps these copies of it, outside the volume. */
@@ -23,11 +24,7 @@ export const AFTER = '.topology-conf-after';
  * one, with its name and configuration.
  * @throws Failure
  */
-export async function settleContainers(
-  engine: Engine,
-  topology: TopologySnapshot,
-  operation: OperationContext,
-): Promise<void> {
+export async function settleContainers(engine: Engine, { topology, operation }: Task): Promise<void> {
   const all = (await listTopologyContainers(engine)).map(({ facts }) => facts);
   for (const node of topology.nodes) {
     const { id, name } = containerOf(node);

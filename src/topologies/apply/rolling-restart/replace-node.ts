@@ -7,22 +7,20 @@ import {
 } from '../../../core/docker/containers/replace-container';
 import type { Engine } from '../../../core/docker/engine';
 import { errorMessage, existing, Failure } from '../../../core/model/failure';
-import { LockLost, NEVER, type OperationContext } from '../../../core/model/operation-context';
-import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { LockLost, NEVER } from '../../../core/model/operation-context';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf, mastersOf } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
 import type { NodeConnection } from '../../../core/redis/connection';
 import { nodeRef, replicaOfCommand } from '../../failover/failover-plan';
-import { type Remark, warnOf } from '../../nodes/node-handle';
+import { type Remark, type Server, type Task, warnOf } from '../../nodes/node-handle';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { takeDown } from '../../start-stop/take-down';
 
 /** A node that gets a new container, as it was before that. */
-interface Replacing {
+interface Replacing extends Server {
   readonly monitor: Provisioner;
-  readonly topology: TopologySnapshot;
-  readonly node: NodeSnapshot;
 }
 
 /**
@@ -31,11 +29,9 @@ interface Replacing {
  * @throws DataNotLoaded, Failure, Cancelled
  */
 export async function replaceNode(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
+  { monitor, topology, operation }: Task<Provisioner>,
   node: NodeSnapshot,
   changes: Changes,
-  operation: OperationContext,
   remarks: Text[],
 ): Promise<string> {
   const engine = await monitor.connect();
@@ -51,7 +47,7 @@ export async function replaceNode(
   };
   try {
     const policy = { comesBack: true, saves: !changes.needsNoSnapshot };
-    await takeDown(monitor, [{ node, topology }], policy, operation, steps, said);
+    await takeDown({ monitor, operation }, [{ node, topology }], policy, steps, said);
     await replacement().commit();
     return replacement().id;
   } finally {

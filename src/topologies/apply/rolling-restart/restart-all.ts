@@ -56,7 +56,7 @@ export async function restartAll(
       if (!(await vetReplicas(run, await settledTopology(monitor, initial, pending, operation.signal))))
         continue;
       // They were held back since their restart.
-      for (const { what } of await releaseHolds(monitor, initial.id, operation)) run.notes.push(what);
+      for (const { what } of await releaseHolds(rollout, initial.id)) run.notes.push(what);
       const topology = await settledTopology(monitor, initial, pending, operation.signal);
       const step = nextStep(topology, pending);
       if (!step) return { restarted, failovers: demoted.size, notes: run.notes };
@@ -70,7 +70,7 @@ export async function restartAll(
           if ((await countRejected(monitor, step.to)) > 0)
             throw new ReplicaRejects(rejecting(step.to, step.node));
         };
-        run.notes.push(...(await handOver(monitor, topology, step, operation, vet)));
+        run.notes.push(...(await handOver({ ...rollout, topology }, step, vet)));
         demoted.add(id);
       } else {
         operation.step(text('Restarting {0} ({1} of {2})', name, restarted.length + 1, nodeIds.size));
@@ -92,7 +92,7 @@ export async function restartAll(
             restarted.length > 0 ? [text('Already restarted: {0}.', nameList(restarted))] : [],
           );
     } finally {
-      await releaseAfterFailure(monitor, initial.id, operation);
+      await releaseAfterFailure(rollout, initial.id);
     }
   }
 }

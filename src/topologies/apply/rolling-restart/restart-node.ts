@@ -175,7 +175,7 @@ export async function restartNode(node: NodeSnapshot, restart: NodeRestart): Pro
   const notes: Text[] = [];
   const uncancelable = { ...operation, signal: NEVER };
   // The container is replaced even if only a setting changes, so that rollback and recovery need only one code path.
-  const newId = await replaceNode(monitor, topology, node, changes, uncancelable, notes).catch(
+  const newId = await replaceNode({ ...restart, operation: uncancelable }, node, changes, notes).catch(
     (error: unknown) => {
       throw error instanceof DataNotLoaded ? notLoaded(error.why) : error;
     },

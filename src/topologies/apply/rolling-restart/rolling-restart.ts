@@ -6,13 +6,12 @@ import { assertChecks } from '../../../core/model/checks';
 import { Failure } from '../../../core/model/failure';
 import { monitoredName } from '../../../core/model/health/node-health';
 import { LockLost, LossRefused, type OperationContext } from '../../../core/model/operation-context';
-import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { mastersOf } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
 import { suggestedBackupName } from '../../backup/backup-layout';
 import { createBackup, deleteBackup } from '../../backup/create-backup';
-import { explained, nodeHandles } from '../../nodes/node-handle';
+import { explained, nodeHandles, type Task } from '../../nodes/node-handle';
 import { nodesLacking } from '../../servers/node-config';
 import { trialPurpose } from '../../servers/trial-server';
 import { DataNotLoaded } from '../../start-stop/confirm-data';
@@ -51,7 +50,7 @@ export async function rollingRestart(
   assertManaged(found);
   const unfinished = text('The rolling restart of {0} was not finished', found.name);
   try {
-    await recover(monitor, found, operation);
+    await recover({ monitor, topology: found, operation });
     const { settings, notes } = checked?.settings
       ? checked
       : await checkRestart(monitor, topologyId, change, operation);
@@ -88,18 +87,15 @@ function partlyDone(error: unknown): unknown {
 }
 
 /** Cleans up after an interrupted run. */
-async function recover(
-  monitor: Provisioner,
-  topology: TopologySnapshot,
-  operation: OperationContext,
-): Promise<void> {
+async function recover(task: Task<Provisioner>): Promise<void> {
+  const { monitor, topology, operation } = task;
   const engine = await monitor.connect();
   await removeUnstarted(engine, trialPurpose(topology.id));
-  await settleContainers(engine, topology, operation);
+  await settleContainers(engine, task);
   const stopped = stoppedNodes(await monitor.query(topology.id, { relist: true })).map(({ id }) => id);
   if (stopped.length > 0) await startNodes(monitor, stopped, operation);
-  await finishHandOver(monitor, topology.id, operation);
-  await releaseHolds(monitor, topology.id, operation);
+  await finishHandOver(task, topology.id);
+  await releaseHolds(task, topology.id);
 }
 
 /** Once a master has the new image, the earlier backup is kept: the old image might be unable to read a new one. */

@@ -98,7 +98,7 @@ async function load(
   );
   try {
     const staged = { master, file, dumpFile, compresses: false };
-    const { counts, replicas, synchronized } = await loadSnapshot(monitor, staged, operation, true);
+    const { counts, replicas, synchronized } = await loadSnapshot({ monitor, operation }, staged, true);
     if (!counts) throw new Failure(text('The backup could not be read'), { why: 'the master saved over it' });
     if (synchronized < replicas) throw new Failure(unconfirmedReplicas(master, synchronized, replicas));
     // The file has another server's replication id, which a restart would adopt. A synchronization has replaced it.

@@ -2,16 +2,15 @@
 
 import type { StagedFile } from '../../../core/docker/files/file-streams';
 import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
-import type { OperationContext } from '../../../core/model/operation-context';
 import { parseInfo } from '../../../core/model/parse/info';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
-import type { NodeControl, ServerAccess, TopologyReader } from '../../../core/monitor/roles';
+import type { ServerAccess, TopologyReader } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { NoRoute } from '../../../core/redis/dial';
 import { rest } from '../../../core/wait';
 import { infoOf, keysIn, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
-import { ownConnection, targetOf, warnOf } from '../../nodes/node-handle';
+import { ownConnection, targetOf, type Work, warnOf } from '../../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 import { LOADED_MS } from '../../servers/temporary-server';
 import { type DumpFile, idle, isSaving, tidy } from '../snapshots/consistent-save';
@@ -43,11 +42,11 @@ export interface LoadedShard extends Pick<Reloaded, 'counts'> {
  * @throws Failure, Cancelled
  */
 export async function loadSnapshot(
-  monitor: NodeControl,
+  work: Work,
   shard: StagedSnapshot,
-  operation: OperationContext,
   isExpendable = false,
 ): Promise<LoadedShard> {
+  const { monitor, operation } = work;
   const { master, file, dumpFile } = shard;
   const replicas = master.replicas.map((node) => ({
     name: node.name,
@@ -56,7 +55,7 @@ export async function loadSnapshot(
   const resume = await pauseCompression(monitor, shard.compresses ? [] : [master, ...replicas]);
   try {
     operation.step(text('{0} is loading its snapshot', master.name));
-    const loaded = await reload(monitor, master, file.install, operation, isExpendable);
+    const loaded = await reload(work, master, file.install, isExpendable);
     if (isExpendable) await rewriteAfterSync(master, replicas.length, operation.signal);
     const { history } = loaded;
     const following = settleAll(replicas.map((replica) => follows(monitor, replica, master, history)));
@@ -189,10 +188,9 @@ interface Reloaded {
  * @throws Failure, Cancelled
  */
 export function reload(
-  monitor: ServerAccess,
+  { monitor, operation: { signal, proveLock } }: Work,
   master: Master,
   putFile: () => Promise<void>,
-  { signal, proveLock }: OperationContext,
   isExpendable = false,
 ): Promise<Reloaded> {
   return locally(monitor, master, async (server) => {

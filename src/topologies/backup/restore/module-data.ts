@@ -8,13 +8,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { ownerOfFolder } from '../../../core/docker/files/file-owners';
 import { putFiles } from '../../../core/docker/files/files';
 import { Failure } from '../../../core/model/failure';
-import type { OperationContext } from '../../../core/model/operation-context';
 import { isKnownModule } from '../../../core/model/parse/beside-keys';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
-import type { NodeControl } from '../../../core/monitor/roles';
 import { indexesOf } from '../../compare-data/beside-keys';
 import { deleteKeys, fieldOf, runIfKnown, runOnEach, type Server } from '../../compare-data/keyspace';
+import type { Work } from '../../nodes/node-handle';
 import { dumpFileOf } from '../snapshots/consistent-save';
 import { allowsDebug, reload, rewritten } from './load-snapshot';
 import type { LoadedServer } from './loaded-server';
@@ -81,12 +80,8 @@ async function definitionsOf(server: Server): Promise<Map<string, string>> {
 }
 
 /** Deletes all keys of a master, and leaves it with the planned module data. @throws Failure, Cancelled */
-export async function resetMaster(
-  monitor: NodeControl,
-  master: Master,
-  plan: ModuleDataPlan,
-  operation: OperationContext,
-): Promise<void> {
+export async function resetMaster(work: Work, master: Master, plan: ModuleDataPlan): Promise<void> {
+  const { monitor, operation } = work;
   const { signal, proveLock } = operation;
   // Some setups disable FLUSHALL by renaming it.
   if (plan.kind === 'keep' || (await runIfKnown(master, ['FLUSHALL', 'SYNC'])) === null)
@@ -98,7 +93,7 @@ export async function resetMaster(
   const { folder, file } = await dumpFileOf(master);
   const owner = await ownerOfFolder(engine, id, folder, signal);
   const files = [{ path: file, content: plan.snapshot, mode: 0o644, uid: 0, gid: 0, ...owner }];
-  await reload(monitor, master, () => putFiles(engine, id, folder, files, { signal }), operation);
+  await reload(work, master, () => putFiles(engine, id, folder, files, { signal }));
   await rewritten(master, signal);
   if (!isDeepStrictEqual(await indexesOf(master), plan.indexes))
     throw new Failure(text('The search indexes of {0} differ from those in the backup', master.name));

@@ -52,14 +52,14 @@ interface Replacement extends RestorePlan {
  * @throws Failure, Cancelled; LossRefused if memory ran out after all
  */
 export async function replaceData(plan: RestorePlan, staged: readonly StagedShard[] = []): Promise<Replaced> {
-  const { monitor, to, operation, moduleData } = plan;
+  const { to, operation, moduleData } = plan;
   const baselines = await Promise.all(
     to.masters.map(async (master) => ({ master, before: await infoOf(master, 'all') })),
   );
   const replacement = { ...plan, baselines };
   operation.step(text('Deleting the current data'));
   await operation.proveLock?.();
-  await settleAll(to.masters.map((master) => resetMaster(monitor, master, moduleData, operation)));
+  await settleAll(to.masters.map((master) => resetMaster(plan, master, moduleData)));
   // Only now: until its flush, a full cache evicts keys of the previous data.
   const emptied = await Promise.all(
     to.masters.map(async (master) => ({ master, before: await readMemory(master.connection) })),
@@ -132,8 +132,8 @@ async function copyKeys(plan: Replacement): Promise<Filled> {
 }
 
 async function loadSnapshots(plan: Replacement, staged: readonly StagedShard[]): Promise<Filled> {
-  const { monitor, operation, baselines } = plan;
-  const loaded = await settleAll(staged.map((shard) => loadSnapshot(monitor, shard, operation)));
+  const { operation, baselines } = plan;
+  const loaded = await settleAll(staged.map((shard) => loadSnapshot(plan, shard)));
   const loadedOn = (master: Master): LoadedShard | undefined => loaded.find((one) => one.master === master);
   await operation.proveLock?.();
   const lagging = await settleAll(

@@ -8,10 +8,10 @@ import { slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
+import type { ServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { runIn, type Server } from '../../compare-data/keyspace';
-import { targetOf } from '../../nodes/node-handle';
+import { targetOf, type Work } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
 import type { DataMasters } from '../data-masters';
 
@@ -33,10 +33,8 @@ export interface RestoreTarget {
 }
 
 /** What every step of a restore works with. */
-export interface Restore {
-  readonly monitor: NodeControl;
+export interface Restore extends Work {
   readonly to: RestoreTarget;
-  readonly operation: OperationContext;
 }
 
 /**

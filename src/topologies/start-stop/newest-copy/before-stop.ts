@@ -4,7 +4,7 @@ import { Migrations } from '../../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
 import { namesOf } from '../../../core/model/node-names';
-import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
+import { LockLost, NEVER, refuseLoss } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { isUp, keysOf, observedRole } from '../../../core/model/topology';
@@ -13,7 +13,7 @@ import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
 import { assertNoOpenSlots, shardFor } from '../../failover/plan-failover';
 import { runFailover } from '../../failover/run-failover';
-import type { Remark, Task } from '../../nodes/node-handle';
+import type { Remark, Task, Work } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
 import { finishMigration } from '../../slots/close-migration';
 import { holdReplica, NOTICED_MS } from '../holds';
@@ -148,12 +148,8 @@ async function guardElection(reader: ShardReader, steps: Plan['steps']): Promise
  * @param mayLoseData whether the user has agreed to lose the keys of this node ({@link lossByRestarting})
  * @throws LossRefused, Failure, Cancelled; the node must not be restarted then
  */
-export async function beforeRestart(
-  monitor: NodeControl,
-  nodeId: string,
-  mayLoseData: boolean,
-  operation: OperationContext,
-): Promise<Remark[]> {
+export async function beforeRestart(work: Work, nodeId: string, mayLoseData: boolean): Promise<Remark[]> {
+  const { monitor, operation } = work;
   const found = monitor.store.findNode(nodeId);
   if (!found) return [];
   for (const end = performance.now() + COPIED_MS; ; await rest(250, operation.signal)) {

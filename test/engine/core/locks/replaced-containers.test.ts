@@ -30,7 +30,12 @@ function repairing<T>(act: (operation: OperationContext) => Promise<T>): Promise
 
 async function replace(operation: OperationContext): Promise<void> {
   const changes = { difference: {}, fill: async () => {} };
-  await replaceNode(hand.monitor, hand.of('a'), hand.node('a'), changes, operation, []);
+  await replaceNode(
+    { monitor: hand.monitor, topology: hand.of('a'), operation },
+    hand.node('a'),
+    changes,
+    [],
+  );
   await hand.discover();
 }
 

@@ -270,7 +270,7 @@ onServers('redis:8.8', (image) => {
       throw new Error('the engine is away');
     };
     try {
-      const recreated = recreateNode(monitor, t, recreation(headOf(t)), work(), []);
+      const recreated = recreateNode({ monitor, topology: t, operation: work() }, recreation(headOf(t)), []);
       if (ms === 0) await recreated;
       else await expect(recreated).rejects.toThrow('has not responded yet');
     } finally {
@@ -293,7 +293,11 @@ onServers('redis:8.8', (image) => {
       await fixture.run(master, 'CLIENT', 'UNPAUSE');
       await put(master, 100);
     };
-    await recreateNode(fixture.monitor, t, recreation(master), { ...work(), proveLock }, []);
+    await recreateNode(
+      { monitor: fixture.monitor, topology: t, operation: { ...work(), proveLock } },
+      recreation(master),
+      [],
+    );
     expect(stoodStill).toBe(true);
     await keepsAll(t);
   });
@@ -324,7 +328,7 @@ test('a recreated server that exits is reported at once, in its own words', {
   const [replica] = replicasOf(t);
   if (!replica) throw new Error('no replica');
   execFileSync('docker', ['exec', containerOf(replica).id, 'sh', '-c', `echo nonsense >> ${DATA_CONF}`]);
-  await expect(recreateNode(fixture.monitor, t, recreation(replica), work(), [])).rejects.toThrow(
-    'Bad directive',
-  );
+  await expect(
+    recreateNode({ monitor: fixture.monitor, topology: t, operation: work() }, recreation(replica), []),
+  ).rejects.toThrow('Bad directive');
 });

@@ -21,7 +21,7 @@ test('a sentinel whose connection to the master hangs gets its timeout back only
   await project.cli('a', 'CLIENT', 'PAUSE', '28000', 'WRITE');
   const pause = sleep(28_000);
   await project.says('s', 'SENTINEL MASTER main', /last-ping-sent\n\d{4}/);
-  expect(await releaseHolds(project.monitor, topology.id, work())).toEqual([]);
+  expect(await releaseHolds({ monitor: project.monitor, operation: work() }, topology.id)).toEqual([]);
   await pause;
   expect(await project.docker('logs', project.name('s'))).not.toContain('+sdown master');
   expect(await project.cli('s', 'SENTINEL', 'MASTER', 'main')).toContain('down-after-milliseconds\n10000');

@@ -167,7 +167,9 @@ test('a failover that begins just as its master comes back is warned of', { tags
   await project.look('a');
   const { id } = project.node('a');
   const { topology } = existing(project.monitor.store.findNode(id));
-  const remarks = await cancelSuspendedFailovers(project.monitor, topology, [id], work());
+  const remarks = await cancelSuspendedFailovers({ monitor: project.monitor, topology, operation: work() }, [
+    id,
+  ]);
   expect(remarks.map(({ what }) => render(what))).toEqual([
     expect.stringMatching(/-a is back as a master.*are lost/),
   ]);

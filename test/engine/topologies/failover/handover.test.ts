@@ -160,7 +160,10 @@ test('replication: a server that can only refuse writes loses none either, and t
   if (plan.kind !== 'failover') throw new Error('a plan');
   const old = node(t, (n) => observedRole(n) === 'master');
   const seen = await underWrite(fixture.monitor, t.id, 300, () =>
-    execute(fixture.monitor, fixture.get(t.id), { ...plan, pauseMethod: 'refuse' }, work()),
+    execute(
+      { monitor: fixture.monitor, topology: fixture.get(t.id), operation: work() },
+      { ...plan, pauseMethod: 'refuse' },
+    ),
   );
   expect(seen.lost).toBe(0);
   expect(await fixture.run(old, 'CONFIG', 'GET', 'min-replicas-to-write')).toEqual([

@@ -138,12 +138,11 @@ test('a snapshot without keys reaches the master, its replica and its AOF', asyn
     NEVER,
     async (from) => {
       for (const server of from)
-        await resetMaster(
-          fixture.monitor,
-          to.masters[0],
-          { kind: 'load', snapshot: await server.snapshotWithoutKeys(), indexes: [] },
-          work(),
-        );
+        await resetMaster({ monitor: fixture.monitor, operation: work() }, to.masters[0], {
+          kind: 'load',
+          snapshot: await server.snapshotWithoutKeys(),
+          indexes: [],
+        });
     },
   ).finally(to.close);
   for (const at of t.nodes) {

@@ -27,7 +27,7 @@ test('a rebuild does not redirect the replica of an outside server that has the 
   for (const one of t.nodes) await removeContainer(engine, containerOf(one).id);
   await fixture.monitor.relist();
 
-  await rebuildTopology(fixture.monitor, fixture.get(t.id), work());
+  await rebuildTopology({ monitor: fixture.monitor, topology: fixture.get(t.id), operation: work() });
 
   const [master, ...replicas] = fixture.get(t.id).nodes.map(containerOf);
   const followed = replicas.map(

@@ -75,9 +75,9 @@ test('an addition that fails because the master has died keeps the copy of its d
   await expect(addNodes(fixture.monitor, plan, dying)).rejects.toThrow('may have the only copy');
   const [added] = fixture.get(t.id).joining ?? [];
   expect(added?.container.state).toBe('running');
-  await expect(removeAddition(fixture.monitor, t, added?.addition ?? '', work())).rejects.toThrow(
-    'only copy',
-  );
+  await expect(
+    removeAddition({ monitor: fixture.monitor, topology: t, operation: work() }, added?.addition ?? ''),
+  ).rejects.toThrow('only copy');
   await removeTopology(fixture.monitor, t.id, work());
 });
 
@@ -94,7 +94,9 @@ test('what another window has added completely is not removed as unfinished', {
   const rows = await listTopologyContainers(await fixture.engine());
   const [addition] = rows.flatMap(({ labels }) => (labels?.topology === t.id ? (labels.addition ?? []) : []));
   const other = await later();
-  await expect(removeAddition(other, t, addition ?? '', work())).rejects.toThrow('in the meantime');
+  await expect(
+    removeAddition({ monitor: other, topology: t, operation: work() }, addition ?? ''),
+  ).rejects.toThrow('in the meantime');
   other.dispose();
   expect(fixture.get(t.id).nodes).toHaveLength(3);
   await removeTopology(fixture.monitor, t.id, work());
@@ -123,7 +125,7 @@ test('a window that dies while adding leaves what another can finish, or remove'
   const half = monitor.store.get(t.id);
   const [left] = half?.joining ?? [];
   if (!half || !left) throw new Error('nothing was left');
-  await removeAddition(monitor, half, left.addition, work());
+  await removeAddition({ monitor, topology: half, operation: work() }, left.addition);
   await monitor.refresh();
   expect(monitor.store.get(t.id)?.joining ?? []).toEqual([]);
   await passes(monitor, t.id);
@@ -137,7 +139,7 @@ test('a window that dies while adding leaves what another can finish, or remove'
   await removeContainer(await fixture.engine(), lacking.container.id);
   const error = await finishAddition(monitor, created.id, work()).catch((e: unknown) => e);
   expect(error).toBeInstanceOf(Failure);
-  await removeAddition(monitor, incomplete, created.addition, work());
+  await removeAddition({ monitor, topology: incomplete, operation: work() }, created.addition);
   expect(await fixture.leftovers(t.id)).toHaveLength(8 + 8 + 1);
   monitor.dispose();
   await removeTopology(fixture.monitor, t.id, work());

@@ -83,14 +83,17 @@ test('a node with a bad connection is away for one second in every four, until a
   const flaky: DrillRecord = { ...record, fault: 'flaky' };
   let beforeMs = 0;
   for (const lastedMs of [300, 1050, 3900, 4020, 5100]) {
-    await continueFault(monitor, flaky, { beforeMs, lastedMs }, operation);
+    await continueFault({ monitor, operation }, flaky, { beforeMs, lastedMs });
     beforeMs = lastedMs;
   }
   expect(told).toEqual(['connect', 'disconnect', 'connect']);
   const proveLock = async () => {
     throw new LockLost(text('x'));
   };
-  const next = continueFault(monitor, flaky, { beforeMs, lastedMs: 8100 }, { ...operation, proveLock });
+  const next = continueFault({ monitor, operation: { ...operation, proveLock } }, flaky, {
+    beforeMs,
+    lastedMs: 8100,
+  });
   await expect(next).rejects.toThrow(LockLost);
   expect(told).toHaveLength(3);
 });
@@ -99,12 +102,12 @@ const cannotSave: DrillRecord = { ...record, fault: 'cannotSave', saving: { poin
 const plan = { victim } as unknown as DrillPlan;
 
 test('once a snapshot has failed, the container may have as many processes as before', async () => {
-  await beginFault(monitor, cannotSave, plan, operation);
+  await beginFault({ monitor, operation }, cannotSave, plan);
   expect({ lastSnapshot, processLimit }).toEqual({ lastSnapshot: 'err', processLimit: 256 });
 });
 
 test('if the connection is lost instead, the container also gets its process limit back', async () => {
   losesConnection = true;
-  await expect(beginFault(monitor, cannotSave, plan, operation)).rejects.toThrow(ConnectionLost);
+  await expect(beginFault({ monitor, operation }, cannotSave, plan)).rejects.toThrow(ConnectionLost);
   expect(processLimit).toBe(256);
 });

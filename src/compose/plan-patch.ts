@@ -1,7 +1,7 @@
 import type { NextStart, Patch, StartProblem } from '../core/model/observed/next-start';
 import { causesIn, type Finding } from '../core/model/rules/rule';
 import { render, type Text, text } from '../core/model/text';
-import { groupBy } from '../core/model/util/collections';
+import { firstOfEach, groupBy } from '../core/model/util/collections';
 import { placeOf } from '../core/startup/traced';
 import { type Difference, differenceIn } from './changed-since';
 import { isOneOf, keyOf, type LiveState, type Problem } from './checks/check-context';
@@ -160,7 +160,7 @@ function saidOnce(alike: readonly [Problem, ...Problem[]], setup: Setup, { findi
     rule: alike[0].rule,
     what: alike[0].what(namesOf(alike.map(({ member }) => member))),
     losesData: alike.some(({ losesData }) => losesData === true),
-    places: groupBy(places, ({ file, line }) => `${file} ${line}`).map(([place]) => place),
+    places: firstOfEach(places, ({ file, line }) => `${file} ${line}`),
     nodeIds,
     findingIds: findings
       .filter((finding) => isOneOf(finding, alike[0].causes ?? []))

@@ -1,7 +1,7 @@
 /** The servers whose data an edit of Compose files may cost at the next `up`, and where they would have saved it. */
 
 import type { DataFolder, ServerAtStake } from '../core/model/observed/next-start';
-import { groupBy } from '../core/model/util/collections';
+import { firstOfEach, groupBy } from '../core/model/util/collections';
 import { deepEqual } from '../core/model/util/deep-equal';
 import { containerPath } from '../core/startup/container';
 import { isRedis } from './checks/groups';
@@ -70,7 +70,7 @@ function describe(member: Member, before: Setup, after: Setup): ServerAtStake {
     service: service.name,
     images: [service.image || `${name}-${service.name}`, baseImage].filter(Boolean),
     modules: modules.map(({ words }) => ['loadmodule', ...words.slice(1).map(({ value }) => value)]),
-    folders: groupBy(folders, (one) => JSON.stringify(one)).map(([one]) => one),
+    folders: firstOfEach(folders, (one) => JSON.stringify(one)),
   };
 }
 

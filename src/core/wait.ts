@@ -71,7 +71,7 @@ export async function keepListening(
   }
 }
 
-/** A timer that is set to more fires at once. ms */
+/** A timer that is set to more fires at once. About 25 days, in ms. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Does nothing for a while. @throws Cancelled as soon as the signal is aborted */

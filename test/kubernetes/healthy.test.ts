@@ -134,7 +134,11 @@ test('a namespace with two releases, TLS, a Service in between, and a client', a
   onTestFinished(() => void vi.unstubAllEnvs());
   const app = { log: testLog, monitor: { store: {}, now: Date.now }, version: '0' } as never;
   const ask = (tool: 'list' | 'read', input: object) =>
-    TOOLS[tool].act(app, { namespace: ns.name, ...input }, work(), async () => 'leave');
+    TOOLS[tool].act(
+      app,
+      { namespace: ns.name, ...input },
+      { operation: work(), decide: async () => 'leave' },
+    );
   expect(JSON.parse(await ask('list', { selector: 'workload=queue' }))).toMatchObject([{ name: 'queue' }]);
   expect(await ask('read', { topology: 'cache' })).toContain('readSecrets, if the user agrees');
   expect(await ask('read', { topology: 'cache', readSecrets: true })).toContain('2 of 2 replicas in sync');

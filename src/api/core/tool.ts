@@ -19,25 +19,17 @@ export interface AssistantTool {
   confirm?(app: Application, input: object): Promise<Question | undefined>;
   /** Whether `confirm` has returned a plan for this input that has not been carried out. */
   hasPlan?(input: object): boolean;
-  /**
-   * @param decide asks the user which of two values of a key to keep
-   * @param translate names the actions that the result refers to
-   * @returns the result for the assistant, in English
-   */
-  act(
-    app: Application,
-    input: object,
-    operation: OperationContext,
-    decide: ResolveConflict,
-    translate?: Translate,
-  ): Promise<string>;
+  /** @returns the result for the assistant, in English */
+  act(app: Application, input: object, call: ToolCall): Promise<string>;
 }
 
 /** What a tool's work gets from whoever calls it. */
 export interface ToolCall {
   readonly operation: OperationContext;
+  /** Asks the user which of two values of a key to keep. */
   readonly decide: ResolveConflict;
-  readonly translate: Translate | undefined;
+  /** Names the actions that the result refers to. */
+  readonly translate?: Translate | undefined;
 }
 
 export function readingTool<Name extends ToolName>(
@@ -47,8 +39,7 @@ export function readingTool<Name extends ToolName>(
 ): AssistantTool {
   return {
     doing: (input) => doing(parseInput(name, input)),
-    act: async (app, input, operation, decide, translate) =>
-      read(app, parseInput(name, input), { operation, decide, translate }),
+    act: async (app, input, call) => read(app, parseInput(name, input), call),
   };
 }
 
@@ -86,7 +77,7 @@ export function changingTool<Name extends ToolName>(
       const { question } = planned;
       return question && { ...question, remarks: [...notes, ...question.remarks] };
     },
-    async act(app, given, operation, decide, translate) {
+    async act(app, given, { operation, decide, translate }) {
       const { input, notes } = readInput(name, given);
       const remarks: Text[] = [];
       const own = {

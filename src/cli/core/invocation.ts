@@ -10,11 +10,12 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import { type Text, text } from '../../core/model/text';
 import { setScaleFromEnvironment } from '../../core/time-limits';
+import { MAX_TIMER_MS } from '../../core/wait';
 import type { IgnoreOptions } from '../compose/rule-option';
 import { type PasswordOptions, readLogin } from '../topologies/arguments/password';
 import { createApplication, version } from './application';
 import { exitCodeAfter, FAILED, MISUSED, OK } from './exit-codes';
-import { MAX_TIMER_MS, wordsOfCommand } from './options';
+import { wordsOfCommand } from './options';
 import { Output, say } from './output';
 
 /** The options of every command, and those that mean the same in all that have them. */

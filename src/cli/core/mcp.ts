@@ -123,7 +123,7 @@ async function callTool(
     return answer(
       question
         ? planOf(question, confirm === true)
-        : await tool.act(app, input, operation, async () => 'leave', inCommands),
+        : await tool.act(app, input, { operation, decide: async () => 'leave', translate: inCommands }),
     );
   } catch (error) {
     return answer(error instanceof Failure ? abridged(failureMessage(error)) : errorMessage(error), true);

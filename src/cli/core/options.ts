@@ -2,9 +2,6 @@ import { type Argument, type Command, InvalidArgumentError, Option } from 'comma
 import { PREFIX_FORM, parseRegistryPrefix } from '../../core/docker/images/registry-prefix';
 import { render } from '../../core/model/text';
 
-/** A timer that is set to more fires at once. About 25 days, in ms. */
-export const MAX_TIMER_MS = 2 ** 31 - 1;
-
 export const duration = (given: string): number => {
   const [, number, unit = 's'] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)?$/.exec(given) ?? [];
   if (number === undefined) throw new InvalidArgumentError('Use a number and a unit, such as 90s or 10m.');

@@ -7,7 +7,7 @@ import {
   NAT_MAP_VARIABLE,
   PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
-import { afterChanges, Failure } from '../../core/model/failure';
+import { Failure, failAfter } from '../../core/model/failure';
 import { refuseLoss } from '../../core/model/operation-context';
 import { shellWord } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -154,9 +154,7 @@ async function down(invocation: Invocation, names: readonly string[], keepData: 
     keepData ? text('{0} was stopped.', name) : text('{0} was removed.', name),
   );
   for (const [i, proposal] of proposals.entries())
-    await proposal.run(operation).catch((error: unknown) => {
-      throw afterChanges(error, said.slice(0, i));
-    });
+    await proposal.run(operation).catch(failAfter(() => said.slice(0, i)));
   out.result(keepData ? { stopped: done } : { removed: done }, said.map(say));
 }
 

@@ -3,6 +3,7 @@ import { formatCount } from '../../core/model/format';
 import { DEFAULT_TRAFFIC, SAMPLE_PREFIX } from '../../core/model/sample-traffic';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
+import { MAX_TIMER_MS } from '../../core/wait';
 import {
   describeRemoval,
   describeTraffic,
@@ -13,7 +14,7 @@ import {
 import { exitCodeAfter, FAILED, OK } from '../core/exit-codes';
 import { onTopology } from '../core/find-topology';
 import { type Invocation, isAgreed } from '../core/invocation';
-import { changingCommand, duration, MAX_TIMER_MS } from '../core/options';
+import { changingCommand, duration } from '../core/options';
 import { say } from '../core/output';
 import { showPlans } from '../core/plans';
 

@@ -2,7 +2,7 @@ import { isAnonymous, mountAt as presentMountAt } from '../../core/model/config/
 import type { DataKeeping } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
 import { keysOf, observedRole } from '../../core/model/topology';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach, groupBy } from '../../core/model/util/collections';
 import { joinedByService, WITHOUT_COMPOSE } from '../describe-start';
 import { isIgnored } from '../ignored';
 import { isKept, mountAt } from '../read/container-files';
@@ -56,10 +56,10 @@ export function checkStart(read: Setup, live: LiveState, misread: Misread = new 
   const groups = groupsIn(setup, live);
   const checks = groups.map((group) => checkGroup(new CheckContext(setup, live, group), misread));
   // A sentinel may belong to several topologies.
-  const all = groupBy(
+  const all = firstOfEach(
     checks.flatMap(({ problems }) => problems),
     (one) => (live.topology ? one : `${keyOf(one)} ${one.span?.start}`),
-  ).map(([one]) => one);
+  );
   const ignored = new Set(all.filter((one) => isIgnored(one, setup, live.ignored)));
   // What else seems wrong with such a service may follow from the character, and a fix for it would be a guess.
   const garbled = new Set(all.flatMap((one) => (isGarbled(one) && !ignored.has(one) ? one.member : [])));

@@ -1,7 +1,7 @@
 /** Invisible characters that make Compose, a shell or a server read something else than the user sees. */
 
 import { type Text, text } from '../../core/model/text';
-import { groupBy, oncePer } from '../../core/model/util/collections';
+import { firstOfEach, groupBy, oncePer } from '../../core/model/util/collections';
 import {
   spanOf,
   type Traced,
@@ -85,7 +85,7 @@ function problemsOf(
   setup: Setup,
   isOfProject: boolean,
 ): Problem[] {
-  const distinct = groupBy(slips, ({ file, start }) => `${start} ${file}`).map(([one]) => one);
+  const distinct = firstOfEach(slips, ({ file, start }) => `${start} ${file}`);
   return groupBy(
     distinct.sort((a, b) => a.start - b.start),
     ({ file }) => file,

@@ -4,7 +4,7 @@ import { isAddress, isLocalhost } from '../../core/model/addresses/addresses';
 import { versionInTag } from '../../core/model/images/server-version';
 import type { Patch } from '../../core/model/observed/next-start';
 import { render, type Text, type TextArg, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { plainValue } from '../change';
 import { keyOf, type Problem } from '../checks/check-context';
@@ -34,7 +34,7 @@ export function costsOf({ fixed, cautions }: LintFix): Text[] {
   const isSaid = (risk: Text): boolean =>
     losesKeys(risk) ? cautions.some(losesKeys) : risk.key === SUBNET_RISK.key && cautions.some(needsDown);
   const risks = fixed.flatMap(({ risk }) => (risk && !isSaid(risk) ? [risk] : []));
-  return groupBy([...cautions, ...risks], (one) => render(one)).map(([one]) => one);
+  return firstOfEach([...cautions, ...risks], (one) => render(one));
 }
 
 /** The costs of a fix that we are about to apply ourselves, so that its owner need not make the backup. */

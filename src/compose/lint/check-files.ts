@@ -1,7 +1,7 @@
 /** Checks a project's files with each choice of profiles, and joins the results. */
 
 import { render, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach, groupBy } from '../../core/model/util/collections';
 import { keyOf, type LiveState, type Problem } from '../checks/check-context';
 import { checkStart, type StartCheck } from '../checks/check-start';
 import { addressIn, nodeWords } from '../checks/create-command';
@@ -93,7 +93,7 @@ function profileSetups(whole: Setup): Setup[] {
     ...[...new Set(optional.flatMap(({ service }) => service.profiles))].map((one) => [one]),
   ];
   const setups = choices.map((profiles) => withNeeded(setupWith(profiles, project, whole), project, whole));
-  return groupBy(setups, ({ members }) => namesOf(members)).map(([first]) => first);
+  return firstOfEach(setups, ({ members }) => namesOf(members));
 }
 
 function setupWith(profiles: readonly string[], project: Project, whole: Setup): Setup {

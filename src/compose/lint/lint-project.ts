@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import type { Log } from '../../core/model/log';
 import type { PatchedFile, ServerAtStake } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach } from '../../core/model/util/collections';
 import { isRedis } from '../checks/groups';
 import type { Draft } from '../edit/apply-changes';
 import { changedMembers } from '../edit/edit-effects';
@@ -190,9 +190,9 @@ function projectsNear(
     .filter((file) => !known.some((one) => one.files.includes(file)))
     .flatMap((file) => readable(() => projectOfFile(file, machine, own.envFiles)) ?? []);
   const usual = readable(() => defaultProject(own.folder, machine, own.envFiles)) ?? [];
-  return groupBy([known, usual, found].flat(), ({ files }) => files.join())
-    .map(([one]) => one)
-    .filter(({ files }) => files.length > 0 && files.join() !== own.files.join());
+  return firstOfEach([known, usual, found].flat(), ({ files }) => files.join()).filter(
+    ({ files }) => files.length > 0 && files.join() !== own.files.join(),
+  );
 }
 
 interface SharedEdit {

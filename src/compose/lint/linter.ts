@@ -1,7 +1,7 @@
 /** Judges a project's files by the checks of the next start, without the evidence of any server. */
 
 import { render, type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach, groupBy } from '../../core/model/util/collections';
 import { placeOf } from '../../core/startup/traced';
 import {
   type HostInterface,
@@ -188,7 +188,7 @@ export class Linter {
       return problem;
     });
 
-    const unchecked = joinedByService(groupBy(check.unchecked, (one) => render(one)).map(([one]) => one));
+    const unchecked = joinedByService(firstOfEach(check.unchecked, (one) => render(one)));
     const strays = setup.projects.flatMap(({ roots }) => roots.flatMap(strayServices));
     return {
       problems: problems.toSorted(

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { lstat, mkdir, mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse, sep } from 'node:path';
-import { errorMessage, Failure, onFailure, withCause } from '../../core/model/failure';
+import { causedBy, errorMessage, Failure, onFailure, withCause } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
@@ -148,10 +148,7 @@ export async function withScratchProject<T>(
 }
 
 function notCopied(cause: unknown): never {
-  throw new Failure(text('No temporary copy of the project could be made'), {
-    why: errorMessage(cause),
-    cause,
-  });
+  throw new Failure(text('No temporary copy of the project could be made'), causedBy(cause));
 }
 
 /** Windows has a root for each drive and share. */

@@ -10,7 +10,7 @@ import { hasVolume } from '../../core/docker/volumes/volumes';
 import { projectOf, serviceOf } from '../../core/model/compose-labels';
 import type { DataFolder, KeptFile, ServerAtStake } from '../../core/model/observed/next-start';
 import { isEmptySnapshot } from '../../core/model/rdb/snapshot-fields';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach } from '../../core/model/util/collections';
 import { locateFiles } from './project-containers';
 
 export interface ContainerPlace {
@@ -45,7 +45,7 @@ export async function findDataPlaces(
   // Services, and projects in one folder, may share a container or a mount.
   const identity = (place: DataPlace): string =>
     place.kind === 'container' ? place.row.facts.id : place.folder.kept.map(sourceOf).join();
-  return groupBy(places.flat(), identity).map(([place]) => place);
+  return firstOfEach(places.flat(), identity);
 }
 
 const withoutLinks = (folder: string): string => (existsSync(folder) ? realpathSync(folder) : folder);

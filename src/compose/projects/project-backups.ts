@@ -20,7 +20,7 @@ import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../core/
 import { type Text, text } from '../../core/model/text';
 import { isLocked } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach, groupBy } from '../../core/model/util/collections';
 import { refreshAll } from '../../core/monitor/lookup';
 import { readStartup, type Startup } from '../../core/startup/read-startup';
 import { enterPassword } from '../../diagnosis/discovery/enter-password';
@@ -246,7 +246,7 @@ export class ProjectBackups {
         if (files?.content === 'unknown') found.push({ container, startup, files });
     }
     const newestFirst = found.toSorted((a, b) => b.files.changedAt - a.files.changedAt);
-    return groupBy(newestFirst, ({ files }) => posix.dirname(files.path)).map(([newest]) => newest);
+    return firstOfEach(newestFirst, ({ files }) => posix.dirname(files.path));
   }
 
   async #backUpSaved({ name, server }: DataPlace, { container, startup, files }: SavedData): Promise<void> {

@@ -5,7 +5,7 @@ import type { Engine } from '../../core/docker/engine';
 import { inspectImage } from '../../core/docker/images/images';
 import { projectOf, serviceOf } from '../../core/model/compose-labels';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { getOrCreate, groupBy } from '../../core/model/util/collections';
+import { firstOfEach, getOrCreate } from '../../core/model/util/collections';
 import type { ProjectLabels } from '../read/model';
 import type { ProjectContainer } from '../setup';
 
@@ -76,10 +76,10 @@ export async function projectsOnEngine(engine: Engine, { nodes }: TopologySnapsh
   );
   const own = rows.filter(({ facts }) => nodes.some(({ container }) => container?.id === facts.id));
   // The newest container's labels count: a later `up` may have had more files, as with `-f compose.yml -f extra.yml`.
-  const newest = groupBy(
+  const newest = firstOfEach(
     own.toSorted((a, b) => b.createdAt - a.createdAt),
     projectOf,
-  ).map(([row]) => row);
+  );
   const images = new Map<string, ReturnType<typeof inspectImage>>();
   const inProjects = rows.filter(
     (row) =>

@@ -1,5 +1,5 @@
 import { readFile, writeFile } from 'node:fs/promises';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { causedBy, Failure } from '../../core/model/failure';
 import type { Patch, PatchedFile } from '../../core/model/observed/next-start';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
@@ -27,12 +27,11 @@ export async function writePatch({ files, review }: Pick<Patch, 'files' | 'revie
         status === 'rejected' ? (files[n]?.path ?? []) : [],
       );
       throw new Failure(text('{0} could not be written', file.path), {
-        why: errorMessage(error),
+        ...causedBy(error),
         next:
           broken.length > 0
             ? text('Check these files, which could not be restored: {0}', broken.join(', '))
             : text('No file was changed.'),
-        cause: error,
       });
     }
   }
@@ -40,10 +39,7 @@ export async function writePatch({ files, review }: Pick<Patch, 'files' | 'revie
 
 async function unchangedBytes({ path, before }: Pick<PatchedFile, 'path' | 'before'>): Promise<Buffer> {
   const bytes = await readFile(path).catch((error: unknown) => {
-    throw new Failure(text('{0} is missing or cannot be read', path), {
-      why: errorMessage(error),
-      cause: error,
-    });
+    throw new Failure(text('{0} is missing or cannot be read', path), causedBy(error));
   });
   if (decode(bytes) !== before)
     throw new Failure(text('{0} has changed since the patch was made, so no file was changed', path), {

@@ -4,7 +4,7 @@ import { LABEL } from '../docker/labels';
 import { listAllLeaseVolumes } from '../docker/volumes/volumes';
 import { errorMessage, Failure } from '../model/failure';
 import { formatDuration } from '../model/format';
-import { LockLost, NEVER, type OperationContext } from '../model/operation-context';
+import { NEVER, type OperationContext, takenOver } from '../model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { isText, type Text, text } from '../model/text';
 import { Emitter } from '../model/util/emitter';
@@ -143,18 +143,7 @@ async function prove(lease: Lease, { id, name }: TopologySnapshot, outer: Operat
   try {
     await lease.prove();
   } catch (error) {
-    if (error instanceof LeaseLost) {
-      throw new LockLost(
-        text(
-          'This operation was stopped, because it did not respond for a while and another operation may have taken over',
-        ),
-        {
-          next: text('Check the state of {0} before you start the operation again.', name),
-          remedies: ['openDashboard'],
-          about: id,
-        },
-      );
-    }
+    if (error instanceof LeaseLost) throw takenOver(id, name);
     throw new Failure(
       text(
         'This operation was stopped, because it could not make sure that no other operation is changing {0}',

@@ -131,6 +131,9 @@ export function errorMessage(error: unknown): string {
   return abridged(maskSecrets(isError(error) ? error.message || error.name : String(error)));
 }
 
+/** The options of a Failure that quotes the error which caused it. */
+export const causedBy = (cause: unknown) => ({ why: errorMessage(cause), cause });
+
 /** What was looked up about a topology. @throws Failure if nothing was found */
 export function existing<T>(found: T | undefined): T {
   if (found === undefined) throw new Failure(text('This topology no longer exists.'));
@@ -165,3 +168,10 @@ export function afterChanges(error: unknown, done: readonly Text[]): unknown {
   const what = withoutClaim(error.what) ?? error.what;
   return Object.assign(error, { what, next: joinTexts([withoutClaim(error.next) ?? [], done].flat(), '\n') });
 }
+
+/** {@link afterChanges}, as the argument of `catch`. @param done is called only after a failure */
+export const failAfter =
+  (done: () => readonly Text[]) =>
+  (error: unknown): never => {
+    throw afterChanges(error, done());
+  };

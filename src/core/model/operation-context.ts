@@ -1,6 +1,6 @@
 import { Failure } from './failure';
 import type { ProgramImpact } from './observed/program-impact';
-import { joinTexts, type Text } from './text';
+import { joinTexts, type Text, text } from './text';
 
 /** Lets an operation report its progress and be canceled. */
 export interface OperationContext {
@@ -34,6 +34,19 @@ export const NEVER: AbortSignal = new AbortController().signal;
 
 /** Another operation has taken over the topology. This one must not change anything more, nor undo anything. */
 export class LockLost extends Failure {}
+
+/** For an operation whose lease has lapsed. */
+export const takenOver = (id: string, name: string): LockLost =>
+  new LockLost(
+    text(
+      'This operation was stopped, because it did not respond for a while and another operation may have taken over',
+    ),
+    {
+      next: text('Check the state of {0} before you start the operation again.', name),
+      remedies: ['openDashboard'],
+      about: id,
+    },
+  );
 
 /** An operation stopped before it caused a loss. It goes ahead when it is run again with `acceptLoss`. */
 export class LossRefused extends Failure {}

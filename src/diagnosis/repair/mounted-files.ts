@@ -11,7 +11,7 @@ import { Failure, withCause } from '../../core/model/failure';
 import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach } from '../../core/model/util/collections';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { settleAll } from '../../topologies/nodes/wait';
@@ -47,7 +47,7 @@ export async function watchFiles(monitor: NodeControl, { origin, nodes }: Topolo
   const engine = await monitor.connect();
   const there = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
   const files = await settleAll(there.map((node) => filesOf(engine, node)));
-  const distinct = groupBy(files.flat(), ({ source }) => source).map(([first]) => first);
+  const distinct = firstOfEach(files.flat(), ({ source }) => source);
   return () => changedSince(engine, distinct);
 }
 

@@ -65,35 +65,31 @@ interface KeyReturn {
  */
 export async function returnKeys(context: StepContext, step: ReturnKeysStep): Promise<void> {
   const { topology, operation } = context;
-  const nodes = new MigrationNodes(context.monitor, topology);
-  try {
-    const login = await context.monitor.credentials.loginOf(topology.id, 'admin');
-    const from = nodes.of(step.node.id);
-    const owner = nodes.of(step.owner.id);
-    assertNotReplaced(step, topology);
-    // An earlier step may have just given these slots to the owner.
-    await awaitGossip(owner, from, operation.signal);
-    const carrying = await planForMoves(nodes, [{ from: from.id, to: owner.id }], 'keyByKey');
-    const carried = await carry(nodes, carrying, operation);
-    const remarks: Text[] = [];
-    const note = (why: string): void => {
-      remarks[0] ??= lostProtection(owner.name, why);
-    };
-    const unprotected = (await hasProtectedKeys(from.control)) ? note : undefined;
-    const undecided: Buffer[] = [];
-    const lostRules: Text[] = [];
-    await operation.proveLock?.();
-    const slots = [...eachSlot(step.slots)];
-    for (const slot of step.areHidden ? await slotsWithKeys(from, owner, slots, operation) : slots) {
-      throwIfCancelled(operation.signal);
-      await returnSlot({ from, owner, slot, login, context, operation, unprotected, undecided, lostRules });
-    }
-    assertNotReplaced(step, await seen(context, topology.id));
-    context.remarks.push(...carried, ...remarks, ...lostRules);
-    if (undecided[0]) context.conflicts.push(differs({ source: owner, target: from }, undecided[0]));
-  } finally {
-    nodes.close();
+  using nodes = new MigrationNodes(context.monitor, topology);
+  const login = await context.monitor.credentials.loginOf(topology.id, 'admin');
+  const from = nodes.of(step.node.id);
+  const owner = nodes.of(step.owner.id);
+  assertNotReplaced(step, topology);
+  // An earlier step may have just given these slots to the owner.
+  await awaitGossip(owner, from, operation.signal);
+  const carrying = await planForMoves(nodes, [{ from: from.id, to: owner.id }], 'keyByKey');
+  const carried = await carry(nodes, carrying, operation);
+  const remarks: Text[] = [];
+  const note = (why: string): void => {
+    remarks[0] ??= lostProtection(owner.name, why);
+  };
+  const unprotected = (await hasProtectedKeys(from.control)) ? note : undefined;
+  const undecided: Buffer[] = [];
+  const lostRules: Text[] = [];
+  await operation.proveLock?.();
+  const slots = [...eachSlot(step.slots)];
+  for (const slot of step.areHidden ? await slotsWithKeys(from, owner, slots, operation) : slots) {
+    throwIfCancelled(operation.signal);
+    await returnSlot({ from, owner, slot, login, context, operation, unprotected, undecided, lostRules });
   }
+  assertNotReplaced(step, await seen(context, topology.id));
+  context.remarks.push(...carried, ...remarks, ...lostRules);
+  if (undecided[0]) context.conflicts.push(differs({ source: owner, target: from }, undecided[0]));
 }
 
 /**

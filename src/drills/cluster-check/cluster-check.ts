@@ -1,6 +1,6 @@
 import type { Application } from '../../core/application';
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { Cancelled, errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { Cancelled, causedBy, existing, Failure, throwIfCancelled } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -149,9 +149,8 @@ async function catchUp(node: string, recorder: Recorder, signal: AbortSignal): P
   } catch (error) {
     if (signal.aborted) throw new Cancelled();
     throw new Failure(text('The recording of commands on {0} was interrupted, so there is no result', node), {
-      why: errorMessage(error),
+      ...causedBy(error),
       next: text('Run the check again, and avoid restarts, failovers and CLIENT KILL while it runs.'),
-      cause: error,
     });
   }
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { attachContainer } from '../../core/docker/containers/helper-container';
 import { LABEL } from '../../core/docker/labels';
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
 import { formatDuration, shortContainerId } from '../../core/model/format';
 import { isBeingDemoted, sentinelViews } from '../../core/model/health/node-health';
 import { topologyHealth } from '../../core/model/health/topology-health';
@@ -256,10 +256,9 @@ class StillBroken extends Failure {}
 
 const stillBroken = (node: string, record: DrillRecord, cause: unknown): Failure =>
   new StillBroken(text('{0} is still broken: the drill could not restore it', node), {
-    why: errorMessage(cause),
+    ...causedBy(cause),
     next: howToRestore(record),
     remedies: ['showLog'],
-    cause,
   });
 
 /** What the user can do if the drill cannot undo its fault. */

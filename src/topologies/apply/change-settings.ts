@@ -1,4 +1,4 @@
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
@@ -100,7 +100,7 @@ async function allOrNone(
         if (error instanceof LockLost) throw error;
         const problems = await restore();
         const what = text('{0} did not accept the new settings', node.name);
-        const reason = { why: errorMessage(error), cause: error };
+        const reason = causedBy(error);
         if (problems.length > 0)
           throw new Failure(what, {
             ...reason,

@@ -11,7 +11,7 @@ import {
   removeVolume,
 } from '../../core/docker/volumes/volumes';
 import type { Backup, BackupShard } from '../../core/model/backup';
-import { errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -85,10 +85,9 @@ export async function createBackup(
     for (const master of only?.standIn ? [] : masters.masters)
       if (await refusesWrites(monitor, master))
         throw new Failure(text('{0} refuses writes until it can save its data', master.name), {
-          why: errorMessage(error),
+          ...causedBy(error),
           next: text('A full disk is the usual cause. The node’s log has the exact error.'),
           remedies: ['showLog'],
-          cause: error,
         });
     throw explained(text('The backup was not created'), error);
   }

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
 import { type Frame, frameOf, hasEnvelope } from '../../core/model/rdb/compressed-snapshot';
 import { text } from '../../core/model/text';
 
@@ -145,9 +145,8 @@ async function unpack(file: DataFile, signal: AbortSignal): Promise<{ bytes: num
   } catch (error) {
     throwIfCancelled(signal);
     throw new Failure(text('{0} could not be read', file.path), {
-      why: errorMessage(error),
+      ...causedBy(error),
       next: text('The file is truncated or damaged.'),
-      cause: error,
     });
   }
   return { bytes, end };

@@ -2,7 +2,7 @@
 
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { causedBy, Failure } from '../../core/model/failure';
 import {
   DEFAULT_IMAGE,
   NEWEST_REDIS,
@@ -52,7 +52,7 @@ export async function findData(paths: readonly string[]): Promise<FoundData> {
       all.push(await ((await stat(path)).isDirectory() ? findDataInFolder : inFile)(resolve(path)));
     } catch (error) {
       if (error instanceof Failure) throw error;
-      throw new Failure(text('{0} could not be read', path), { why: errorMessage(error), cause: error });
+      throw new Failure(text('{0} could not be read', path), causedBy(error));
     }
   }
   return together(all);

@@ -6,7 +6,7 @@ import type { Engine } from '../../core/docker/engine';
 import { downloadFile, fileChecksum } from '../../core/docker/files/file-streams';
 import { listLocalImages } from '../../core/docker/images/images';
 import type { Backup } from '../../core/model/backup';
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -46,9 +46,8 @@ export async function exportBackup(
     throwIfCancelled(operation.signal);
     if (error instanceof Failure) throw error;
     throw new Failure(text('"{0}" could not be exported to {1}', backup.name, folder), {
-      why: errorMessage(error),
+      ...causedBy(error),
       remedies: ['retry'],
-      cause: error,
     });
   } finally {
     if (staging) await rm(staging, { recursive: true, force: true });

@@ -7,7 +7,7 @@ import { LABEL } from '../../core/docker/labels';
 import { createVolume } from '../../core/docker/volumes/volumes';
 import { beginWork } from '../../core/locks/work-lease';
 import type { BackupShard } from '../../core/model/backup';
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
 import { atLeast, versionOf } from '../../core/model/images/server-version';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -214,10 +214,9 @@ export async function copyIn(
   } catch (error) {
     throwIfCancelled(operation.signal);
     throw new Failure(text('{0} could not be copied to the engine', path), {
-      why: errorMessage(error),
+      ...causedBy(error),
       next: text('Nothing was changed.'),
       remedies: ['retry'],
-      cause: error,
     });
   }
 }

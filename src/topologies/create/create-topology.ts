@@ -15,7 +15,7 @@ import { knowsRules } from '../../core/model/config/acl';
 import { COMPLETE_MARK, DATA_DIR } from '../../core/model/config/node-paths';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { onUntestedVersion } from '../../core/model/images/official-images';
-import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
+import { LockLost, NEVER, type OperationContext, takenOver } from '../../core/model/operation-context';
 import { loginAs, type Secrets } from '../../core/model/secrets';
 import type { ContainerFacts } from '../../core/model/snapshot';
 import { nodeCount, type Spec, sharesNetwork } from '../../core/model/spec';
@@ -224,17 +224,7 @@ async function createOnce(
 /** While this process stood still, another may have finished the topology and stored data in it. @throws LockLost, Failure */
 async function proveCreator(work: WorkLease, id: string, name: string): Promise<void> {
   await work.prove().catch((error: unknown) => {
-    if (!(error instanceof LeaseLost)) throw error;
-    throw new LockLost(
-      text(
-        'This operation was stopped, because it did not respond for a while and another operation may have taken over',
-      ),
-      {
-        next: text('Check the state of {0} before you start the operation again.', name),
-        remedies: ['openDashboard'],
-        about: id,
-      },
-    );
+    throw error instanceof LeaseLost ? takenOver(id, name) : error;
   });
 }
 

@@ -1,7 +1,7 @@
 import { killContainer } from '../../core/docker/containers/containers';
 import { startServer } from '../../core/docker/containers/start-server';
 import { assertChecks, type Check } from '../../core/model/checks';
-import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { monitoredName } from '../../core/model/health/node-health';
 import { namesOf } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
@@ -151,11 +151,10 @@ async function carryOut(task: Task, promotion: Promotion, isForStart: boolean): 
     else if (role === 'slave') await rejoining?.undo();
     if (role !== 'master' && fenced)
       throw new Failure(text('{0} was not promoted', to.name), {
-        why: errorMessage(error),
+        ...causedBy(error),
         // Not started here: it may have lost data that its replicas still have, and they would copy that.
         next: text('{0} was killed and remains stopped. Start it.', fenced.name),
         remedies: ['showLog'],
-        cause: error,
       });
     const what =
       role === 'master'

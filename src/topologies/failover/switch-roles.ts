@@ -1,5 +1,5 @@
 import { assertChecks, type Check } from '../../core/model/checks';
-import { errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeRef } from '../../core/model/node-ref';
 import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
@@ -155,13 +155,12 @@ export async function makeMaster(replica: FailoverNode): Promise<void> {
     const now = await roleOf(replica, ASK_MS).catch((again: unknown) => errorMessage(again));
     if (now === 'master') return;
     throw new Failure(text('{0} did not become master', replica.name), {
-      why: errorMessage(error),
+      ...causedBy(error),
       next: text(
         'The old master is still the master. When {0} responds again, check that it is still replicating.',
         replica.name,
       ),
       remedies: ['showLog'],
-      cause: error,
     });
   }
 }
@@ -252,13 +251,12 @@ const leaderless = (master: FailoverNode, to: FailoverNode, cause: unknown): Fai
   new Failure(
     text('{0} is not responding, and may be following {1}, which is not a master', master.name, to.name),
     {
-      why: errorMessage(cause),
+      ...causedBy(cause),
       next: text(
         'No write was lost. When {0} is responding again, repair the problem that is reported.',
         master.name,
       ),
       remedies: ['showLog'],
-      cause,
     },
   );
 
@@ -268,7 +266,7 @@ export class NotFollowing extends Failure {
 
   constructor(node: FailoverNode, master: FailoverNode, cause: unknown) {
     super(text('{0} is now master, but {1} is not replicating from it', master.name, node.name), {
-      why: errorMessage(cause),
+      ...causedBy(cause),
       next: isLoading(cause)
         ? text(
             '{0} was loading its data, so it does not follow the new master yet. When it is done, use {1}.',
@@ -280,7 +278,6 @@ export class NotFollowing extends Failure {
             node.name,
           ),
       remedies: ['showLog'],
-      cause,
     });
     this.node = node.place;
   }

@@ -1,4 +1,4 @@
-import { afterChanges, errorMessage, Failure } from '../../core/model/failure';
+import { causedBy, errorMessage, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -129,16 +129,9 @@ export const failWith =
     throw explained(what, error);
   };
 
-/** {@link afterChanges}, as the argument of `catch`. @param done is called only after a failure */
-export const failAfter =
-  (done: () => readonly Text[]) =>
-  (error: unknown): never => {
-    throw afterChanges(error, done());
-  };
-
 /** For any error of a step that can be repeated. */
 export const retryable = (what: Text, cause: unknown): Failure =>
-  new Failure(what, { why: errorMessage(cause), remedies: ['retry', 'showLog'], cause });
+  new Failure(what, { ...causedBy(cause), remedies: ['retry', 'showLog'] });
 
 /** Handles for all nodes of a topology. @throws Failure when a node has disappeared in the meantime */
 export function nodeHandles(monitor: ServerAccess, topology: TopologySnapshot): Promise<NodeHandle[]> {

@@ -6,7 +6,7 @@ import { LABEL } from '../../core/docker/labels';
 import { listTopologyNetworks, removeNetwork } from '../../core/docker/networks/networks';
 import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { revokeWork } from '../../core/locks/work-lease';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { causedBy, Failure } from '../../core/model/failure';
 import { machinesOf } from '../../core/model/machines';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -19,13 +19,12 @@ export class PartlyRemoved extends Failure {
   constructor(topology: string, machines: readonly string[], cause: unknown) {
     const names = machines.join(', ');
     super(text('{0} was removed, except for its parts on {1}', topology, names), {
-      why: errorMessage(cause),
+      ...causedBy(cause),
       next: text(
         'The rest is removed when {1} responds again, if VS Code is still open. Otherwise, remove {0} again.',
         topology,
         names,
       ),
-      cause,
     });
   }
 }

@@ -8,7 +8,14 @@ import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';
 import { removeVolume } from '../../core/docker/volumes/volumes';
 import { assertChecks } from '../../core/model/checks';
-import { afterChanges, Cancelled, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import {
+  afterChanges,
+  Cancelled,
+  causedBy,
+  errorMessage,
+  Failure,
+  throwIfCancelled,
+} from '../../core/model/failure';
 import { monitoredName } from '../../core/model/health/node-health';
 import { namesOf } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
@@ -283,11 +290,10 @@ class RemovalSteps {
       return [];
     } catch (error) {
       throw new Failure(text('{0} was removed, but the remaining nodes have a problem', removed.name), {
-        why: errorMessage(error),
+        ...causedBy(error),
         next: text('Use {0} to see what is wrong.', userAction('showStatus')),
         remedies: ['openDashboard', 'showLog'],
         about: remaining.id,
-        cause: error,
       });
     }
   }

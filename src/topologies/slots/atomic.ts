@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { causedBy, Failure } from '../../core/model/failure';
 import { type JobState, type SlotJob, slotJobs } from '../../core/model/parse/slot-jobs';
 import { rangesOf } from '../../core/model/slot-ranges';
 import type { ServerFacts } from '../../core/model/snapshot';
@@ -241,10 +241,9 @@ const rangeWords = (move: CountedMove): string[] => rangesOf(slotsOf(move)).flat
 
 const lost = (source: MigrationNode, cause: unknown) =>
   new Failure(text('{0} stopped responding while its keys were migrated', source.name), {
-    why: errorMessage(cause),
+    ...causedBy(cause),
     next: text('The servers may finish the migration by themselves. If not, the slots stay where they were.'),
     remedies: ['retry', 'showLog'],
-    cause,
   });
 
 const ANSWER_MS = 5000;

@@ -137,12 +137,8 @@ export async function inheritBesideKeys(
     (node) => !serving.includes(node) && leaving.some(({ id }) => id === node.id),
   );
   if (topology.shape !== 'cluster' || leavers.length === 0) return [];
-  const nodes = new MigrationNodes(monitor, topology);
-  try {
-    const readAll = (some: typeof masters) => settleAll(some.map(({ id }) => read(nodes, id)));
-    const plan = planInheritance(await readAll(leavers), await readAll(serving));
-    return await carry(nodes, mode === 'copy' ? plan : { ...plan, deliveries: [] }, operation);
-  } finally {
-    nodes.close();
-  }
+  using nodes = new MigrationNodes(monitor, topology);
+  const readAll = (some: typeof masters) => settleAll(some.map(({ id }) => read(nodes, id)));
+  const plan = planInheritance(await readAll(leavers), await readAll(serving));
+  return await carry(nodes, mode === 'copy' ? plan : { ...plan, deliveries: [] }, operation);
 }

@@ -1,4 +1,4 @@
-import { errorMessage, existing, Failure } from '../../core/model/failure';
+import { causedBy, errorMessage, existing, Failure } from '../../core/model/failure';
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
 import type { MigrationEstimate, Move } from '../../core/model/slots/migration-progress';
 import { readSlotStats, type SlotMetric, type SlotStats, UNTOLD } from '../../core/model/slots/slot-stats';
@@ -33,7 +33,7 @@ export async function estimateMigration(
       const { name = move.from, answer } = nodeOf(move.from) ?? {};
       const allKeys = answer?.kind === 'data' ? answer.server.keys : 0;
       return estimateBytes(await monitor.connectionTo(move.from), move, allKeys).catch((error: unknown) => {
-        throw new Failure(text('{0} is not responding', name), { why: errorMessage(error), cause: error });
+        throw new Failure(text('{0} is not responding', name), causedBy(error));
       });
     }),
   );

@@ -272,7 +272,6 @@ class MigrationCounter {
       keysPerSecond: state === 'paused' || ms === 0 ? 0 : Math.round((keys * 1000) / ms),
       // Estimated from the rate of keys; undefined while that is unknown or no keys are moving.
       remainingMs: ms < 500 || keys <= 0 ? undefined : Math.round((keysLeft * ms) / keys),
-      startedAt: this.#startedAt,
       current: this.#current(),
       remarks: [...this.#remarks],
     };

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { causedBy, Failure } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { eachSlot, includesSlot } from '../../core/model/slot-ranges';
 import type { Move } from '../../core/model/slots/migration-progress';
@@ -69,13 +69,11 @@ export async function checkOnNodes<T>(
   topology: TopologySnapshot,
   check: (nodes: MigrationNodes) => Promise<T>,
 ): Promise<T> {
-  const nodes = new MigrationNodes(monitor, topology);
+  using nodes = new MigrationNodes(monitor, topology);
   try {
     return await check(nodes);
   } catch (error) {
     throw explained(text('{0} could not be checked', topology.name), error);
-  } finally {
-    nodes.close();
   }
 }
 
@@ -138,6 +136,10 @@ export class MigrationNodes {
     return !node || node.container?.state === 'exited' || node.container?.state === 'dead';
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   close(): void {
     for (const { lanes, controls, control, inside } of this.#byId.values())
       for (const connection of [...lanes, ...controls, control, inside]) connection?.close();
@@ -192,9 +194,8 @@ async function tell(
 ): Promise<void> {
   const unanswered = (error: unknown): never => {
     throw new Failure(text('The owner of slots {1} could not be set on {0}', node.name, slots.join(', ')), {
-      why: errorMessage(error),
+      ...causedBy(error),
       remedies: ['showLog'],
-      cause: error,
     });
   };
   let left = slots;

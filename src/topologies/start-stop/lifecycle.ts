@@ -12,7 +12,7 @@ import { assertHolder, stopIdleHolder } from '../../core/docker/networks/shared-
 import { forgetEndedAbsences } from '../../core/docker/records/absence-records';
 import { forgetStopRecords } from '../../core/docker/records/stop-records';
 import { forgetMembers, rememberMembers } from '../../core/docker/records/stopped-topologies';
-import { afterChanges } from '../../core/model/failure';
+import { afterChanges, failAfter } from '../../core/model/failure';
 import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
@@ -28,7 +28,7 @@ import {
 import { userAction } from '../../core/model/user-actions';
 import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
 import { discardSyncSnapshots } from '../backup/snapshots/data-files';
-import { failAfter, type Remark, type Server, type Task } from '../nodes/node-handle';
+import type { Remark, Server, Task } from '../nodes/node-handle';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmStarted } from '../verify/node-states';

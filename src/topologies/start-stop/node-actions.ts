@@ -1,12 +1,13 @@
 import type { EngineAction } from '../../core/activity/timeline-event';
 import type { Application } from '../../core/application';
 import type { Capability } from '../../core/model/capabilities';
+import { failAfter } from '../../core/model/failure';
 import { restarting, starting, stopping } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { failAfter, type Remark, type Server } from '../nodes/node-handle';
+import type { Remark, Server } from '../nodes/node-handle';
 import { runOperation } from '../run-operation';
 import {
   type Confirmation,

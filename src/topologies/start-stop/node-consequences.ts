@@ -2,7 +2,7 @@ import { namesOf } from '../../core/model/node-names';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach } from '../../core/model/util/collections';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { deletedByStopping, type StopOptions } from './lifecycle';
 import { lossByRestarting, lossByStopping } from './newest-copy/before-stop';
@@ -50,7 +50,7 @@ export function sharedContainerWarnings(
   const all = store.topologies.flatMap((topology) => topology.nodes);
   return [...new Set(chosen.flatMap(({ container }) => container?.id ?? []))].flatMap((id) => {
     const isIn = ({ container }: NodeSnapshot): boolean => container?.id === id;
-    const servers = groupBy(all.filter(isIn), ({ port }) => port).map(([first]) => first);
+    const servers = firstOfEach(all.filter(isIn), ({ port }) => port);
     const other = servers.find(({ port }) => !chosen.some((node) => isIn(node) && node.port === port));
     return other ? describe(containerOf(other).name, namesOf(servers)) : [];
   });

@@ -3,7 +3,7 @@ import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { putFiles, readFile } from '../../core/docker/files/files';
 import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { causedBy, Failure } from '../../core/model/failure';
 import type { Issuer } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -43,13 +43,12 @@ export async function issuerOf(
   } catch (error) {
     if (error instanceof Failure) throw error;
     throw new Failure(text('The certificate authority of {0} cannot be used', topology.name), {
-      why: errorMessage(error),
+      ...causedBy(error),
       next: text(
         'Restore {0} and {1} in a node’s volume, or create the topology again.',
         CA_CERTIFICATE,
         CA_KEY,
       ),
-      cause: error,
     });
   }
 }

@@ -4,7 +4,7 @@ import type { LintProblem } from '../../compose/lint/lint-result';
 import { UnreadableFile } from '../../compose/read/limits';
 import { withCause } from '../../core/model/failure';
 import type { StartProblem } from '../../core/model/observed/next-start';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach } from '../../core/model/util/collections';
 import type { Place } from '../../core/startup/traced';
 import { localize, t } from '../core/localize';
 import type { CheckedProject, RunningProject } from './checked-project';
@@ -55,7 +55,7 @@ export function marksOf(projects: readonly CheckedProject[], running: readonly R
     ),
   ];
   // Several open files, and several topologies, may be of one project.
-  return groupBy(all, ({ rule, place, lines }) => `${spotOf(rule, place)} ${lines}`).map(([mark]) => mark);
+  return firstOfEach(all, ({ rule, place, lines }) => `${spotOf(rule, place)} ${lines}`);
 }
 
 function liveMark(problem: StartProblem, place: Place, { findings }: RunningProject): Mark {

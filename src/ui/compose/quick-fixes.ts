@@ -16,7 +16,7 @@ import type { FixScope, LintFix, LintProblem } from '../../compose/lint/lint-res
 import type { LintRule } from '../../compose/rules';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
-import { groupBy } from '../../core/model/util/collections';
+import { firstOfEach } from '../../core/model/util/collections';
 import type { Place } from '../../core/startup/traced';
 import type { CommandId } from '../command-ids';
 import { joinNames, localize, t } from '../core/localize';
@@ -87,9 +87,9 @@ export function codeActions(
     project.problems.filter(({ place }) => isHere(place)).flatMap((one) => accept(project, one)),
   );
   // Several open files may be of one project.
-  return groupBy([...actions, ...live.flatMap(patchActions), ...accepting], ({ title, command }) =>
+  return firstOfEach([...actions, ...live.flatMap(patchActions), ...accepting], ({ title, command }) =>
     JSON.stringify([title, command?.arguments?.[1]]),
-  ).map(([one]) => one);
+  );
 }
 
 export function allowedFix({ project, running }: ProjectInUse, scope: FixScope): LintFix | undefined {

@@ -10,6 +10,7 @@ import {
 import type { AssistantTool } from '../../api/core/tool';
 import type { ToolName } from '../../api/core/tool-inputs';
 import { findSession, findTopology } from '../../core/monitor/lookup';
+import type { ResolveConflict } from '../../diagnosis/repair/plans/repair-plan';
 import type { Question } from '../../topologies/proposal';
 import type { CommandContext } from './command-context';
 import { errorSentence, localize } from './localize';
@@ -77,9 +78,7 @@ export function whenInvoked(
           const tool = await load();
           const meant = await contextForEngine(context, input);
           const operation = { signal: abort.signal, step: () => {} };
-          const said = await tool.act(meant, input, operation, async (conflict) =>
-            (await import('../deferred')).decideConflict(conflict),
-          );
+          const said = await tool.act(meant, input, { operation, decide });
           return new LanguageModelToolResult([new LanguageModelTextPart(said)]);
         } finally {
           listening.dispose();
@@ -94,6 +93,8 @@ function messageOf({ remarks, lines }: Question): MarkdownString {
   for (const remark of remarks) message.appendMarkdown(`${escapeMarkdown(localize(remark))}\n\n`);
   return message.appendCodeblock(lines.map(localize).join('\n'));
 }
+
+const decide: ResolveConflict = async (conflict) => (await import('../deferred')).decideConflict(conflict);
 
 /** Rethrows errors with the message that a user would see, for the assistant to read. */
 async function inWords<T>(act: () => Promise<T>): Promise<T> {

@@ -1,6 +1,6 @@
 import { win32 } from 'node:path';
 import { commands, type TextDocument, Uri, window, workspace } from 'vscode';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { causedBy, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
@@ -69,10 +69,7 @@ export async function openFile(uri: Uri): Promise<TextDocument> {
   try {
     return await workspace.openTextDocument(uri);
   } catch (error) {
-    throw new Failure(text('{0} could not be read', placeOf(uri)), {
-      why: errorMessage(error),
-      cause: error,
-    });
+    throw new Failure(text('{0} could not be read', placeOf(uri)), causedBy(error));
   }
 }
 

@@ -152,7 +152,7 @@ test('the console keeps a topology at the first write, and a tool says so in its
 
   const input = { topology: (await leftover()).name, maxmemoryMb: 64 };
   await TOOLS.apply.confirm?.(told, input);
-  const result = await TOOLS.apply.act(told, input, work(), async () => 'leave');
+  const result = await TOOLS.apply.act(told, input, { operation: work(), decide: async () => 'leave' });
   expect(result).toContain(`${input.topology} is now a permanent topology`);
 });
 

@@ -176,7 +176,9 @@ test('canceling writes nothing and leaves no backup, and Restricted Mode mounts 
 test('an assistant gets the command that backs up instead of the patch, as long as there are keys', async () => {
   const project = await withOwnKeys();
   const call = async () =>
-    JSON.parse(await lintTool.act(app, { path: project.root }, work(), async () => 'leave'));
+    JSON.parse(
+      await lintTool.act(app, { path: project.root }, { operation: work(), decide: async () => 'leave' }),
+    );
   const { note, projects } = await call();
   expect([note, projects[0].fix]).toEqual([expect.stringMatching(/ lint .* --fix$/), undefined]);
   expect(await backupsOf(project)).toEqual([]);

@@ -2,7 +2,6 @@ import type { MigrationEstimate, MigrationProgress } from '../../../src/core/mod
 import { text } from '../../../src/core/model/text';
 import type { PageSnapshot } from '../../../src/protocol';
 import { cluster } from './cluster';
-import { NOW } from './nodes';
 
 /** Three masters with slots, and one without any yet. */
 export const withEmptyMaster = (): PageSnapshot =>
@@ -25,7 +24,6 @@ export const running = (over: Partial<MigrationProgress> = {}): MigrationProgres
   keysTotal: 250_013,
   keysPerSecond: 78_100.4,
   remainingMs: 2400,
-  startedAt: NOW - 800,
   current: [
     { from: 'orders/orders-7000', to: 'orders/orders-7004', slots: [[1024, 1039]] },
     { from: 'orders/orders-7002', to: 'orders/orders-7004', slots: [[6485, 6500]] },

@@ -50,7 +50,7 @@ test('a loss is accepted only if the confirmation said so', async () => {
   );
   const app = {} as Application;
   const act = (input: object): Promise<string> =>
-    tool.act(app, input, { signal: NEVER, step() {} }, async () => 'leave');
+    tool.act(app, input, { operation: { signal: NEVER, step() {} }, decide: async () => 'leave' });
   const [careful, lossy] = [{ topology: 'a' }, { topology: 'a', acceptLoss: true }];
   await tool.confirm?.(app, careful);
   await expect(act(lossy)).rejects.toThrow('no longer available');
@@ -101,7 +101,7 @@ test('the question and the result say what became of unknown arguments', async (
     'These unknown arguments were ignored: “dryRun”. This tool takes only topology, node, acceptLoss.',
   ];
   expect((await tool.confirm?.(app, input))?.remarks.map((remark) => render(remark))).toEqual(notes);
-  expect(await tool.act(app, input, { signal: NEVER, step() {} }, async () => 'leave')).toBe(
-    ['Done.', ...notes].join('\n'),
-  );
+  expect(
+    await tool.act(app, input, { operation: { signal: NEVER, step() {} }, decide: async () => 'leave' }),
+  ).toBe(['Done.', ...notes].join('\n'));
 });

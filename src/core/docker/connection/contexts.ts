@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage, Failure } from '../../model/failure';
+import { causedBy, Failure } from '../../model/failure';
 import { text } from '../../model/text';
 import { parseJson } from '../../model/util/json';
 import { ignoring, isMissingFile } from '../engine-errors';
@@ -74,10 +74,9 @@ export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Pr
   } catch (error) {
     if (isMissingFile(error)) return undefined;
     throw new Failure(text('{0} cannot be read', path), {
-      why: errorMessage(error),
+      ...causedBy(error),
       next: text('Correct the file, or choose a Docker context here.'),
       remedies: ['chooseContext'],
-      cause: error,
     });
   }
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
-import { errorMessage, Failure } from '../../model/failure';
+import { causedBy, Failure } from '../../model/failure';
 import type { Engine } from '../engine';
 import { exec, openExec } from '../exec/exec';
 import { unwritable } from './files';
@@ -116,7 +116,7 @@ export async function stageFile(
       if (input) shell.write(input);
       if ((await replies.next()).done) throw new Error(shell.stderr.trim() || 'its shell has ended');
     } catch (error) {
-      throw new Failure(unwritable(to.path, to.container), { why: errorMessage(error), cause: error });
+      throw new Failure(unwritable(to.path, to.container), causedBy(error));
     } finally {
       clearTimeout(timer);
     }

@@ -59,8 +59,6 @@ export interface MigrationProgress {
   readonly keysPerSecond: number;
   /** ms; undefined if it cannot be estimated yet. */
   readonly remainingMs: number | undefined;
-  /** ms since 1970. */
-  readonly startedAt: number;
   /** The moves in progress right now. */
   readonly current: readonly Move[];
   /** Notes for the user: a fallback to another method and its reason, big keys, waiting for a replica. */

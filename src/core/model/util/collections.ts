@@ -7,6 +7,10 @@ export const distinctBy = <T>(items: readonly T[], keyOf: (item: T) => unknown):
   ...new Map(items.map((item) => [keyOf(item), item])).values(),
 ];
 
+/** One item for each key, in order of appearance. Of items with the same key, the first one stays. */
+export const firstOfEach = <T>(items: readonly T[], keyOf: (item: T) => unknown): T[] =>
+  groupBy(items, keyOf).map(([first]) => first);
+
 export const only = <T>(items: readonly T[]): T | undefined => (items.length === 1 ? items[0] : undefined);
 
 /** Of items that occur equally often, the first. */

@@ -6,7 +6,7 @@ import {
   replaceContainer,
 } from '../../../core/docker/containers/replace-container';
 import type { Engine } from '../../../core/docker/engine';
-import { errorMessage, existing, Failure } from '../../../core/model/failure';
+import { causedBy, errorMessage, existing, Failure } from '../../../core/model/failure';
 import { LockLost, NEVER } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -115,12 +115,11 @@ async function returned(replacing: Replacing): Promise<void> {
 
 const notReached = (node: NodeSnapshot, error: unknown): Failure =>
   new Failure(text('The new container of {0} has not responded yet', node.name), {
-    why: errorMessage(error),
+    ...causedBy(error),
     next: text(
       'The new container may have accepted writes, so it was kept. The old container is stopped, but still exists.',
     ),
     remedies: ['showLog'],
-    cause: error,
   });
 
 export interface Changes {

@@ -135,8 +135,12 @@ async function expectNoSecretEmitted(
     processes: [...running, ...processes()],
     documents: await documents(fixture, topology),
     tools: [
-      await listTool.act(context, {}, { signal, step() {} }, leave),
-      await readTool.act(context, { topology: spec.name }, { signal, step() {} }, leave),
+      await listTool.act(context, {}, { operation: { signal, step() {} }, decide: leave }),
+      await readTool.act(
+        context,
+        { topology: spec.name },
+        { operation: { signal, step() {} }, decide: leave },
+      ),
     ],
     given: await givenAway(fixture, topology),
     activity: page.end(),

@@ -18,7 +18,9 @@ test('a failover that was confirmed does not demote the chosen replica if that h
 
   const changed = 'The topology has changed since the plan was shown';
   await expect(failOver(app, shown, chosen.id, work())).rejects.toThrow(changed);
-  await expect(failOverTool.act(app, input, work(), async () => 'leave')).rejects.toThrow(changed);
+  await expect(
+    failOverTool.act(app, input, { operation: work(), decide: async () => 'leave' }),
+  ).rejects.toThrow(changed);
   const now = await fixture.monitor.askAll(shown.id);
   expect(now?.nodes.filter((n) => observedRole(n) === 'master').map(({ id }) => id)).toEqual([chosen.id]);
 });

@@ -13,7 +13,9 @@ async function call(input: object, isTrusted = true): Promise<PlainLint> {
     monitor: { hasEngine: async () => false },
     isTrusted: () => isTrusted,
   } as Application;
-  return JSON.parse(await lintTool.act(app, input, { signal: NEVER, step() {} }, async () => 'leave'));
+  return JSON.parse(
+    await lintTool.act(app, input, { operation: { signal: NEVER, step() {} }, decide: async () => 'leave' }),
+  );
 }
 
 test('an assistant gets the problems and the patch, which is not applied', async () => {

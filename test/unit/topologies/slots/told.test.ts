@@ -16,7 +16,6 @@ const progress: MigrationProgress = {
   keysTotal: 40,
   keysPerSecond: 31_000.7,
   remainingMs: 6400,
-  startedAt: 1,
   current: [],
   remarks: [],
 };

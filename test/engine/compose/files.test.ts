@@ -66,7 +66,7 @@ test('files that are not as they were are left alone, and the result says why', 
   expect(await refusal(COMPOSE.replace('localhost', 'mastr'))).toMatch(
     /change “--replicaof mastr 6379” to “--replicaof master 6379”.*has been changed since/s,
   );
-  expect(await refusal(COMPOSE.replaceAll('8.0', '7.0'))).toContain('no longer define');
+  expect(await refusal(COMPOSE.replaceAll('8.8', '7.0'))).toContain('no longer define');
   expect(await refusal(`${COMPOSE}  other: [`)).toContain('not valid YAML');
   expect(await refusal(`${COMPOSE}    no_such_key: 1\n`)).toContain('“docker compose config” failed');
 

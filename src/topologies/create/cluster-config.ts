@@ -1,44 +1,35 @@
 import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
+import type { IntendedRole } from '../../core/model/snapshot';
 import { type ClusterSpec, nodeCount } from '../../core/model/spec';
 
-/** A member of a cluster that is about to be created. */
-export interface PlannedClusterNode extends Pick<NodesConfLine, 'id' | 'address' | 'port' | 'shardId'> {
-  readonly shard: number;
-  readonly role: 'master' | 'replica';
-  /** The slots of its shard. */
-  readonly slots: SlotRange;
+interface Member extends Pick<NodesConfLine, 'address' | 'port'> {
+  readonly shard: number | undefined;
+  readonly role: IntendedRole;
 }
 
 /**
- * Whether a node starts as the master of its shard. In a small cluster that is the shard's last replica, if it has one;
- * the intended master starts as a replica and takes over.
+ * The lines of the nodes.conf that the members of a new cluster start with, in their order. Config epochs are distinct
+ * (1 … masters).
  *
- * The reason: a server that starts as master refuses writes for two seconds (CLUSTER_WRITABLE_DELAY, cluster_legacy.c),
- * but a replica that takes over does not. The detour halves the time it takes to create a small cluster.
+ * In a small cluster, a shard's last replica starts as its master, if it has one; the intended master starts as a replica
+ * and takes over. The reason: a server that starts as master refuses writes for two seconds (CLUSTER_WRITABLE_DELAY,
+ * cluster_legacy.c), but a replica that takes over does not. The detour halves the time it takes to create a small cluster.
  */
-function startsAsMaster(node: PlannedClusterNode, all: readonly PlannedClusterNode[]): boolean {
-  const family = all.filter((n) => n.shard === node.shard);
-  const detour = mastersTakeOver(all.filter((n) => n.role === 'master').length);
-  return node === (detour ? family.at(-1) : family.find((n) => n.role === 'master'));
-}
-
-/** The nodes.conf a member of a new cluster starts with. Config epochs are distinct (1 … masters). */
-export function nodesConf(
-  all: readonly PlannedClusterNode[],
-  me: PlannedClusterNode,
-  server: ServerVersion,
-  tls: boolean,
-): string {
-  const lines = all.map((n): NodesConfLine => {
-    const starter = all.find((o) => o.shard === n.shard && startsAsMaster(o, all));
-    return {
-      ...n,
-      epoch: n.shard + 1,
-      ...(starter === n ? { slots: [n.slots] } : { slots: [], masterId: starter?.id ?? '-' }),
-    };
+export function newClusterLines(
+  members: readonly Member[],
+  masters: number,
+  randomId: () => string,
+): NodesConfLine[] {
+  const shards = allotSlots(masters).map((range) => ({ shardId: randomId(), slots: [range] }));
+  const all = members.map((member) => ({ ...member, id: randomId(), shard: member.shard ?? 0 }));
+  return all.map(({ id, address, port, shard }, i) => {
+    const { shardId = '', slots = [] } = shards[shard] ?? {};
+    const family = all.filter((one) => one.shard === shard);
+    const starter = mastersTakeOver(masters) ? family.at(-1) : family.find(({ role }) => role === 'master');
+    const line = { id, address, port, shardId, epoch: shard + 1 };
+    return starter === all[i] ? { ...line, slots } : { ...line, slots: [], masterId: starter?.id ?? '-' };
   });
-  return nodesConfText(lines, me.id, server, tls);
 }
 
 export interface NodesConfLine {
@@ -89,7 +80,7 @@ const MAX_TAKING_OVER = 8;
 
 /**
  * Whether the intended masters start as replicas and take over their shards, which saves two seconds (see
- * `startsAsMaster`). Only in small clusters: if a server learns that a node was a replica only after learning that it
+ * `newClusterLines`). Only in small clusters: if a server learns that a node was a replica only after learning that it
  * is now master, it makes the two each other's replica and follows the cycle forever (Redis 7.2 to 8.0; valkey#1015,
  * valkey#609). That takes messages that overtake each other, which happens with many nodes on few cores.
  */

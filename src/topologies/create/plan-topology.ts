@@ -3,7 +3,7 @@ import type { ServerVersion } from '../../core/model/images/server-version';
 import type { Secrets } from '../../core/model/secrets';
 import type { IntendedRole } from '../../core/model/snapshot';
 import { nodeCount, type Spec } from '../../core/model/spec';
-import { allotSlots, nodesConf, type PlannedClusterNode } from './cluster-config';
+import { newClusterLines, nodesConfText } from './cluster-config';
 import { placeNodes } from './placement';
 import { confName, redisConf, sentinelConf, serverCommand } from './server-config';
 import { tlsFiles } from './tls';
@@ -96,7 +96,7 @@ export function planTopology(input: PlanInput): Plan {
   const places = placeNodes(addressed, input.machines ?? []);
   const isCluster = spec.shape === 'cluster';
   const clusterNodes =
-    isCluster && !input.unconnected ? clusterMembers(places, spec.masters, input.randomId) : [];
+    isCluster && !input.unconnected ? newClusterLines(places, spec.masters, input.randomId) : [];
   const nodeTimeoutMs = isCluster && input.unconnected ? spec.nodeTimeoutMs : undefined;
   const nodes = places.map((place, i): PlannedNode => {
     const member = clusterNodes[i];
@@ -104,7 +104,7 @@ export function planTopology(input: PlanInput): Plan {
     if (!member) return node;
     const conf = {
       name: 'nodes.conf',
-      content: nodesConf(clusterNodes, member, input.server, spec.tls === true),
+      content: nodesConfText(clusterNodes, member.id, input.server, spec.tls === true),
     };
     return { ...node, files: [...node.files, conf] };
   });
@@ -142,22 +142,4 @@ export function planNode(
     ],
     command: serverCommand(server, sentinel),
   };
-}
-
-function clusterMembers(
-  places: readonly AddressedNode[],
-  masters: number,
-  randomId: () => string,
-): PlannedClusterNode[] {
-  const slots = allotSlots(masters);
-  const shardIds = slots.map(() => randomId());
-  return places.map((p) => ({
-    id: randomId(),
-    address: p.address,
-    port: p.port,
-    shard: p.shard ?? 0,
-    shardId: shardIds[p.shard ?? 0] ?? '',
-    role: p.role === 'master' ? 'master' : 'replica',
-    slots: slots[p.shard ?? 0] ?? [0, 0],
-  }));
 }

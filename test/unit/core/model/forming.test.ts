@@ -5,8 +5,9 @@ import {
   formedCommands,
   formingLines,
   mastersTakeOver,
-  nodesConf,
-  type PlannedClusterNode,
+  type NodesConfLine,
+  newClusterLines,
+  nodesConfText,
 } from '../../../../src/topologies/create/cluster-config';
 
 const spec = (change: Partial<ClusterSpec> = {}): ClusterSpec => ({
@@ -37,16 +38,16 @@ describe('while a cluster is formed', () => {
 });
 
 const hex = (n: number) => n.toString(16).padStart(40, '0');
-const planned = (masters: number): PlannedClusterNode[] =>
-  Array.from({ length: masters * 2 }, (_, i) => ({
-    id: hex(i + 1),
+function planned(masters: number): NodesConfLine[] {
+  const members = Array.from({ length: masters * 2 }, (_, i) => ({
     address: `10.0.0.${i + 2}`,
     port: 7000 + i,
     shard: Math.floor(i / 2),
-    shardId: hex(1000 + Math.floor(i / 2)),
-    role: i % 2 === 0 ? 'master' : 'replica',
-    slots: [i, i],
+    role: i % 2 === 0 ? ('master' as const) : ('replica' as const),
   }));
+  let ids = 0;
+  return newClusterLines(members, masters, () => hex(++ids));
+}
 
 test.each([
   [3, true],
@@ -54,9 +55,9 @@ test.each([
   [9, false],
 ])('with %s masters, that masters start as replicas is %s', (masters, detour) => {
   const all = planned(masters);
-  const [first] = all as [PlannedClusterNode];
+  const [first] = all as [NodesConfLine];
   const { peers } = parseClusterNodes(
-    nodesConf(all, first, { product: 'redis', major: 8, minor: 0, full: '8.0.0' }, false),
+    nodesConfText(all, first.id, { product: 'redis', major: 8, minor: 0, full: '8.0.0' }, false),
   );
   expect(mastersTakeOver(masters)).toBe(detour);
   expect(peers.find((p) => p.id === first.id)?.flags).toContain(detour ? 'slave' : 'master');

@@ -3,7 +3,7 @@ import { passwordIn } from '../../../../src/core/model/config/directives';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
 import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
-import { nodesConf } from '../../../../src/topologies/create/cluster-config';
+import { nodesConfText } from '../../../../src/topologies/create/cluster-config';
 import { nodeSpecs, planTopology } from '../../../../src/topologies/create/plan-topology';
 import { redisConf } from '../../../../src/topologies/create/server-config';
 
@@ -104,16 +104,15 @@ test('shard ids stand in nodes.conf from 7.2 on, which would refuse others, and 
       id: 'a'.repeat(40),
       address: '10.0.0.2',
       port: 7000,
-      shard: 0,
       shardId: 'b'.repeat(40),
-      role: 'master',
-      slots: [0, 16383],
+      epoch: 1,
+      slots: [[0, 16383]],
     },
   ] as const;
-  expect(nodesConf(members, members[0], server, false)).toContain(
+  expect(nodesConfText(members, members[0].id, server, false)).toContain(
     '10.0.0.2:7000@17000,,tls-port=0,shard-id=',
   );
-  expect(nodesConf(members, members[0], { ...server, major: 7, minor: 0 }, false)).toContain(
+  expect(nodesConfText(members, members[0].id, { ...server, major: 7, minor: 0 }, false)).toContain(
     '10.0.0.2:7000@17000 myself,master',
   );
 });

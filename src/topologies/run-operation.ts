@@ -12,7 +12,7 @@ import { Cancelled, errorMessage, Failure, withCause } from '../core/model/failu
 import { LockLost, type OperationContext } from '../core/model/operation-context';
 import type { Effects, TopologySnapshot } from '../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../core/model/sources';
-import { type Text, text } from '../core/model/text';
+import { joinTexts, type Text, text } from '../core/model/text';
 import type { NodeControl } from '../core/monitor/roles';
 import { rest } from '../core/wait';
 import { endLeftLockouts } from './backup/lockout/admit-clients';
@@ -184,6 +184,16 @@ async function onTimeline<T>(
     throw error;
   }
 }
+
+/** The outcome of an operation, followed by its remarks. */
+export const endedWith =
+  (done: Text) =>
+  (remarks: readonly Text[]): Ending => {
+    const all = joinTexts(remarks, ' ');
+    return all
+      ? { severity: 'warning', what: text('{0}. {1}', done, all) }
+      : { severity: 'good', what: done };
+  };
 
 /** The timeline's description of an operation that failed or was canceled. */
 export function failedEntry(doing: Text, error: unknown): Ending {

@@ -7,9 +7,10 @@ import { POD_NAME_LABEL, portsOf, selects, servicesOf } from './services';
 export function podFacts(
   pod: ApiPod,
   container: ApiContainer,
-  { namespace, kubectl, services, pods }: NamespaceListing,
+  listing: NamespaceListing,
   servers: readonly ApiPod[],
 ): PodFacts {
+  const { namespace, kubectl, services } = listing;
   const { metadata, spec, status } = pod;
   const own = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].find(
     ({ name }) => name === container.name,
@@ -65,7 +66,7 @@ export function podFacts(
       Boolean(dnsName) && (ready?.status === 'True' || headless?.spec.publishNotReadyAddresses === true),
     ports: portsOf(pod).map(({ containerPort }) => containerPort),
     hasNameLabel: metadata.labels?.[POD_NAME_LABEL] === metadata.name,
-    services: servicesOf(pod, services, pods),
+    services: servicesOf(pod, listing),
     rescueSpec: rescueSpecOf(pod, container, lasting),
   };
 }

@@ -1,6 +1,6 @@
 // No field says what a Service is for. Charts and operators show it in the selector, the labels or the name.
 import type { PodService } from '../../core/model/observed/pod-facts';
-import type { ApiContainer, ApiPod, ApiService } from './api-types';
+import type { ApiContainer, ApiPod, ApiService, NamespaceListing } from './api-types';
 
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 
@@ -32,11 +32,7 @@ export function selects({ spec: { selector = {} } }: ApiService, { metadata }: A
 }
 
 /** The Services that select any pod, and those that would select this one but for a label that names no other release. */
-export function servicesOf(
-  pod: ApiPod,
-  services: readonly ApiService[],
-  pods: readonly ApiPod[],
-): PodService[] {
+export function servicesOf(pod: ApiPod, { services, pods }: NamespaceListing): PodService[] {
   const { labels = {} } = pod.metadata;
   const ports = portsOf(pod);
   return services.flatMap((service): PodService[] => {

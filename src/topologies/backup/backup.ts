@@ -7,11 +7,11 @@ import { loading } from '../../core/model/health/effects';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { joinTexts, type Text, text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { settlePorts } from '../create/published-ports';
 import { loadedTopology } from '../loaded-topology';
-import { runOperation } from '../run-operation';
+import { endedWith, runOperation } from '../run-operation';
 import { totalBytes, totalKeys } from './backup-layout';
 import { createBackup, deleteBackup } from './create-backup';
 import { keyHolders } from './data-masters';
@@ -101,9 +101,8 @@ function tell(app: Application, id: string, backup: Backup, restored: Restored):
 
 /** Adds the remarks to a summary, and notes both in the timeline. */
 function report({ timeline }: Application, id: string, summary: Text, { remarks = [] }: Restored): Text {
-  const more = joinTexts(remarks, ' ');
-  const what = more ? text('{0}. {1}', summary, more) : summary;
-  timeline.note(id, { severity: more ? 'warning' : 'good', topic: 'data', what, nodes: [] });
+  const { severity, what } = endedWith(summary)(remarks);
+  timeline.note(id, { severity, topic: 'data', what, nodes: [] });
   return what;
 }
 

@@ -6,14 +6,14 @@ import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { majorityOf } from '../../core/model/sizes';
 import type { JoiningNode, TopologySnapshot } from '../../core/model/snapshot';
-import { joinTexts, type Text, text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { findNodeByName, mastersOf, sentinelNodes } from '../../core/model/topology';
 import { selectNode } from '../../core/select-node';
 import { settlePorts } from '../create/published-ports';
 import { proposeFailover } from '../failover/failover';
 import { stepLines } from '../failover/failover-plan';
 import { type Proposal, without } from '../proposal';
-import { runOperation } from '../run-operation';
+import { endedWith, runOperation } from '../run-operation';
 import { checkInheritance, checkMoves } from '../slots/check-moves';
 import { addNodes, finishAddition, prepareAddition, removeAddition } from './add-nodes';
 import type { AdditionPlan, AdditionRequest } from './plan-addition';
@@ -91,16 +91,6 @@ export async function shrinkTopology(
   );
   return ended(remarks).what;
 }
-
-/** The outcome of an operation, followed by its remarks. */
-const endedWith =
-  (done: Text) =>
-  (remarks: readonly Text[]): { severity: 'good' | 'warning'; what: Text } => {
-    const all = joinTexts(remarks, ' ');
-    return all
-      ? { severity: 'warning', what: text('{0}. {1}', done, all) }
-      : { severity: 'good', what: done };
-  };
 
 export interface Scaled {
   /** Names of the nodes that were added or removed. */

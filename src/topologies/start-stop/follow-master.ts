@@ -27,6 +27,9 @@ import { placeOf } from './roles-at-start';
 /** What to send to a node as soon as it responds. It is repeated while the node loads its data, and may return a warning. */
 export type AfterStart = readonly [nodeId: string, act: () => Promise<Text | undefined>];
 
+export const roleNotSet = (name: string): Text =>
+  text('{0} was started, but its role could not be set', name);
+
 interface Follower extends Task {
   readonly node: NodeSnapshot;
   /** For a node that is paused or cut off: the reply by which its data was judged. */
@@ -66,17 +69,23 @@ export async function follow(follower: Follower, master: NodeSnapshot): Promise<
 }
 
 /**
- * For a paused replica that may obey an outdated order to become master when it wakes up. It needs no backup: that order also
- * disconnects its clients, and no sentinel sends any to it.
+ * For a replica that has just woken up, and may have obeyed an outdated order to become master. It needs no backup: that order
+ * also disconnects its clients, and no sentinel sends any to it.
+ * @throws Failure
  */
-export function followIfPromoted({ monitor, topology, node }: Follower, master: NodeSnapshot): AfterStart {
-  const demote = async (): Promise<undefined> => {
-    const connection = await monitor.connectionTo(node.id);
-    if (parseInfo(String(await connection.run(['INFO', 'replication']))).get('role') !== 'master') return;
-    const saving = topology.origin === 'created' ? [REWRITE] : [];
-    await connection.runAll([replicaOfCommand(placeOf(topology, master)), ...saving]);
-  };
-  return [node.id, demote];
+export async function followIfPromoted(
+  { monitor, topology, node }: Follower,
+  master: NodeSnapshot,
+): Promise<void> {
+  // Discovery takes a master that no sentinel knows for a topology of its own.
+  const all = monitor.store.topologies.flatMap(({ nodes }) => nodes);
+  const woken = all.find((one) => one.container?.id === node.container?.id && one.port === node.port) ?? node;
+  if ((await readInfo(monitor, woken, 'replication')).get('role') !== 'master') return;
+  const saving = topology.origin === 'created' ? [REWRITE] : [];
+  const connection = await monitor.connectionTo(woken.id);
+  await connection.runAll([replicaOfCommand(placeOf(topology, master)), ...saving]);
+  await monitor.askAll(monitor.store.findNode(woken.id)?.topology.id ?? topology.id);
+  await monitor.relist();
 }
 
 /** A pause of writes could expire during the backup, so the node is a replica of nobody meanwhile. */
@@ -120,6 +129,6 @@ export async function leaveOldMaster({ monitor, topology, operation, node }: Fol
     await connection.run(replicaOfCommand(placeOf(topology, master)));
     if (topology.origin === 'created') await connection.run(REWRITE);
   } catch (error) {
-    throw explained(text('{0} was started, but its role could not be set', node.name), error);
+    throw explained(roleNotSet(node.name), error);
   }
 }

@@ -9,11 +9,11 @@ import { NoRoute } from '../../core/redis/dial';
 import { isLoading, ServerError } from '../../core/redis/reply';
 import { rest } from '../../core/wait';
 import { PROMOTE } from '../failover/failover-plan';
-import { explained, isServerTrouble, type Remark, type Task } from '../nodes/node-handle';
+import { explained, failWith, isServerTrouble, type Remark, type Task } from '../nodes/node-handle';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { ClientGate } from './client-gate';
 import { afterClusterElection, replicasOfAbsent } from './elections';
-import { type AfterStart, follow, followIfPromoted, leaveOldMaster } from './follow-master';
+import { type AfterStart, follow, followIfPromoted, leaveOldMaster, roleNotSet } from './follow-master';
 import { holdAtStart, holdReplica, NOTICED_MS, postponeFailover } from './holds';
 import { informSentinels, withoutMisledSentinels } from './misled-sentinels';
 import { type Step, stepsOf } from './newest-copy/decision';
@@ -37,6 +37,8 @@ const HARMLESS: readonly Step['kind'][] = ['startFirst', 'secondMaster', 'follow
 /** What bring-back.ts does in one topology. */
 export class Return implements Task {
   readonly #afterStart: AfterStart[] = [];
+  /** What comes first for the nodes that are being unpaused. */
+  readonly #afterWaking: (() => Promise<void>)[] = [];
   readonly #remarks: Remark[] = [];
   readonly #starting: readonly NodeSnapshot[];
   #plans: readonly ShardPlan[] = [];
@@ -272,7 +274,7 @@ export class Return implements Task {
     for (const node of returning.filter((one) => isPaused(one) && !this.demoted.includes(one.id))) {
       const server = { ...now, node };
       if (mayWakeAsMaster(node, now.topology) && !wasMaster(server, await examine(now.monitor, server)))
-        this.#afterStart.push(followIfPromoted(server, master));
+        this.#afterWaking.push(() => followIfPromoted(server, master).catch(failWith(roleNotSet(node.name))));
     }
   }
 
@@ -282,6 +284,7 @@ export class Return implements Task {
 
   /** Runs right after some of the nodes were started. @throws Failure, Cancelled */
   async started(nodeIds: readonly string[]): Promise<void> {
+    await settleAll(this.#afterWaking.splice(0).map((act) => act()));
     const isAwaited = (id: string): boolean =>
       this.#hasRecords ||
       this.#gate.isClosed(id) ||
@@ -397,7 +400,7 @@ export class Return implements Task {
         const isRefused = error instanceof ServerError && !isLoading(error);
         if (!isRefused && performance.now() < end) continue;
         if (acts.length === 0) return;
-        throw explained(text('{0} was started, but its role could not be set', node.name), error);
+        throw explained(roleNotSet(node.name), error);
       }
   }
 }

@@ -13,6 +13,11 @@ import { isData, type NodeHandle } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { checkRunning, checkTopology } from '../verify/verify-topology';
 
+export interface Running {
+  readonly spec: Spec;
+  readonly nodes: readonly NodeHandle[];
+}
+
 /** How a server is set up: all that should be the same for every run. */
 export interface NodeSetup {
   readonly settings: ReadonlyMap<string, string>;
@@ -203,11 +208,7 @@ export async function assertUnused(node: NodeHandle, signal: AbortSignal): Promi
  * Deletes all keys, scripts and functions, and checks that the topology is ready and that every node is empty.
  * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
  */
-export async function emptyTopology(
-  spec: Spec,
-  nodes: readonly NodeHandle[],
-  signal: AbortSignal,
-): Promise<void> {
+export async function emptyTopology({ spec, nodes }: Running, signal: AbortSignal): Promise<void> {
   const data = nodes.filter(isData);
   await settleAll(
     data.map((node) =>

@@ -12,7 +12,7 @@ import { type Text, text } from '../../core/model/text';
 import { withFreePorts } from '../create/create';
 import { movedPorts } from '../create/wanted-ports';
 import { interruptedDrillNotes } from '../find-topologies';
-import { explained, isForeseen, type NodeHandle, nodeHandles } from '../nodes/node-handle';
+import { explained, isForeseen, nodeHandles } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { fetchImage, serverVersionOf } from '../servers/inspect-image';
 import {
@@ -21,6 +21,7 @@ import {
   emptyTopology,
   type NodeSetup,
   notAsNew,
+  type Running,
   readSetup,
   resetStatistics,
   restoreSetup,
@@ -43,11 +44,6 @@ export interface ReuseRequest extends Omit<TemporaryRequest, 'avoided'> {
   readonly anyName: boolean;
   /** Is told why a topology is not reused. */
   readonly onNote: (note: Text) => void;
-}
-
-interface Running {
-  readonly spec: Spec;
-  readonly nodes: readonly NodeHandle[];
 }
 
 /** A topology as a run receives it. */
@@ -176,7 +172,7 @@ async function reset(app: Application, id: string, baseline: Baseline, signal: A
   const { spec, nodes } = await runningNodes(app, id);
   if (nodes.length !== baseline.nodes.length) throw notAsNew(spec.name, 'nodes were added or removed');
   await settleAll(nodes.map((node, i) => restoreSetup(node, existing(baseline.setups[i]))));
-  await emptyTopology(spec, nodes, signal);
+  await emptyTopology({ spec, nodes }, signal);
 }
 
 /** Anything may have happened to it since the last run emptied it. */
@@ -199,6 +195,6 @@ async function proveAsNew(
       throw notAsNew(name, `another program listens on [::1]:${port}`);
   }
   await settleAll(baseline.nodes.map((node) => assertUnused(node, operation.signal)));
-  await emptyTopology(baseline.spec, baseline.nodes, operation.signal);
+  await emptyTopology(baseline, operation.signal);
   return baseline;
 }

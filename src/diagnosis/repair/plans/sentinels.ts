@@ -50,7 +50,7 @@ export function planMonitorAnew(repair: RepairOf<'monitorMaster'>, snapshot: Top
   if (!master) return noRepair(text('No master is responding'), undefined, wakeSteps(dataNodes(snapshot)));
   const at = placeToMonitor(snapshot, master);
   if (at.ip === '') return unknownAddress(at.name);
-  const model = settingsOf(snapshot, masterName, repair.sentinels);
+  const model = settingsOf(snapshot, repair);
   const forget = sentinels.flatMap((s) => removal(s, masterName));
   const learn = sentinels.map((s) =>
     monitoring(s, masterName, at, sentinelViewOf(s, masterName) ?? model, snapshot),
@@ -113,11 +113,8 @@ const USE_HOSTNAMES: readonly RedisCommand[] = [
 ];
 
 /** The settings for sentinels that have none: those of a sentinel outside the repair, if there is one. */
-function settingsOf(
-  snapshot: TopologySnapshot,
-  masterName: string,
-  doubted: readonly string[],
-): SentinelView | undefined {
+function settingsOf(snapshot: TopologySnapshot, repair: RepairOf<'monitorMaster'>): SentinelView | undefined {
+  const { masterName, sentinels: doubted } = repair;
   const views = (nodes: readonly NodeSnapshot[]) => nodes.flatMap((n) => sentinelViewOf(n, masterName) ?? []);
   return views(snapshot.nodes.filter((n) => !doubted.includes(n.id)))[0] ?? views(snapshot.nodes)[0];
 }

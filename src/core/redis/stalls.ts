@@ -24,7 +24,7 @@ export class LookupStalls {
   #checking: Promise<boolean> | undefined;
 
   constructor({ isWaitingForDns, isSentinel }: Target) {
-    // Waiting does not help with a sentinel (sentinel-stalls.ts).
+    // Waiting does not help with a sentinel (stalls.ts).
     this.#isWaitingForDns = isSentinel ? undefined : isWaitingForDns;
   }
 

@@ -124,18 +124,21 @@ const drasticRemark = (advice: Finding): Text =>
 export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
   findings
     .filter((one) => isOwnersChoice(one) && findingToRepair(findings, one.id))
-    .map((choice) =>
-      inEditor(
-        text(
-          '{0}. This is left as you configured it. To change it, repair it by name: {1}',
-          choice.what,
-          findingName(choice),
-        ),
+    .map((choice) => {
+      const byName = text(
+        '{0}. This is left as you configured it. To change it, repair it by name: {1}',
+        choice.what,
+        findingName(choice),
+      );
+      // The dashboard has no button for a repair that is withheld.
+      if (choice.withheld) return inEditor(byName, text('{0}. This is left as you configured it.'));
+      return inEditor(
+        byName,
         text(
           '{0}. This is left as you configured it. To change it, choose Repair… on this finding in the dashboard.',
         ),
-      ),
-    );
+      );
+    });
 
 /** Who is refused a repair often tries `down` and `up` next. */
 function withLossWarning(failure: Failure, start: NextStart | undefined): Failure {

@@ -3,8 +3,10 @@ import type { StartsWith } from '../../../../src/core/model/observed/evidence';
 import { isOwnersChoice, startsWithIn } from '../../../../src/core/model/rules/owners-choice';
 import { findingToRepair } from '../../../../src/core/model/rules/rule';
 import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { defaultSpec } from '../../../../src/core/model/spec';
 import { recheck } from '../../../../src/diagnosis/findings/repairs/remaining';
 import { findingsToRepair } from '../../../../src/diagnosis/repair/plans/rounds';
+import { choiceRemarks } from '../../../../src/diagnosis/repair/preview-repairs';
 import {
   changed,
   cluster,
@@ -95,4 +97,11 @@ test('the last line counts, under any of its names, unless a file is included', 
   ];
   expect(startsWithIn(lines)).toEqual({ 'replica-read-only': 'no' });
   expect(startsWithIn([...lines, ['include', 'more.conf']])).toBeUndefined();
+});
+
+test('the editor points to Repair… only on a choice that has that button', () => {
+  const inEditor = (t: TopologySnapshot) => choiceRemarks(findingsOf(t)).map(({ editorKey }) => editorKey);
+  expect(inEditor(discovered(impatient))).toEqual([expect.stringContaining('choose Repair…')]);
+  const spec = { ...defaultSpec('sentinel', 't', 'redis:8.8'), downAfterMs: 300, failoverTimeoutMs: 3000 };
+  expect(inEditor({ ...impatient, spec })).toEqual(['{0}. This is left as you configured it.']);
 });

@@ -6,11 +6,12 @@
 
 import { errorMessage } from '../../core/model/failure';
 import { sentinelViews } from '../../core/model/health/node-health';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { dataNodes, isAt, isPresent, nodeAt, sentinelsMaster, viewsOf } from '../../core/model/topology';
-import { isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
+import { waitWhile } from '../../core/wait';
+import { isBeforeChoice, isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
 import { explained, isForeseen, type Remark, type Task } from '../nodes/node-handle';
 
 /** Whether a sentinel is in a failover that can go on only when a node comes back. */
@@ -67,6 +68,36 @@ export async function cancelStalledPromotions(task: Task, returning?: NodeSnapsh
     remarks.push({ node: master.id, what, isAboutData: true });
   }
   return remarks;
+}
+
+/** Sentinels give up an election after 10 s (sentinel.c, sentinel_election_timeout). In ms. */
+const ELECTION_MS = 12_000;
+
+/**
+ * For a replica that is about to come back without a master that has more. No hold stops the promotion of a chosen replica,
+ * and after a reset the sentinel would know no other until that master is back.
+ * @throws LossRefused, Failure, Cancelled
+ */
+export async function refuseIfChosen(
+  { monitor, topology, operation }: Task,
+  replica: NodeSnapshot,
+): Promise<void> {
+  let now = topology;
+  const isChoosing = async (): Promise<boolean> => {
+    now = await monitor.query(topology.id);
+    return sentinelViews(now).some(({ view }) => isBeforeChoice(view.failoverState));
+  };
+  await waitWhile(isChoosing, { timeoutMs: ELECTION_MS, everyMs: 100, signal: operation.signal });
+  const isChosen = ({ flags, ip, port }: SentinelView['replicas'][number]): boolean =>
+    flags.includes('promoted') && (nodeAt(now, ip, port) ?? replica).id === replica.id;
+  const chooser = sentinelViews(now).find(({ view }) => view.replicas.some(isChosen));
+  if (!chooser) return;
+  const what = text(
+    '{0} has chosen {1} for a failover, and would promote it although it may lack writes of its master.',
+    chooser.node,
+    replica.name,
+  );
+  refuseLoss(operation, [what], text('Bring the master back first.'));
 }
 
 /** A reset makes a sentinel forget a paused replica, in whose socket the order to become master may still be waiting. */

@@ -24,7 +24,8 @@ import { backUpDoubtful, backUpStrandedKeys } from './newest-copy/safeguards';
 import { releaseHolds } from './release-holds';
 import { handBack, takeOver } from './roles-at-start';
 import { SentinelGuard } from './sentinel-guard';
-import { cancelStalledPromotions, mayWakeAsMaster } from './stalled-promotion';
+import { cancelStalledPromotions, mayWakeAsMaster, refuseIfChosen } from './stalled-promotion';
+import { namedBySentinels } from './succession';
 import { cancelSuspendedFailovers } from './suspended-failover';
 import { endReplacedMaster, replacedWhilePaused, wasMaster } from './unrecorded-pause';
 
@@ -179,12 +180,14 @@ export class Return implements Task {
         this.#hasRecords = true;
         const hold = () => holdReplica(monitor, topology, replica);
         if (this.nodeIds.includes(replica.id)) {
-          if (!isUp(replica)) await holdAtStart(reader, replica);
           // It answers the questions that have waited for it before we can hold it back.
-          else if (topology.shape === 'sentinel' && !this.#postponesElection) {
+          if (isUp(replica) && topology.shape === 'sentinel' && !this.#postponesElection) {
             this.#postponesElection = true;
             await postponeFailover(monitor, topology);
           }
+          // This comes second, because with the longer timeout a sentinel no longer takes a paused replica for down.
+          if (this.#guard.isWatched) await refuseIfChosen(reader, replica);
+          if (!isUp(replica)) await holdAtStart(reader, replica);
           this.#whenStarted(replica.id, hold);
         } else await hold();
       }
@@ -269,7 +272,9 @@ export class Return implements Task {
     if (!first) return;
     const now = await this.#askedAgain();
     this.#remarks.push(...(await cancelStalledPromotions(now, first)));
-    const master = sentinelsMaster(now.topology);
+    // A replica that is held back follows its master even while that is down.
+    const master =
+      sentinelsMaster(now.topology) ?? (this.#postponesElection ? namedBySentinels(now.topology) : undefined);
     if (!master) return;
     for (const node of returning.filter((one) => isPaused(one) && !this.demoted.includes(one.id))) {
       const server = { ...now, node };

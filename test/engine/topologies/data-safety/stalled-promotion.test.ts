@@ -2,12 +2,16 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { startNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { succeed } from '../../../fixtures/command-line';
+import { cli, succeed } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { SERVER, UserProject } from '../../../fixtures/user-project';
+import { forRelease, testRows } from '../../../fixtures/variants';
 
-/** The master `a` is stopped. The sentinel `s` has chosen the replica `b`, which is stopped or paused, and waits for it. */
-async function withChosenReplica(how: 'stop' | 'pause', sentinels = ['s']): Promise<UserProject> {
+/**
+ * The master `a` is stopped. The sentinel `s` has chosen the replica `b`, which is stopped or paused, and waits for it.
+ * @param isBehind the master has a key `late`, which the replica lacks
+ */
+async function withChosenReplica(how: 'stop' | 'pause', { sentinels = ['s'], isBehind = false } = {}) {
   const project = await UserProject.create();
   const a = await project.fixedAddress();
   const serve = (name: string, host: string, script: string) =>
@@ -24,6 +28,11 @@ async function withChosenReplica(how: 'stop' | 'pause', sentinels = ['s']): Prom
   await project.look('s');
   // A sentinel takes a replica for fit for five of these periods after its last reply.
   await project.says('s', 'SENTINEL DEBUG ping-period 20000', /OK/);
+  if (isBehind) {
+    await project.says('a', 'ACL SETUSER default -psync -sync', /OK/);
+    await project.says('a', 'CLIENT KILL TYPE replica', /1/);
+    await project.says('a', 'SET late kept', /OK/);
+  }
   await project.docker('stop', project.name('a'));
   await project.docker(how, project.name('b'));
   // It accepts a stopped replica while its attempt to connect is pending.
@@ -81,7 +90,7 @@ test('a replica that Docker starts later is not promoted either', async () => {
 test('if Docker unpauses it later, the other sentinels make it a replica again', {
   tags: ['release'],
 }, async () => {
-  const project = await withChosenReplica('pause', ['s', 't', 'u']);
+  const project = await withChosenReplica('pause', { sentinels: ['s', 't', 'u'] });
   await start(project, 'a');
   await project.docker('unpause', project.name('b'));
   await expectFormerRoles(project);
@@ -109,4 +118,31 @@ test('it is promoted if it starts without its master', { tags: ['release'] }, as
   const project = await withChosenReplica('pause');
   await succeed('unpause', project.name('b'));
   await project.says('s', 'INFO sentinel', new RegExp(`address=${await project.ip('b')}:`));
+});
+
+testRows<['stop' | 'pause', string]>([['pause', 'unpause'], forRelease(['stop', 'start'])])(
+  'a chosen replica that lacks writes comes back only after its master (%s, %s)',
+  async (how, command) => {
+    const project = await withChosenReplica(how, { isBehind: true });
+    const refused = await cli(command, project.name('b'));
+    expect(refused.stderr).toMatch(/-s has chosen .*-b for a failover/);
+    expect(await project.docker('inspect', '-f', '{{.State.Status}}', project.name('b'))).not.toBe('running');
+    await start(project, 'a');
+    await succeed(command, project.name('b'));
+    await expectFormerRoles(project);
+    expect(await project.cli('b', 'GET', 'late')).toBe('kept');
+  },
+);
+
+test('a replica that lacks writes stays one, although the order of an abandoned failover awaits it', {
+  tags: ['release'],
+}, async () => {
+  const project = await withChosenReplica('pause', { isBehind: true });
+  await project.says('s', 'SENTINEL SET m failover-timeout 1', /OK/);
+  await expect.poll(() => project.cli('s', 'SENTINEL', 'MASTER', 'm')).not.toContain('failover-state');
+  await succeed('unpause', project.name('b'));
+  expect(await project.cli('b', 'INFO', 'replication')).toMatch(/role:slave.*slave_priority:0/s);
+  await start(project, 'a');
+  await expectFormerRoles(project);
+  expect(await project.cli('b', 'GET', 'late')).toBe('kept');
 });

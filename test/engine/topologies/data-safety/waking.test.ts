@@ -1,7 +1,10 @@
 // A master that comes back from a pause, while a client that never asks the sentinels keeps its connection.
+
 import { expect, onTestFinished, test } from 'vitest';
+import { fieldsOf } from '../../../../src/core/model/parse/sentinel';
+import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { containerOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
 import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { succeed } from '../../../fixtures/command-line';
 import { Counter } from '../../../fixtures/counter';
@@ -84,6 +87,13 @@ test('a replica that slept through writes is not elected while their master is s
   await fixture.run(master, 'CLIENT', 'KILL', 'TYPE', 'replica');
   await fixture.run(master, 'SET', 'k', 'kept');
   await succeed('stop', t.name, master.name);
+  // A replica that was heard within five seconds may be chosen, and is then refused: see stalled-promotion.test.ts.
+  const silenceMs = async (sentinel: NodeSnapshot) => {
+    const [fields] = (await fixture.run(sentinel, 'SENTINEL', 'REPLICAS', t.name)) as unknown[];
+    return Number(fieldsOf(fields)?.get('last-ok-ping-reply'));
+  };
+  for (const sentinel of sentinelNodes(t))
+    await expect.poll(() => silenceMs(sentinel), { timeout: 15_000 }).toBeGreaterThan(5000);
   await succeed('unpause', t.name, replica.name);
   await monitor.relist();
   expect(await fixture.run(replica, 'CONFIG', 'GET', 'replica-priority')).toEqual(['replica-priority', '0']);

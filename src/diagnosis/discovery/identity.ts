@@ -33,13 +33,14 @@ export function identify(
 
 /**
  * The former ids of at least half of the members, most common first. Sentinels count only if there are no data nodes,
- * as they may belong to several topologies.
+ * or to break a tie, as they may belong to several topologies.
  */
 function formerIds({ members }: Group): string[] {
   const known = placed(members).flatMap((s) => s.before ?? []);
+  const withSentinels = ([id]: string[]): number => members.filter(({ before }) => before === id).length;
   return groupBy(known, (id) => id)
     .filter((votes) => votes.length * 2 >= known.length)
-    .sort((a, b) => b.length - a.length || a[0].localeCompare(b[0]))
+    .sort((a, b) => b.length - a.length || withSentinels(b) - withSentinels(a) || a[0].localeCompare(b[0]))
     .map(([id]) => id);
 }
 

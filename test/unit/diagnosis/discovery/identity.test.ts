@@ -72,6 +72,15 @@ it('keeps the id that the members had, and gives it to one group only', () => {
   expect(new Set(ids).size).toBe(2);
 });
 
+it('keeps the id that its sentinel had when a replica returns that was a master for a moment', () => {
+  const [first] = pair('a-1', 'a-2', 2, 'T');
+  const [, returned] = pair('a-1', 'a-2', 2, 'A');
+  const watching = server(row('s', '172.17.0.9'), sentinel('s', { masterName: 'm' }), { before: 'T' });
+  expect(identities([first, returned, watching].filter((one) => one !== undefined))).toMatchObject([
+    { id: 'T' },
+  ]);
+});
+
 it('keeps the ids of two topologies whose sentinels take a replica from each other', () => {
   const shared = server(row('a-shared', '172.17.0.2'), replica('172.17.0.3', 6379, { runId: 'shared' }));
   const entry = { ip: '172.17.0.2', port: 6379, runId: 'shared', flags: ['slave'], linkOk: true, offset: 0 };

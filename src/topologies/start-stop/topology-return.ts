@@ -272,13 +272,14 @@ export class Return implements Task {
     if (!first) return;
     const now = await this.#askedAgain();
     this.#remarks.push(...(await cancelStalledPromotions(now, first)));
-    // A replica that is held back follows its master even while that is down.
-    const master =
-      sentinelsMaster(now.topology) ?? (this.#postponesElection ? namedBySentinels(now.topology) : undefined);
+    // Beside a master that stays down, the order of a failover that was abandoned could get a held replica elected.
+    const isHeld = this.#postponesElection;
+    const master = sentinelsMaster(now.topology) ?? (isHeld ? namedBySentinels(now.topology) : undefined);
     if (!master) return;
     for (const node of returning.filter((one) => isPaused(one) && !this.demoted.includes(one.id))) {
       const server = { ...now, node };
-      if (mayWakeAsMaster(node, now.topology) && !wasMaster(server, await examine(now.monitor, server)))
+      const isAtRisk = node.id !== master.id && (isHeld || mayWakeAsMaster(node, now.topology));
+      if (isAtRisk && !wasMaster(server, await examine(now.monitor, server)))
         this.#afterWaking.push(() => followIfPromoted(server, master).catch(failWith(roleNotSet(node.name))));
     }
   }

@@ -114,9 +114,9 @@ test('it stays down if that failover cannot be canceled', { tags: ['release'] },
   expect(await project.docker('inspect', '-f', '{{.State.Status}}', project.name('b'))).toBe('exited');
 });
 
-test('it is promoted if it starts without its master', { tags: ['release'] }, async () => {
+test('it is promoted without its master if the loss is accepted', { tags: ['release'] }, async () => {
   const project = await withChosenReplica('pause');
-  await succeed('unpause', project.name('b'));
+  await succeed('unpause', project.name('b'), '--accept-loss');
   await project.says('s', 'INFO sentinel', new RegExp(`address=${await project.ip('b')}:`));
 });
 

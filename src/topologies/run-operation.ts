@@ -8,7 +8,7 @@ import { TopologyBusy } from '../core/locks/topology-locks';
 import { beginWork, isWorkOn, revokeWork } from '../core/locks/work-lease';
 import { isStopped } from '../core/model/capabilities';
 import { assertPossible } from '../core/model/conditions';
-import { Cancelled, errorMessage, Failure, withCause } from '../core/model/failure';
+import { Cancelled, errorMessage, Failure, warnOf, withCause } from '../core/model/failure';
 import { LockLost, type OperationContext } from '../core/model/operation-context';
 import type { Effects, TopologySnapshot } from '../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../core/model/sources';
@@ -17,7 +17,6 @@ import type { NodeControl } from '../core/monitor/roles';
 import { rest } from '../core/wait';
 import { endLeftLockouts } from './backup/lockout/admit-clients';
 import { refreshTimeSeries } from './nodes/modules';
-import { warnOf } from './nodes/node-handle';
 import { closeSentinels } from './servers/close-sentinels';
 import { keepTopology, whileReading } from './temporary/keep-topology';
 

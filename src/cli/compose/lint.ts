@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import type { Selection } from '../../compose/lint/find-projects';
 import { fixProjects, type LintRun, lintProjects, planFixes, withNextFix } from '../../compose/lint/lint-run';
 import { type PlainLint, plainLint } from '../../compose/lint/plain-lint';
@@ -16,7 +16,7 @@ import { MAX_TIMER_MS } from '../../core/wait';
 import { inCommands } from '../core/advice';
 import { exitCodeAfter, FAILED, MISUSED, OK } from '../core/exit-codes';
 import type { CommonOptions } from '../core/invocation';
-import { ACCEPT_LOSS, example, repeated } from '../core/options';
+import { ACCEPT_LOSS, example, repeated, whole } from '../core/options';
 import { Output } from '../core/output';
 import { diffNotes, GITHUB_FORMAT, lintLines, TEXT_FORMAT } from './lint-lines';
 import { ignoreOption } from './rule-option';
@@ -41,7 +41,7 @@ export function addCommands(program: Command): void {
     .option('--env-file <file>', 'read variables from it instead of .env; can be repeated', repeated)
     .option('--profile <name>', 'enable a profile; can be repeated', repeated)
     .addOption(ignoreOption())
-    .option('--max-warnings <count>', 'exit with 1 if there are more warnings than this', warningCount)
+    .option('--max-warnings <count>', 'exit with 1 if there are more warnings than this', whole)
     .addOption(
       new Option('--fix-safe', 'correct the errors whose fix can change nothing else').conflicts('fix'),
     )
@@ -67,11 +67,6 @@ export function addCommands(program: Command): void {
         process.exitCode = MISUSED;
       }
     });
-}
-
-function warningCount(given: string): number {
-  if (!/^\d+$/.test(given)) throw new InvalidArgumentError('Give a whole number, such as 0.');
-  return Number(given);
 }
 
 function selectionOf(paths: readonly string[], { file, envFile, profile }: Options): Selection {

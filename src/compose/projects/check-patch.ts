@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { lstat, mkdir, mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse, sep } from 'node:path';
-import { causedBy, errorMessage, Failure, onFailure, withCause } from '../../core/model/failure';
+import { causedBy, debugOf, Failure, onFailure, withCause } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
@@ -124,7 +124,7 @@ export async function withScratchProject<T>(
   log: Log,
   work: (copy: ScratchProject) => Promise<T>,
 ): Promise<T> {
-  await removeAbandoned().catch((error: unknown) => log.debug(`earlier copies: ${errorMessage(error)}`));
+  await removeAbandoned().catch(debugOf(log, 'earlier copies'));
   // Compose prints some paths with their links resolved, and the temporary folder of macOS is behind one.
   const top = await mkdtemp(join(tmpdir(), PREFIX))
     .then((made) => realpath(made))

@@ -30,7 +30,7 @@ import { backUpNode, createBackup, discardBackup } from '../../topologies/backup
 import { type DataMasters, keyHolders } from '../../topologies/backup/data-masters';
 import { indexesOf, librariesOf } from '../../topologies/compare-data/beside-keys';
 import { infoOf, keyCounts, type Server, sum } from '../../topologies/compare-data/keyspace';
-import { explained } from '../../topologies/nodes/node-handle';
+import { explained, failWith } from '../../topologies/nodes/node-handle';
 import { runOperation } from '../../topologies/run-operation';
 import { findDataFiles, findSnapshot, loadFiles } from '../../topologies/start-stop/newest-copy/data-files';
 import type { ContainerPlace, DataPlace, MountPlace } from './data-places';
@@ -88,11 +88,8 @@ export class ProjectBackups {
   /** Makes no backup of a server without data. @throws Failure, Cancelled */
   async backUp(place: DataPlace): Promise<void> {
     this.operation.step(text('Looking for data of {0}', place.name));
-    try {
-      await (place.kind === 'mount' ? this.#backUpMount(place) : this.#backUpContainer(place));
-    } catch (error) {
-      throw explained(text('The backup was not created'), error);
-    }
+    const saving = place.kind === 'mount' ? this.#backUpMount(place) : this.#backUpContainer(place);
+    await saving.catch(failWith(text('The backup was not created')));
     throwIfCancelled(this.operation.signal);
     // The engine sends no events for volumes.
     if (this.#made.length > 0) await this.app.monitor.relistAfterwards();

@@ -4,13 +4,12 @@ import type { Engine } from '../../core/docker/engine';
 import { exec } from '../../core/docker/exec/exec';
 import { imageBuiltAt } from '../../core/docker/images/images';
 import { hasHostAlias } from '../../core/docker/networks/host-alias';
-import { Failure } from '../../core/model/failure';
+import { debugOf, Failure, isFailure } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import type { NextStart, Patch, PatchReview } from '../../core/model/observed/next-start';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer, runIdOf } from '../../core/model/topology';
-import { orLogged } from '../../core/model/util/or-logged';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
 import { presentNetwork } from '../../diagnosis/repair/present-network';
 import { recordedLines } from '../../diagnosis/repair/repair-record';
@@ -132,7 +131,7 @@ function withBuildTimes({ engine, found, log }: Started, services: Service[]): P
   const timed = found.containers.map(async (one): Promise<LabeledContainer> => {
     if (!serviceOf(one, services)?.build) return one;
     // Compose builds an image that is missing.
-    const builtAt = await orLogged(log, one.imageName, () => imageBuiltAt(engine, one.imageName));
+    const builtAt = await imageBuiltAt(engine, one.imageName).catch(debugOf(log, one.imageName, isFailure));
     return { ...one, builtAt };
   });
   return Promise.all(timed);
@@ -232,9 +231,9 @@ async function readRunFacts({ engine, topology, log }: Started): Promise<Map<str
   const facts = running.map(async (node): Promise<[string, RunFacts]> => {
     const { id } = node.container;
     const [inspected, lines = [], parent] = await Promise.all([
-      orLogged(log, node.name, () => inspectContainer(engine, id)),
-      orLogged(log, node.name, () => recordedLines(engine, id)),
-      orLogged(log, node.name, () => parentOf(engine, id, node)),
+      inspectContainer(engine, id).catch(debugOf(log, node.name, isFailure)),
+      recordedLines(engine, id).catch(debugOf(log, node.name, isFailure)),
+      parentOf(engine, id, node).catch(debugOf(log, node.name, isFailure)),
     ]);
     const namesFor = (reason: string): string[] => {
       const prefix = `${runIdOf(node)} ${reason} `;

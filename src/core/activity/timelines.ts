@@ -4,7 +4,7 @@ import { readLogTail } from '../docker/containers/logs';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { MAX_LOG_LINES, parseLog } from '../logs/parse-log';
-import { errorMessage } from '../model/failure';
+import { debugOf, errorMessage, warnOf } from '../model/failure';
 import { topologyHealth } from '../model/health/topology-health';
 import type { LogEntry } from '../model/observed/evidence';
 import { fieldsOf } from '../model/parse/sentinel';
@@ -105,9 +105,7 @@ export class Timelines {
 
   constructor(private readonly source: TimelineSource) {
     this.#nudges = new Debouncer((id) => {
-      source
-        .askAll(id)
-        .catch((error: unknown) => source.log.debug(`ask after an event: ${errorMessage(error)}`));
+      source.askAll(id).catch(debugOf(source.log, 'ask after an event'));
     });
     this.#unsubscribe = [
       source.store.subscribe((change) => this.#saw(change)),
@@ -282,7 +280,7 @@ export class Timelines {
   /** Loads what only a topology that is being viewed needs. Calls run in their order. */
   #withRules(use: (rules: Rules) => void): void {
     this.#rules ??= import('./timeline-rules');
-    this.#rules.then(use).catch((error: unknown) => this.source.log.warn(`activity: ${errorMessage(error)}`));
+    this.#rules.then(use).catch(warnOf(this.source.log, 'activity'));
   }
 
   /** Subscribes to the sentinels that are being viewed. */

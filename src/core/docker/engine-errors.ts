@@ -1,4 +1,4 @@
-import { errorMessage, Failure, type FailureAction, isAggregate, isError } from '../model/failure';
+import { errorMessage, Failure, type FailureAction, ignoring, isAggregate, isError } from '../model/failure';
 import { type Text, text } from '../model/text';
 import { userAction } from '../model/user-actions';
 
@@ -66,18 +66,8 @@ export const hasContainerVanished = (error: unknown): boolean =>
       statusOf(cause) === 500 && /(?:found|exist) in database: no such container/.test(errorMessage(cause)),
   );
 
-/** Makes a handler for `catch`, which yields undefined if one of these tests expects the error, and throws any other. */
-export function ignoring(...tests: ((error: unknown) => boolean)[]): (error: unknown) => undefined {
-  return (error) => {
-    if (!tests.some((isExpected) => isExpected(error))) throw error;
-  };
-}
-
 /** For `catch`: undefined if the engine does not have what was asked for. @throws every other error */
 export const ignoreNotFound = ignoring(isNotFound);
-
-/** For `catch`: undefined if a request has failed. @throws Cancelled, and what is a bug */
-export const ignoreFailure = ignoring((error) => error instanceof Failure);
 
 /**
  * Whether the engine said that the object already exists, is in use, or is in a state that does not allow the request.

@@ -2,7 +2,7 @@ import { nameBefore } from '../docker/containers/container-row';
 import type { Engine } from '../docker/engine';
 import { LABEL } from '../docker/labels';
 import { listAllLeaseVolumes } from '../docker/volumes/volumes';
-import { errorMessage, Failure } from '../model/failure';
+import { errorMessage, Failure, warnOf } from '../model/failure';
 import { formatDuration } from '../model/format';
 import { NEVER, type OperationContext, takenOver } from '../model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
@@ -65,9 +65,7 @@ export class TopologyLocks {
     let held: Lease | undefined;
     const unlock = async (): Promise<void> => {
       if (!held || !this.#leases.delete(held)) return;
-      await held
-        .release()
-        .catch((error: unknown) => monitor.log.warn(`unlocking ${topology.name}: ${errorMessage(error)}`));
+      await held.release().catch(warnOf(monitor.log, `unlocking ${topology.name}`));
     };
     try {
       const engine = await monitor.connect();

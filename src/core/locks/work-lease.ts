@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto';
 import type { Engine } from '../docker/engine';
 import { LABEL } from '../docker/labels';
 import { listAllLeaseVolumes, removeVolume } from '../docker/volumes/volumes';
-import { errorMessage } from '../model/failure';
+import { warnOf } from '../model/failure';
 import type { Log } from '../model/log';
 import { areMoves } from '../model/slots/migration-progress';
 import type { Activity, Effects } from '../model/snapshot';
@@ -84,9 +84,7 @@ export async function beginWork(
     creator,
     prove: () => lease.prove(),
     async release() {
-      await lease
-        .release()
-        .catch((error: unknown) => log.warn(`releasing ${creator}: ${errorMessage(error)}`));
+      await lease.release().catch(warnOf(log, `releasing ${creator}`));
       own.delete(creator);
     },
   };

@@ -1,3 +1,4 @@
+import type { Log } from './log';
 import { maskSecrets } from './mask';
 import { joinTexts, render, type Text, type TextArg, type Translate, text } from './text';
 
@@ -57,6 +58,10 @@ export class Failure extends Error {
   readonly about: string | undefined;
 }
 
+/** The same failure with other advice on what to do next. */
+export const withAdvice = (failure: Failure, next: Text | undefined, remedies = failure.remedies): Failure =>
+  new Failure(failure.what, { why: failure.why, next, remedies, about: failure.about, cause: failure });
+
 /** More than any path, command or output of a server that an error quotes. */
 const MAX_QUOTED = 10_000;
 
@@ -95,6 +100,36 @@ export const onFailure =
     if (!(error instanceof Failure)) throw error;
     return handle(error);
   };
+
+type ErrorTest = (error: unknown) => boolean;
+
+export const isA =
+  (...kinds: (new (...args: never[]) => Error)[]): ErrorTest =>
+  (error) =>
+    kinds.some((kind) => error instanceof kind);
+
+export const isFailure = (error: unknown): error is Failure => error instanceof Failure;
+
+/** The argument of `catch` for errors that only mean that there is no result. Any other is thrown on. */
+export const ignoring =
+  (...tests: ErrorTest[]) =>
+  (error: unknown): undefined => {
+    if (!tests.some((isExpected) => isExpected(error))) throw error;
+  };
+
+export const ignoreFailure = ignoring(isFailure);
+
+const logging =
+  (level: 'debug' | 'warn') =>
+  (log: Log, subject: string, isTolerated: ErrorTest = () => true) =>
+  (error: unknown): undefined => {
+    if (!isTolerated(error)) throw error;
+    log[level](`${subject}: ${errorMessage(error)}`);
+  };
+
+/** The argument of `catch` for a step that we can do without. It logs the tolerated errors, which by default are all. */
+export const warnOf = logging('warn');
+export const debugOf = logging('debug');
 
 /** Thrown when the user cancels: neither a failure nor a success. */
 export class Cancelled extends Error {
@@ -149,6 +184,9 @@ export const NOTHING_CHANGED: Text = text('Nothing was changed.');
 
 /** The claim, followed by what to do next. */
 export const nothingChanged = (advice: Text): Text => text('{0} {1}', NOTHING_CHANGED, advice);
+
+/** For a step that refuses before it has changed anything. */
+export const refusedWith = (what: Text): Failure => new Failure(what, { next: NOTHING_CHANGED });
 
 /** Sentences without the claim; undefined if there are no others. */
 export function withoutClaim(said: Text | undefined): Text | undefined {

@@ -12,6 +12,7 @@ import type {
   NodeSnapshot,
   ReplicaFacts,
   ReplicaSeen,
+  SentinelReplica,
   SentinelView,
   TopologySnapshot,
 } from './snapshot';
@@ -229,9 +230,7 @@ function reportedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSna
 export function sentinelsMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const views = snapshot.nodes.flatMap((node) => viewsOf(node).slice(0, 1));
   const masters = mastersOf(snapshot);
-  const promoted = views.flatMap(({ replicas }) =>
-    replicas.filter(({ flags }) => flags.includes('promoted')),
-  );
+  const promoted = views.flatMap((view) => chosenIn(view) ?? []);
   return (
     masters.find((node) => promoted.some(({ ip, port }) => isAt(node, ip, port))) ??
     masters.find(
@@ -391,3 +390,15 @@ export function othersKnownTo({
 
 export const viewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
   answer.kind === 'sentinel' ? answer.views : [];
+
+/** The replica that a sentinel has chosen in its failover. */
+export const chosenIn = (view: SentinelView | undefined): SentinelReplica | undefined =>
+  view?.replicas.find(({ flags }) => flags.includes('promoted'));
+
+export function promotedIn(
+  view: SentinelView | undefined,
+  topology: TopologySnapshot,
+): NodeSnapshot | undefined {
+  const chosen = chosenIn(view);
+  return chosen && nodeAt(topology, chosen.ip, chosen.port);
+}

@@ -2,7 +2,7 @@ import type { Endpoint } from '../docker/connection/endpoint';
 import type { Engine } from '../docker/engine';
 import { engineFailure } from '../docker/engine-errors';
 import { type EngineEvent, watchEvents } from '../docker/events';
-import { Cancelled, errorMessage, Failure } from '../model/failure';
+import { Cancelled, debugOf, Failure } from '../model/failure';
 import { formatDuration } from '../model/format';
 import { text } from '../model/text';
 import { startTimeout, timeLimits } from '../time-limits';
@@ -191,8 +191,7 @@ export class EngineConnection {
     clearTimeout(this.#retry);
     if (this.#disposed || !this.options.viewers.areAny) return;
     this.#retry = setTimeout(() => {
-      if (!this.#connecting)
-        this.connect().catch((error: unknown) => this.options.log.debug(`engine: ${errorMessage(error)}`));
+      if (!this.#connecting) this.connect().catch(debugOf(this.options.log, 'engine'));
     }, RETRY_MS);
   }
 }

@@ -5,7 +5,7 @@ import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { isWaitingForDns } from '../docker/networks/name-lookups';
 import { isAsked } from '../model/answers/node-answers';
-import { errorMessage, existing, Failure } from '../model/failure';
+import { debugOf, existing, Failure, warnOf } from '../model/failure';
 import type { Log } from '../model/log';
 import type { Secrets } from '../model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
@@ -133,7 +133,7 @@ export class EngineMonitor implements Provisioner {
   async reconnect(): Promise<void> {
     this.#link.close();
     this.store.clear();
-    await this.connect().catch((error: unknown) => this.log.warn(`engine: ${errorMessage(error)}`));
+    await this.connect().catch(warnOf(this.log, 'engine'));
   }
 
   /** Lists the engine's containers and queries every node. Resolves when both are done. */
@@ -150,7 +150,7 @@ export class EngineMonitor implements Provisioner {
     // A command that has just started has not been watching, and would take a killed creation for a running one.
     this.#creationsSettled ??= this.#listing
       .settle(this.store.topologies.filter(({ state, temporary }) => state === 'creating' && !temporary))
-      .catch((error: unknown) => this.log.warn(`checking on creations: ${errorMessage(error)}`));
+      .catch(warnOf(this.log, 'checking on creations'));
     await this.#creationsSettled;
   }
 
@@ -164,9 +164,7 @@ export class EngineMonitor implements Provisioner {
    * containers are listed again when the engine responds.
    */
   async relistAfterwards(): Promise<void> {
-    await this.relist().catch((error: unknown) =>
-      this.log.warn(`list after an operation: ${errorMessage(error)}`),
-    );
+    await this.relist().catch(warnOf(this.log, 'list after an operation'));
   }
 
   /** Queries the nodes of one topology now, once it is known whether another process is still at work on it. */
@@ -296,7 +294,7 @@ export class EngineMonitor implements Provisioner {
     }
     this.#safety = setInterval(() => {
       const listing = this.#listing.everything(this.#viewers.areAny);
-      listing.catch((error: unknown) => this.log.debug(`list: ${errorMessage(error)}`));
+      listing.catch(debugOf(this.log, 'list'));
     }, SAFETY_MS);
     this.#safety.unref();
   }

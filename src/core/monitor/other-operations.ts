@@ -3,7 +3,7 @@ import { listAllLeaseVolumes } from '../docker/volumes/volumes';
 import { LeaseWatch } from '../locks/lease-watch';
 import { readAnnouncement } from '../locks/work-lease';
 import { isStopped } from '../model/capabilities';
-import { errorMessage } from '../model/failure';
+import { debugOf, errorMessage } from '../model/failure';
 import type { MonitorContext } from './monitor-context';
 import { Turns } from './turns';
 
@@ -67,9 +67,7 @@ export class OtherOperations {
   /** A lease does not say what its operation has done. Until the store has caught up, it counts as running. */
   async #settles(topologyId: string): Promise<boolean> {
     const { store, log, refresh } = this.options;
-    await refresh(topologyId).catch((error: unknown) =>
-      log.debug(`list after an operation: ${errorMessage(error)}`),
-    );
+    await refresh(topologyId).catch(debugOf(log, 'list after an operation'));
     const topology = store.get(topologyId);
     return topology !== undefined && !isStopped(topology);
   }

@@ -3,7 +3,7 @@ import { isAddress } from '../../core/model/addresses/addresses';
 import { isPlace, type Place, parsePlace } from '../../core/model/addresses/server-url';
 import type { PeerReport } from '../../core/model/answers/peer-reports';
 import { hostPort } from '../../core/model/connection-info';
-import { errorMessage } from '../../core/model/failure';
+import { errorMessage, warnOf } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { isLocked } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
@@ -156,9 +156,7 @@ export class AddressSurvey {
     }
     if (now() - this.#listenedAt < RETRY_MS) return;
     this.#listenedAt = now();
-    const sentinels = await hearSentinels(by.target).catch((error: unknown) =>
-      log.warn(`sentinels of ${by.name}: ${errorMessage(error)}`),
-    );
+    const sentinels = await hearSentinels(by.target).catch(warnOf(log, `sentinels of ${by.name}`));
     this.#maybeSentinels = !sentinels;
     for (const { masterName } of sentinels || []) this.#masterNames.add(masterName);
     this.#greetings = { by, heard: (sentinels || []).map(greetingOf) };

@@ -1,4 +1,4 @@
-import { errorMessage } from '../../core/model/failure';
+import { warnOf } from '../../core/model/failure';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { TopologySource } from '../../core/monitor/roles';
@@ -56,7 +56,7 @@ export class ClientAccessWatch {
     this.#routes = routes;
     this.#isWalking = true;
     this.#walk(examined)
-      .catch((error: unknown) => this.source.log.warn(`clients of ${examined.name}: ${errorMessage(error)}`))
+      .catch(warnOf(this.source.log, `clients of ${examined.name}`))
       .finally(() => {
         this.#isWalking = false;
         this.#walkedAt = this.source.now();

@@ -3,7 +3,7 @@ import { type ContainerRow, isDouble, isRowUp, nameBefore } from '../../core/doc
 import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';
 import { isLocalhost } from '../../core/model/addresses/addresses';
-import { errorMessage } from '../../core/model/failure';
+import { errorMessage, warnOf } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
 import type { Answer, ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { containerOf } from '../../core/model/topology';
@@ -221,11 +221,8 @@ export class Discovery implements Discoverer {
 
   async #compareLogins(rows: readonly ContainerRow[]): Promise<void> {
     this.#comparedAt = this.#options.now();
-    try {
-      await this.#logins.see(new Set(rows.map(({ facts }) => facts.id)));
-    } catch (error) {
-      this.#options.log.warn(`old passwords could not be deleted: ${errorMessage(error)}`);
-    }
+    const ids = new Set(rows.map(({ facts }) => facts.id));
+    await this.#logins.see(ids).catch(warnOf(this.#options.log, 'old passwords could not be deleted'));
   }
 
   async #loginOf({ node, home }: DiscoveredServer): Promise<Login | undefined> {

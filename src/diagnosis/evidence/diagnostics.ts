@@ -4,7 +4,7 @@ import type { Engine } from '../../core/docker/engine';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { hasSlowNodes, isSlow } from '../../core/model/answers/slow-nodes';
 import { hidesFindings } from '../../core/model/exercise-steps';
-import { errorMessage, throwIfCancelled } from '../../core/model/failure';
+import { debugOf, throwIfCancelled } from '../../core/model/failure';
 import { isSilent } from '../../core/model/health/node-health';
 import { asShown, shownState } from '../../core/model/health/shown-state';
 import type { Log } from '../../core/model/log';
@@ -220,9 +220,7 @@ export class Diagnostics implements Diagnoser {
         topology.activities?.some(({ endedAt }) => endedAt !== undefined && endedAt >= gatheredAt) ||
         (age > SOONEST_MS && mark !== evidenceFingerprint(topology));
       if (!gathering && (age > gatherIntervalMs(gatheredAt, since) || changed)) {
-        this.#gather(topology, true).catch((error: unknown) =>
-          this.#source.log.debug(`evidence of ${topology.name}: ${errorMessage(error)}`),
-        );
+        this.#gather(topology, true).catch(debugOf(this.#source.log, `evidence of ${topology.name}`));
       }
       // Large topologies are polled less often than every tick, and are the most expensive to evaluate.
       const isDue =

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import { MAX_LOG_LINES } from '../../core/logs/parse-log';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { debugOf, errorMessage, Failure } from '../../core/model/failure';
 import type { PodFacts } from '../../core/model/observed/pod-facts';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
@@ -220,9 +220,7 @@ export class PodSurvey {
       for (const { candidate } of routes) this.#listened.set(candidate.name, state);
       const heard = routes.some(({ answer }) => answer.kind === 'sentinel')
         ? []
-        : await hearSentinels(by.target).catch((error: unknown) =>
-            log.debug(`sentinels of ${by.target.name}: ${errorMessage(error)}`),
-          );
+        : await hearSentinels(by.target).catch(debugOf(log, `sentinels of ${by.target.name}`));
       state.isKnown = Boolean(heard);
       for (const route of routes) route.greetings = undefined;
       by.greetings = (heard || []).map(greetingOf);

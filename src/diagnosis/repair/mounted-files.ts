@@ -78,7 +78,6 @@ async function changedSince(engine: Engine, files: readonly MountedFile[]): Prom
     const now = await contentOf(engine, container, path).catch((error: unknown) => {
       if (!(error instanceof Failure)) throw error;
       remarks.push(text('It is not known whether {0} has changed: {1}', source, withCause(error)));
-      return undefined;
     });
     // A container that was recreated may no longer mount it.
     if (now === undefined || now === content) continue;

@@ -9,6 +9,7 @@ import { assertAllSentinels } from '../../topologies/failover/find-sentinels';
 import { assertUnlocked } from '../../topologies/failover/unaccounted';
 import { checkOnNodes, countKeys, type MigrationNodes } from '../../topologies/slots/migration-node';
 import { outdatedMasters } from '../../topologies/start-stop/newest-copy/prepare-starts';
+import { mastersIn } from '../findings/roles';
 import { fitToSetup } from './fit-to-servers';
 import { commandsOf } from './plans/by-hand';
 import { planRepair } from './plans/plan-repair';
@@ -96,13 +97,8 @@ const MEMBERSHIP: readonly RepairKind[] = [
   'returnKeys',
 ];
 
-const isListedAsReplica = (node: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
-  nodes.some(
-    ({ answer }) =>
-      answer.kind === 'data' &&
-      answer.replication.role === 'master' &&
-      answer.replication.replicas.some(({ ip, port }) => isAt(node, ip, port)),
-  );
+const isListedAsReplica = (node: NodeSnapshot, topology: TopologySnapshot): boolean =>
+  mastersIn(topology).some(({ facts }) => facts.replicas.some(({ ip, port }) => isAt(node, ip, port)));
 
 /** Refuses a repair if somebody who has a say in it cannot be asked. @throws NoRoute, NoReply */
 async function refusalForUnasked(

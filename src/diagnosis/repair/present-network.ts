@@ -1,6 +1,6 @@
 import type { Engine } from '../../core/docker/engine';
 import { networkAddresses } from '../../core/docker/networks/networks';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { debugOf, isFailure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 
 /** An entry for a map of networks; none if the network does not exist yet, or has no IPv4 subnet. */
@@ -9,11 +9,6 @@ export async function presentNetwork(
   name: string,
   log: Log,
 ): Promise<(readonly [string, Awaited<ReturnType<typeof networkAddresses>>])[]> {
-  try {
-    return [[name, await networkAddresses(engine, name)] as const];
-  } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    log.debug(errorMessage(error));
-    return [];
-  }
+  const addresses = await networkAddresses(engine, name).catch(debugOf(log, name, isFailure));
+  return addresses ? [[name, addresses]] : [];
 }

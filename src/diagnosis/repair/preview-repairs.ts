@@ -1,6 +1,6 @@
 import type { Application } from '../../core/application';
 import { assertFindingsShown } from '../../core/model/conditions';
-import { existing, Failure, withCause } from '../../core/model/failure';
+import { existing, Failure, withAdvice, withCause } from '../../core/model/failure';
 import type { NextStart } from '../../core/model/observed/next-start';
 import { isOwnersChoice } from '../../core/model/rules/owners-choice';
 import {
@@ -146,11 +146,8 @@ function withLossWarning(failure: Failure, start: NextStart | undefined): Failur
   return loss ? withMoreAdvice(failure, [text('At the next start: {0}', loss.what)], ' ') : failure;
 }
 
-export function withMoreAdvice(failure: Failure, more: readonly Text[], separator: string): Failure {
-  const { what, why, remedies, about } = failure;
-  const next = joinTexts([failure.next ?? [], more].flat(), separator);
-  return new Failure(what, { why, remedies, about, next, cause: failure });
-}
+export const withMoreAdvice = (failure: Failure, more: readonly Text[], separator: string): Failure =>
+  withAdvice(failure, joinTexts([failure.next ?? [], more].flat(), separator));
 
 export async function examine({ diagnostics }: Application, topologyId: string): Promise<Examination> {
   const examination = existing(await diagnostics.diagnose(topologyId));

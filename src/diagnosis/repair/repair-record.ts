@@ -2,9 +2,9 @@ import type { Application } from '../../core/application';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { putFiles, readPlainFile } from '../../core/docker/files/files';
+import { debugOf, isFailure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer, runIdOf } from '../../core/model/topology';
-import { orLogged } from '../../core/model/util/or-logged';
 import { plannedSettings } from './plans/planned-settings';
 import type { RepairPlan } from './plans/repair-plan';
 
@@ -39,12 +39,13 @@ export async function recordRepair(
       .filter(({ nodeId }) => nodeId === node.id)
       .map(({ name }) => `${runId} ${reason} ${name}`);
     if (runId === undefined || added.length === 0) continue;
-    await orLogged(log, `record of the repair of ${node.name}`, async () => {
+    const write = async (): Promise<void> => {
       const { Config } = await inspectContainer(engine, node.container.id);
       if (!Config.Labels?.['com.docker.compose.project.config_files']) return;
       const lines = new Set([...(await recordedLines(engine, node.container.id)), ...added]);
       const file = { path: REPAIRS_FILE, content: `${[...lines].join('\n')}\n`, mode: 0o644, uid: 0, gid: 0 };
       await putFiles(engine, node.container.id, '/', [file]);
-    });
+    };
+    await write().catch(debugOf(log, `record of the repair of ${node.name}`, isFailure));
   }
 }

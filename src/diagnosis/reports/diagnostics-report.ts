@@ -11,7 +11,7 @@ import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/mod
 import { sourceCan } from '../../core/model/sources';
 import { render, type Text, type Translate, text } from '../../core/model/text';
 import { hostOf, viewsOf } from '../../core/model/topology';
-import { groupBy } from '../../core/model/util/collections';
+import { getOrCreate, groupBy } from '../../core/model/util/collections';
 import { accessStatement, CURE_FOR, cureParts, failingPlace, SHUT_OUT } from '../client-access/client-access';
 import type { Diagnosis } from '../findings/diagnose';
 import { describeGaps } from '../findings/inputs';
@@ -153,8 +153,7 @@ function clusterSections({ nodes }: TopologySnapshot): Section[] {
     if (!view) continue;
     const open = view.open.map((o) => `[${o.slot}-${o.kind === 'migrating' ? '>' : '<'}-${o.peerId}]`);
     const lines = view.peers.map((p) => peerLine(p, p.id === view.myId ? open : []));
-    const said = lines.sort().join('\n');
-    sayings.set(said, [...(sayings.get(said) ?? []), `${name}: cluster_state:${view.state}`]);
+    getOrCreate(sayings, lines.sort().join('\n'), () => []).push(`${name}: cluster_state:${view.state}`);
   }
   return [...sayings].map(([said, names]) =>
     replySection(`CLUSTER NODES (${names.join(', ')})`, said.split('\n')),

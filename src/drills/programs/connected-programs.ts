@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage } from '../../core/model/failure';
+import { debugOf, warnOf } from '../../core/model/failure';
 import type { ListedClient } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, observedRole } from '../../core/model/topology';
@@ -41,21 +41,19 @@ const QUIT_MS = 10_000;
 const isOver = ({ goneAt, hasQuit }: ConnectedProgram, now: number): boolean =>
   goneAt !== undefined && now - goneAt > (hasQuit ? QUIT_MS : REMEMBERED_MS);
 
-/** The connections of programs to a node; undefined if the node does not list them. */
-async function programsOn(
-  monitor: Monitor,
-  node: NodeSnapshot,
+/** @throws Failure, NoRoute, NoReply, ServerError */
+async function listPrograms(
+  monitor: Pick<ServerAccess, 'connectionTo'>,
+  id: string,
   nodes: readonly NodeSnapshot[],
-): Promise<ListedClient[] | undefined> {
-  try {
-    const connection = await monitor.connectionTo(node.id);
-    return programsIn(String(await connection.run(['CLIENT', 'LIST'])), nodes);
-  } catch (error) {
-    // Polling reports a node that does not respond, and a user may lack the permission.
-    monitor.log.debug(`programs on ${node.name}: ${errorMessage(error)}`);
-    return undefined;
-  }
+): Promise<ListedClient[]> {
+  const reply = await (await monitor.connectionTo(id)).run(['CLIENT', 'LIST']);
+  return programsIn(String(reply), nodes);
 }
+
+/** Undefined if the node does not list them. Polling reports one that does not respond, and a user may lack the permission. */
+const programsOn = (monitor: Monitor, node: NodeSnapshot, nodes: readonly NodeSnapshot[]) =>
+  listPrograms(monitor, node.id, nodes).catch(debugOf(monitor.log, `programs on ${node.name}`));
 
 export const connectionCount = ({ connections }: ConnectedProgram): number =>
   Object.values(connections).reduce((sum, one) => sum + one, 0);
@@ -105,15 +103,10 @@ async function directOn(monitor: ServerAccess, node: NodeSnapshot, traffic: Traf
 }
 
 async function clientsOf(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<ListedClient[]> {
-  try {
-    const reply = await (await monitor.connectionTo(id)).run(['CLIENT', 'LIST']);
-    const nodes = monitor.store.findNode(id)?.topology.nodes ?? [];
-    return programsIn(String(reply), nodes);
-  } catch (error) {
-    // Such a node cannot be sampled either.
-    monitor.log.warn(`the clients of ${name} could not be listed: ${errorMessage(error)}`);
-    return [];
-  }
+  // A node that does not list them cannot be sampled either.
+  const unlisted = warnOf(monitor.log, `the clients of ${name} could not be listed`);
+  const nodes = monitor.store.findNode(id)?.topology.nodes ?? [];
+  return (await listPrograms(monitor, id, nodes).catch(unlisted)) ?? [];
 }
 
 /** What is known of the clients of a responding data node. */

@@ -7,7 +7,7 @@ import {
   NAT_MAP_VARIABLE,
   natMapOf,
 } from '../../core/model/connection-info';
-import { errorMessage, existing, Failure } from '../../core/model/failure';
+import { errorMessage, existing, Failure, warnOf } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -134,9 +134,7 @@ class NodeForwarders {
       // Nobody sees a connection that is refused.
       for (const name of this.#refusing) traffic.turnAway(name);
       if (topology && topology !== this.#followed)
-        this.follow(topology).catch((error: unknown) =>
-          monitor.log.warn(`forwarder: ${errorMessage(error)}`),
-        );
+        this.follow(topology).catch(warnOf(monitor.log, 'forwarder'));
     }, FOLLOW_MS);
   }
 

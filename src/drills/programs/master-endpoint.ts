@@ -5,7 +5,7 @@ import { describePortOwner } from '../../core/docker/networks/port-holders';
 import { assertOnlyListener } from '../../core/docker/networks/ports';
 import { isLoopback } from '../../core/model/addresses/addresses';
 import { type Address, environmentOf } from '../../core/model/connection-info';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, warnOf } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
@@ -224,9 +224,7 @@ export class MasterEndpoint {
     // A master closes connections when it steps down, and their clients are back before the next round of polling.
     const closes = this.traffic.serverCloses;
     if (closes !== this.#check.closes) {
-      const done = this.monitor
-        .askAll(this.topologyId)
-        .catch((error: unknown) => this.monitor.log.warn(`endpoint: ${errorMessage(error)}`));
+      const done = this.monitor.askAll(this.topologyId).catch(warnOf(this.monitor.log, 'endpoint'));
       this.#check = { closes, done };
     }
     await Promise.race([this.#check.done, sleep(CHECK_MS, undefined, { ref: false })]);

@@ -1,5 +1,5 @@
 import type { Application } from '../../core/application';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { Failure, warnOf } from '../../core/model/failure';
 import { outageOf } from '../../core/model/health/outage';
 import type { ProgramsReport } from '../../core/model/observed/program-impact';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
@@ -36,7 +36,7 @@ export async function observingPrograms<T>(
       observer
         .settled(at, NEVER)
         .then(keep)
-        .catch((error: unknown) => app.log.warn(`programs of ${topology.name}: ${errorMessage(error)}`))
+        .catch(warnOf(app.log, `programs of ${topology.name}`))
         .finally(() => observer.stop());
     });
   try {

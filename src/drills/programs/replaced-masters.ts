@@ -1,11 +1,10 @@
-import { errorMessage } from '../../core/model/failure';
+import { errorMessage, warnOf } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { writingCommands } from '../../core/model/parse/command-flags';
 import { isSentinelHello } from '../../core/model/parse/monitor';
 import { CommandFeed } from '../../core/redis/command-feed';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';
-import { warnOf } from '../../topologies/nodes/node-handle';
 import { type DroppedWrites, STAYED_MS, WriteTally } from './forwarded/dropped-writes';
 import type { NodeSample } from './sampled/node-sample';
 import type { LateWork } from './sampled/program-log';

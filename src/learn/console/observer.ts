@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, existing } from '../../core/model/failure';
+import { existing, warnOf } from '../../core/model/failure';
 import { OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
 import { parseInfo } from '../../core/model/parse/info';
 import { decode } from '../../core/model/parse/typed-command';
@@ -153,9 +153,8 @@ export class Observer {
   async #ask<T>(node: NodeSnapshot, ask: (connection: NodeConnection) => Promise<T>): Promise<T | undefined> {
     const target = this.monitor.targetTo(node.id);
     if (!target || this.#isClosed) return undefined;
-    return ask(this.#connections.to(node.id, target)).catch((error: unknown) => {
-      this.monitor.log.warn(`console, asking ${node.name}: ${errorMessage(error)}`);
-      return undefined;
-    });
+    return ask(this.#connections.to(node.id, target)).catch(
+      warnOf(this.monitor.log, `console, asking ${node.name}`),
+    );
   }
 }

@@ -3,7 +3,7 @@ import { readLogTail } from '../../core/docker/containers/logs';
 import { readFile } from '../../core/docker/files/files';
 import type { Seen } from '../../core/model/exercise-progress';
 import { builtInSteps, MASTER_NAME } from '../../core/model/exercise-steps';
-import { errorMessage, existing } from '../../core/model/failure';
+import { existing, warnOf } from '../../core/model/failure';
 import { NEVER } from '../../core/model/operation-context';
 import { decode } from '../../core/model/parse/typed-command';
 import { includesSlot } from '../../core/model/slot-ranges';
@@ -57,8 +57,8 @@ export async function collectEvidence(monitor: Monitor, topologyId: string): Pro
   own.turn = own.turn.then(async () => {
     const shape = monitor.store.get(topologyId)?.exercise?.shape;
     for (const id of shape ? EVIDENCE[shape] : [])
-      await record(monitor, topologyId, id, own.collected).catch((error: unknown) =>
-        monitor.log.warn(`evidence of an exercise (${id}): ${errorMessage(error)}`),
+      await record(monitor, topologyId, id, own.collected).catch(
+        warnOf(monitor.log, `evidence of an exercise (${id})`),
       );
   });
   await own.turn;

@@ -1,7 +1,7 @@
 import type { Engine } from '../../core/docker/engine';
 import { listTopologyVolumes } from '../../core/docker/volumes/volumes';
 import type { ExerciseProgress } from '../../core/model/exercise-progress';
-import { errorMessage } from '../../core/model/failure';
+import { errorMessage, warnOf } from '../../core/model/failure';
 import { seriousIn } from '../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { exercisesIn, writeExercise } from '../../core/monitor/listing/exercise-records';
@@ -44,7 +44,7 @@ export class ExerciseVolumes {
           await writeExercise(await monitor.connect(), topology, topology.exercise);
           await onStep(id);
         })
-        .catch((error: unknown) => monitor.log.warn(`progress of an exercise: ${errorMessage(error)}`));
+        .catch(warnOf(monitor.log, 'progress of an exercise'));
     });
     const stopFinishing = finishExercises(monitor, diagnostics);
     this.dispose = () => {

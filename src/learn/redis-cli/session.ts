@@ -1,6 +1,6 @@
 import type { Engine } from '../../core/docker/engine';
 import { type ContainerTerminal, openTerminal } from '../../core/docker/exec/terminal';
-import { errorMessage } from '../../core/model/failure';
+import { debugOf, errorMessage, warnOf } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { cliCommand } from '../../topologies/nodes/cli-command';
@@ -65,9 +65,7 @@ export class CliSession {
 
   async close(): Promise<void> {
     this.#closed.abort();
-    await this.#terminal
-      ?.close()
-      .catch((error: unknown) => this.options.log.warn(`ending redis-cli: ${errorMessage(error)}`));
+    await this.#terminal?.close().catch(warnOf(this.options.log, 'ending redis-cli'));
     await this.#release();
   }
 
@@ -135,23 +133,17 @@ export class CliSession {
 
   async #fit(terminal: ContainerTerminal): Promise<void> {
     if (!this.#size) return;
-    try {
-      await terminal.resize(this.#size.columns, this.#size.rows);
-    } catch (error) {
-      // The program may just have ended, and a wrong width is harmless.
-      this.options.log.debug(`terminal size: ${errorMessage(error)}`);
-    }
+    // The program may just have ended, and a wrong width is harmless.
+    await terminal
+      .resize(this.#size.columns, this.#size.rows)
+      .catch(debugOf(this.options.log, 'terminal size'));
   }
 
   async #release(): Promise<void> {
     const container = this.#container;
     this.#container = undefined;
-    try {
-      await container?.release();
-    } catch (error) {
-      // The engine removes it when this process ends.
-      this.options.log.warn(`container of redis-cli: ${errorMessage(error)}`);
-    }
+    // Otherwise the engine removes it when this process ends.
+    await container?.release().catch(warnOf(this.options.log, 'container of redis-cli'));
   }
 
   async #end(code: number | undefined): Promise<void> {

@@ -2,11 +2,11 @@ import { listTopologyContainers } from '../../core/docker/containers/containers'
 import { LABEL } from '../../core/docker/labels';
 import { writeAppliedRecord } from '../../core/docker/records/applied-records';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
+import { warnOf } from '../../core/model/failure';
 import type { UnfinishedChange } from '../../core/model/observed/unfinished-change';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import type { NodeControl } from '../../core/monitor/roles';
-import { warnOf } from '../nodes/node-handle';
 import type { ApplyPlan } from './apply-plan';
 
 /** Keeps on the engine how far a change has got, so that another process can finish it. Methods throw Failure. */

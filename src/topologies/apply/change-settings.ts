@@ -3,7 +3,8 @@ import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../core/m
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { WRITTEN_MS } from '../backup/snapshots/consistent-save';
-import { infoOf, sendAll } from '../compare-data/keyspace';
+import { untilWritten } from '../backup/snapshots/data-files';
+import { sendAll } from '../compare-data/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
 import { readMemory } from '../nodes/node-state';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
@@ -140,33 +141,15 @@ async function writeData(
   const isAof = wanted.get('appendonly') === 'yes';
   if (!isAof && wanted.get('save') === '') return;
   const what = text('{0} writes its data to disk', node.name);
-  const wait = { signal, timeoutMs: WRITTEN_MS, everyMs: 50 };
+  const notYet = (error: unknown): NotYet => {
+    if (error instanceof ServerError && /in progress|child process/i.test(error.message))
+      return new NotYet(error.message);
+    throw error;
+  };
+  const begin = () =>
+    sendAll(node, [isAof ? ['CONFIG', 'SET', 'appendonly', 'yes'] : ['BGSAVE']]).catch(notYet);
   step(what);
-  await waitUntil(
-    what,
-    () =>
-      sendAll(node, [isAof ? ['CONFIG', 'SET', 'appendonly', 'yes'] : ['BGSAVE']]).catch((error: unknown) => {
-        if (error instanceof ServerError && /in progress|child process/i.test(error.message))
-          return new NotYet(error.message);
-        throw error;
-      }),
-    wait,
-  );
-  const [running, status] = isAof
-    ? ['aof_rewrite_in_progress', 'aof_last_bgrewrite_status']
-    : ['rdb_bgsave_in_progress', 'rdb_last_bgsave_status'];
-  await waitUntil(
-    what,
-    async () => {
-      const info = await infoOf(node, 'persistence');
-      if (info.get(running) === '1') return new NotYet(running);
-      if (info.get(status) !== 'ok')
-        throw new Failure(text('{0} could not write its data to disk', node.name), {
-          why: `${status}:${info.get(status)}`,
-        });
-      return isAof && info.get('aof_rewrite_scheduled') === '1' ? new NotYet('aof_rewrite_scheduled') : true;
-    },
-    wait,
-  );
+  await waitUntil(what, begin, { signal, timeoutMs: WRITTEN_MS, everyMs: 50 });
+  await untilWritten(node, isAof ? 'aof' : 'rdb', signal);
   await proveLock?.();
 }

@@ -1,4 +1,4 @@
-import { Failure } from '../../core/model/failure';
+import { refusedWith } from '../../core/model/failure';
 import { LossRefused } from '../../core/model/operation-context';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -122,10 +122,7 @@ async function lossesOfMoves(work: Work, plan: ApplyPlan): Promise<SizeLoss[]> {
   // What an interrupted change has left open is closed first.
   if (!move || topology.unfinishedChange) return [];
   const obstacle = movingObstacle(topology);
-  if (obstacle)
-    throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, obstacle), {
-      next: text('Nothing was changed.'),
-    });
+  if (obstacle) throw refusedWith(text('Slots of {0} cannot be moved: {1}', topology.name, obstacle));
   // Say the plan also upgrades Redis or changes maxmemory.
   // The present servers then do not show how the slots will move, or whether their keys will fit.
   const changesServers = steps.some(

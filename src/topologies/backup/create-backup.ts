@@ -11,7 +11,14 @@ import {
   removeVolume,
 } from '../../core/docker/volumes/volumes';
 import type { Backup, BackupShard } from '../../core/model/backup';
-import { causedBy, errorMessage, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import {
+  causedBy,
+  errorMessage,
+  existing,
+  Failure,
+  throwIfCancelled,
+  warnOf,
+} from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -21,7 +28,7 @@ import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monit
 import type { NodeConnection } from '../../core/redis/connection';
 import { filesLabels, recordLabels } from '../../core/stored/backup-record';
 import { intendedSpec } from '../export/current-spec';
-import { explained, ownConnection, warnOf } from '../nodes/node-handle';
+import { explained, ownConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { LOADED_MS, type TemporaryServer } from '../servers/temporary-server';
 import {

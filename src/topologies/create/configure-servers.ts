@@ -1,6 +1,6 @@
 import type { Engine } from '../../core/docker/engine';
 import { probePort } from '../../core/docker/exec/exec';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { debugOf, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
@@ -36,7 +36,7 @@ export async function configureServers(
       const sentinelsUp = Promise.all(
         nodes.filter((m) => m.role === 'sentinel').map((m) => waitForServer(m, operation.signal)),
       );
-      sentinelsUp.catch((error: unknown) => log.debug(`sentinels: ${errorMessage(error)}`));
+      sentinelsUp.catch(debugOf(log, 'sentinels'));
       await configureReplication(nodes, operation);
       await sentinelsUp;
       return configureSentinels(nodes, spec, sentinelLogin, operation);

@@ -1,12 +1,12 @@
 import type { Application } from '../../core/application';
 import { describePortOwner } from '../../core/docker/networks/port-holders';
 import { removeUnusedRecords } from '../../core/docker/records/image-records';
+import { warnOf } from '../../core/model/failure';
 import { formatDuration } from '../../core/model/format';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { warnOf } from '../nodes/node-handle';
 import { PartlyRemoved, removeTopology } from '../removal/remove-topology';
 import { runOperation } from '../run-operation';
 import { choosePorts } from './choose-ports';

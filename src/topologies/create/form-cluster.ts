@@ -2,7 +2,7 @@ import { startContainer, stopContainer } from '../../core/docker/containers/cont
 import type { Engine } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
 import { DATA_DIR } from '../../core/model/config/node-paths';
-import { Failure } from '../../core/model/failure';
+import { Failure, withAdvice } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { answeredIn, configSignature } from '../../core/model/parse/cluster-nodes';
@@ -244,5 +244,5 @@ export function withNeighbourAdvice(error: unknown, nodes: number): unknown {
     'Use fewer nodes. If the engine runs on Linux, you can also raise its neighbor limit: sysctl -w net.ipv4.neigh.default.gc_thresh3={0}',
     4 * needed,
   );
-  return new Failure(error.what, { why: error.why, next, remedies: error.remedies, cause: error.cause });
+  return withAdvice(error, next);
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { probePort } from '../../core/docker/exec/exec';
-import { Failure, nothingChanged } from '../../core/model/failure';
+import { nothingChanged, refusedWith } from '../../core/model/failure';
 import {
   evictedBetween,
   evictionReport,
@@ -81,9 +81,7 @@ export async function checkReadiness(
   const problems = followers.flatMap(({ problem }) => problem ?? []);
   // Without a master, a promotion that leaves a replica behind may still be the best that can be done.
   if (master && problems[0])
-    throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, problems[0]), {
-      next: text('Nothing was changed.'),
-    });
+    throw refusedWith(text('The master of {0} cannot be failed over: {1}', topology.name, problems[0]));
   const old = master && followers[0]?.facts;
   const tooFull = memoryLoss(next, old);
   const replicas = followers.length - problems.length;

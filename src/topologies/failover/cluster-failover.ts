@@ -1,6 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assertChecks, type Check } from '../../core/model/checks';
-import { errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
+import {
+  errorMessage,
+  Failure,
+  ignoring,
+  isA,
+  nothingChanged,
+  throwIfCancelled,
+} from '../../core/model/failure';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import { majorityOf } from '../../core/model/sizes';
 import type { ClusterView } from '../../core/model/snapshot';
@@ -8,7 +15,7 @@ import { text } from '../../core/model/text';
 import { isReached } from '../../core/model/topology';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
-import { type FailoverNode, ignoring, type NodeHandle, readClusterView, roleOf } from '../nodes/node-handle';
+import { type FailoverNode, type NodeHandle, readClusterView, roleOf } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
 import { pauseUntilSynced, waitUntilNear } from './catch-up';
@@ -108,7 +115,7 @@ async function clusterFailover(
 ): Promise<number> {
   const began = performance.now();
   // A command whose reply is late may still be executed, so the roles decide.
-  const [reply] = (await to.order([command], 1000).catch(ignoring(NoReply))) ?? [];
+  const [reply] = (await to.order([command], 1000).catch(ignoring(isA(NoReply)))) ?? [];
   if (reply instanceof ServerError)
     throw new Failure(text('{0} refuses to become master', to.name), { why: reply.message });
   let now = 'no reply';
@@ -266,7 +273,7 @@ async function untilKnownAsReplica(context: FailoverContext, voters: readonly Fa
   const { myId } = await readClusterView(replica);
   // A broken bystander must not prevent a failover.
   const viewOf = (voter: FailoverNode): Promise<ClusterView | undefined> =>
-    readClusterView(voter).catch(ignoring(NoRoute, NoReply, ServerError));
+    readClusterView(voter).catch(ignoring(isA(NoRoute, NoReply, ServerError)));
   let isAnnounced = false;
   const look = async (): Promise<true | NotYet> => {
     const [own, ...others] = await Promise.all([

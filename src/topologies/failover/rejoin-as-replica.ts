@@ -8,11 +8,10 @@ import { errorMessage } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { readStartConfigs } from '../nodes/start-config';
-import type { StepLog } from './switch-roles';
+import { type StepLog, wasLoading } from './switch-roles';
 
 interface Rejoining {
   /** Nodes that could not be reconfigured: paused, unreachable, or without a writable configuration file. */
@@ -64,13 +63,7 @@ export async function rejoinAsReplicas(
 export const leftLoading = ({ nodes }: TopologySnapshot, absent: readonly NodeRef[]): Text[] =>
   nodes
     .filter((node) => isLoadingData(node) && absent.some(({ id }) => id === node.id))
-    .map(({ name }) =>
-      text(
-        '{0} was loading its data, so it does not follow the new master yet. When it is done, use {1}.',
-        name,
-        userAction('repair'),
-      ),
-    );
+    .map(({ name }) => wasLoading(name));
 
 /** A file that others use would make them replicas too, and one that the command overrides has no effect. */
 async function mayRewrite(

@@ -4,7 +4,6 @@ import { errorMessage, Failure, nothingChanged } from '../../core/model/failure'
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
 import { maskSecrets } from '../../core/model/mask';
 import { NEVER } from '../../core/model/operation-context';
-import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import type { Login } from '../../core/model/secrets';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -12,7 +11,7 @@ import { userAction } from '../../core/model/user-actions';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { monitorCommands } from '../create/configure-sentinels';
-import { type FailoverNode, isAt, type Task } from '../nodes/node-handle';
+import { type FailoverNode, isAt, readSentinelView, type Task } from '../nodes/node-handle';
 import { readSettings, savedMonitorOptions } from '../nodes/server-settings';
 import { checkEach, checkUntil } from '../verify/checks';
 import { announceMaster, helloSenders, requestEpoch, type Watching } from './sentinel-election';
@@ -103,7 +102,7 @@ async function assertReachable(
 ): Promise<void> {
   const what = text('The sentinels consider {0} down, so it would not stay master', to.name);
   const { outcome, evidence } = await checkUntil(what, { timeoutMs: NOTICED_MS, signal }, async () => {
-    const views = await Promise.all(sentinels.map((s) => viewOf(s, name)));
+    const views = await Promise.all(sentinels.map((s) => readSentinelView(s, name)));
     const down = views.flatMap((view, i) => {
       const entries = entriesOf(view, to);
       if (entries.some(({ flags }) => !flags.includes('s_down'))) return [];
@@ -125,7 +124,7 @@ async function assertReachable(
 export function proveSentinelsReport(master: FailoverNode, { sentinels, name }: Watching): Promise<Check> {
   const patience = { timeoutMs: NOTICED_MS, signal: NEVER };
   return checkEach(text('The sentinels report {0}', master.name), sentinels, patience, async (s) => {
-    const { masterIp, masterPort } = await viewOf(s, name);
+    const { masterIp, masterPort } = await readSentinelView(s, name);
     const line = `${masterIp}:${masterPort}`;
     return { ok: isAt(master, line), line };
   });
@@ -232,7 +231,7 @@ function proveSentinelsAgree(
   replicas: readonly FailoverNode[],
 ): Promise<Check> {
   return checkUntil(text('Every sentinel agrees on {0}', master.name), SETTLING, async () => {
-    const views = await Promise.all(sentinels.map((s) => viewOf(s, name)));
+    const views = await Promise.all(sentinels.map((s) => readSentinelView(s, name)));
     const epochs = new Set(views.map((v) => v.configEpoch));
     const doubts = views.map((v) => doubt(v, master, replicas));
     return {
@@ -243,14 +242,6 @@ function proveSentinelsAgree(
       ),
     };
   });
-}
-
-async function viewOf(s: FailoverNode, name: string): Promise<SentinelView> {
-  const [master, replicas] = await Promise.all([
-    s.connection.run(['SENTINEL', 'MASTER', name]),
-    s.connection.run(['SENTINEL', 'REPLICAS', name]),
-  ]);
-  return sentinelView(fieldsOf(master) ?? new Map(), replicas, [], '');
 }
 
 /** A sentinel may list a replica twice: by name, and by its IP address. */

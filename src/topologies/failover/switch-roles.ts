@@ -268,11 +268,7 @@ export class NotFollowing extends Failure {
     super(text('{0} is now master, but {1} is not replicating from it', master.name, node.name), {
       ...causedBy(cause),
       next: isLoading(cause)
-        ? text(
-            '{0} was loading its data, so it does not follow the new master yet. When it is done, use {1}.',
-            node.name,
-            userAction('repair'),
-          )
+        ? wasLoading(node.name)
         : text(
             'Stop {0} until it can be reconfigured, because any writes that it accepts will be lost.',
             node.name,
@@ -342,3 +338,10 @@ export class StepLog {
     this.operation.step(what);
   }
 }
+
+export const wasLoading = (name: string): Text =>
+  text(
+    '{0} was loading its data, so it does not follow the new master yet. When it is done, use {1}.',
+    name,
+    userAction('repair'),
+  );

@@ -1,6 +1,6 @@
 import { readLogTail } from '../../core/docker/containers/logs';
 import { parseLog, RUN_START } from '../../core/logs/parse-log';
-import { errorMessage } from '../../core/model/failure';
+import { errorMessage, isFailure, warnOf } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, ServerFacts } from '../../core/model/snapshot';
@@ -9,7 +9,7 @@ import { containerOf, nodeAt, votingMasters } from '../../core/model/topology';
 import { timeLimits } from '../../core/time-limits';
 import { rest } from '../../core/wait';
 import { settingOf } from '../compare-data/keyspace';
-import { failWith, isFailure, isServerTrouble, type Task, warnOf } from '../nodes/node-handle';
+import { failWith, isServerTrouble, type Task } from '../nodes/node-handle';
 
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
 const LOG_LINES = 1000;

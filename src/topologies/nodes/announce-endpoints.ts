@@ -1,13 +1,13 @@
 import { HOST_NAME } from '../../core/model/addresses/addresses';
 import { announcedFor, type ClientLocation } from '../../core/model/connection-info';
-import { Failure } from '../../core/model/failure';
+import { Failure, warnOf } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { type NodeHandle, nodeHandles, warnOf } from './node-handle';
+import { type NodeHandle, nodeHandles } from './node-handle';
 import { NotYet, waitUntil } from './wait';
 
 /** Nodes spread their host name with their pings, and each node is pinged at least twice per node timeout. In ms. */

@@ -1,13 +1,14 @@
-import { causedBy, errorMessage, Failure } from '../../core/model/failure';
-import type { Log } from '../../core/model/log';
+import { causedBy, errorMessage, Failure, isFailure } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { OperationContext } from '../../core/model/operation-context';
 import { clusterView } from '../../core/model/parse/cluster-nodes';
+import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import type {
   ClusterView,
   IntendedRole,
   JoiningNode,
   NodeSnapshot,
+  SentinelView,
   TopologySnapshot,
 } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -85,28 +86,8 @@ export async function roleOf(
 export const isServerTrouble = (error: unknown): error is NoRoute | NoReply | ServerError =>
   error instanceof NoRoute || error instanceof NoReply || error instanceof ServerError;
 
-export const isFailure = (error: unknown): error is Failure => error instanceof Failure;
-
 /** Whether an error is neither a cancellation nor a defect. */
 export const isForeseen = (error: unknown): boolean => isFailure(error) || isServerTrouble(error);
-
-/**
- * The argument of `catch` for a step that an operation can do without.
- * @param isTolerated the errors that are only logged; by default, all
- */
-export const warnOf =
-  (log: Log, subject: string, isTolerated: (error: unknown) => boolean = () => true) =>
-  (error: unknown): undefined => {
-    if (!isTolerated(error)) throw error;
-    log.warn(`${subject}: ${errorMessage(error)}`);
-  };
-
-/** The argument of `catch` for errors that only mean that there is no result. Any other is thrown on. */
-export const ignoring =
-  (...kinds: (new (...args: never[]) => Error)[]) =>
-  (error: unknown): undefined => {
-    if (!kinds.some((kind) => error instanceof kind)) throw error;
-  };
 
 /**
  * Wraps a connection or server error in a Failure that names the interrupted operation: such errors say what went
@@ -273,4 +254,15 @@ export interface Remark {
   readonly what: Text;
   /** It says what became of data that the node may have had alone. */
   readonly isAboutData?: true;
+}
+
+/** @throws NoRoute, NoReply, ServerError */
+export async function readSentinelView(
+  { connection }: Pick<NodeHandle, 'connection'>,
+  name: string,
+): Promise<SentinelView> {
+  const questions = ['MASTER', 'REPLICAS', 'SENTINELS'].map((what) => ['SENTINEL', what, name]);
+  const [master, replicas, sentinels] = await connection.batch(questions);
+  for (const reply of [master, replicas]) if (reply instanceof ServerError) throw reply;
+  return sentinelView(fieldsOf(master) ?? new Map(), replicas, sentinels, '');
 }

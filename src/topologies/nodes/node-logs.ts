@@ -1,7 +1,7 @@
 import type { Application } from '../../core/application';
 import { followLogs, readLogTail } from '../../core/docker/containers/logs';
 import { maskOutput } from '../../core/known-passwords';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { Failure, isFailure, warnOf } from '../../core/model/failure';
 import type { ContainerNode, NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
@@ -54,12 +54,10 @@ export async function followNodeLogs(
 /** Reads the nodes' logins, which nothing has needed yet if they are stopped. A log is also shown if that fails. */
 export async function learnPasswords(monitor: ServerAccess, nodes: readonly NodeSnapshot[]): Promise<void> {
   for (const { id, name } of nodes)
-    try {
-      await monitor.targetTo(id)?.login?.();
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      monitor.log.warn(`the password of ${name} cannot be masked: ${errorMessage(error)}`);
-    }
+    await monitor
+      .targetTo(id)
+      ?.login?.()
+      .catch(warnOf(monitor.log, `the password of ${name} cannot be masked`, isFailure));
 }
 
 /** More lines than any log has, and few enough for every engine. */

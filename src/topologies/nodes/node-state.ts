@@ -1,5 +1,5 @@
 import type { Position } from '../../core/model/copies/copy';
-import { errorMessage } from '../../core/model/failure';
+import { debugOf } from '../../core/model/failure';
 import { type Memory, memoryOf } from '../../core/model/memory-limits';
 import type { Hold } from '../../core/model/observed/hold';
 import { type Info, parseInfo } from '../../core/model/parse/info';
@@ -28,13 +28,9 @@ export async function provesToHave(
   node: NodeSnapshot,
   position: Position,
 ): Promise<boolean> {
-  try {
-    return hasReached(await readInfo(monitor, node, 'replication'), position) === true;
-  } catch (error) {
-    if (!isServerTrouble(error)) throw error;
-    monitor.log.debug(`${node.name} does not tell its offset: ${errorMessage(error)}`);
-    return false;
-  }
+  const silent = debugOf(monitor.log, `${node.name} does not tell its offset`, isServerTrouble);
+  const info = await readInfo(monitor, node, 'replication').catch(silent);
+  return info !== undefined && hasReached(info, position) === true;
 }
 
 /** The value that a server has now for the setting of a hold. @throws NoRoute, NoReply, ServerError */

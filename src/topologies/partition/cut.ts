@@ -16,7 +16,7 @@ import {
 } from '../../core/docker/records/partition-records';
 import { withSetting } from '../../core/model/config/edit';
 import { DATA_CONF } from '../../core/model/config/node-paths';
-import { existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { existing, Failure, throwIfCancelled, warnOf } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import { areSeparated } from '../../core/model/observed/partition';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
@@ -25,7 +25,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, hostOf, isUp, masterOf, observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { explained, failWith, isServerTrouble, ownConnection, type Work, warnOf } from '../nodes/node-handle';
+import { explained, failWith, isServerTrouble, ownConnection, type Work } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import type { PartitionPlan } from './plan-partition';
 import { assertRoutable, removeRouteSetters, setRoutes } from './routes';

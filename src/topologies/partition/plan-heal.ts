@@ -3,7 +3,7 @@
 import { hasAllWritesOf } from '../../core/model/copies/compare-replies';
 import { areSeparated } from '../../core/model/observed/partition';
 import { type SlotRange, slotsInBoth } from '../../core/model/slot-ranges';
-import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
   dataNodes,
   epochOf,
@@ -14,6 +14,7 @@ import {
   nodeAt,
   observedRole,
   peersOf,
+  promotedIn,
   rootMaster,
   selfPeer,
   sentinelNodes,
@@ -77,11 +78,6 @@ function winnerFor(node: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot
   // The leader has the new epoch from this step on, but lists the old address until its last one.
   if (view?.failoverState === 'reconf_slaves') return promotedIn(view, topology);
   return view && nodeAt(topology, view.masterIp, view.masterPort);
-}
-
-function promotedIn({ replicas }: SentinelView, topology: TopologySnapshot): NodeSnapshot | undefined {
-  const promoted = replicas.find(({ flags }) => flags.includes('promoted'));
-  return promoted && nodeAt(topology, promoted.ip, promoted.port);
 }
 
 /** The slots of a cluster node or of its master, as far as it knows. */

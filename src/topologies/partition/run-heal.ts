@@ -14,6 +14,7 @@ import {
   NOTHING_CHANGED,
   nothingChanged,
   throwIfCancelled,
+  warnOf,
 } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
@@ -38,7 +39,7 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { poll } from '../../core/wait';
 import { backUpNode, discardBackup } from '../backup/create-backup';
 import { DROP_CLIENTS, REWRITE } from '../failover/failover-plan';
-import { explained, isServerTrouble, warnOf } from '../nodes/node-handle';
+import { explained, isServerTrouble } from '../nodes/node-handle';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { reconnect } from './cut';
 import { PausedMasters } from './paused-masters';

@@ -6,7 +6,7 @@ import { LABEL } from '../../core/docker/labels';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { beginWork } from '../../core/locks/work-lease';
 import { startupLines } from '../../core/model/config/server-settings';
-import { Failure, throwIfCancelled } from '../../core/model/failure';
+import { Failure, refusedWith, throwIfCancelled } from '../../core/model/failure';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
@@ -213,10 +213,7 @@ export async function removeAddition(task: Task, addition: string): Promise<void
   const member = members.find(({ container }) =>
     made.some(({ containerId }) => containerId === container?.id),
   );
-  if (member)
-    throw new Failure(text('{0} has finished joining the topology in the meantime', member.name), {
-      next: text('Nothing was changed.'),
-    });
+  if (member) throw refusedWith(text('{0} has finished joining the topology in the meantime', member.name));
   await eraseAddition(task, addition);
 }
 

@@ -3,13 +3,18 @@ import { monitoredName } from '../../core/model/health/node-health';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo, replicationFacts } from '../../core/model/parse/info';
-import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { introduce, monitorCommands } from '../create/configure-sentinels';
-import { type NodeHandle, type RemovedNode, readClusterView, singleMaster } from '../nodes/node-handle';
+import {
+  type NodeHandle,
+  type RemovedNode,
+  readClusterView,
+  readSentinelView,
+  singleMaster,
+} from '../nodes/node-handle';
 import { savedMonitorOptions } from '../nodes/server-settings';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { replicasOf } from './join-nodes';
@@ -89,7 +94,7 @@ export async function forgetInSentinels(
   const master = singleMaster(nodes);
   await unlinked(master, removed, operation.signal);
   for (const sentinel of sentinels) {
-    const view = await viewOf(sentinel, name);
+    const view = await readSentinelView(sentinel, name);
     if (!knows(view, removed)) continue;
     operation.step(text('{0} rediscovers the other nodes', sentinel.name));
     const saved = await savedMonitorOptions(await monitor.connect(), sentinel, name);
@@ -105,16 +110,6 @@ export async function forgetInSentinels(
 
 const knows = (view: SentinelView, removed: readonly RemovedNode[]) =>
   [...view.replicas, ...view.otherSentinels].some((p) => removed.some((l) => isListedAt(l, p)));
-
-async function viewOf({ connection }: NodeHandle, name: string): Promise<SentinelView> {
-  const [master, replicas, sentinels] = await connection.batch([
-    ['SENTINEL', 'MASTER', name],
-    ['SENTINEL', 'REPLICAS', name],
-    ['SENTINEL', 'SENTINELS', name],
-  ]);
-  if (master instanceof ServerError) throw master;
-  return sentinelView(fieldsOf(master) ?? new Map(), replicas, sentinels, '');
-}
 
 /**
  * Waits until the master no longer lists the removed replicas: a sentinel that polls it earlier would add them again.

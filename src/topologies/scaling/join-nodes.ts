@@ -1,7 +1,7 @@
 import type { Engine } from '../../core/docker/engine';
 import { exec } from '../../core/docker/exec/exec';
 import { assertChecks } from '../../core/model/checks';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { Failure, isFailure, warnOf } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
@@ -245,10 +245,8 @@ async function hurrySentinel(monitor: NodeControl, sentinel: NodeSnapshot): Prom
   // The script of a process that was just killed may not have ended yet.
   if (usual === undefined || Number(usual) <= SHORT_MS) return;
   const command = ['sh', '-c', HURRY_SCRIPT, usual, ...cliCommand(sentinel, false)];
-  await exec(await monitor.connect(), containerOf(sentinel).id, command).catch((error: unknown) => {
-    if (!(error instanceof Failure)) throw error;
-    monitor.log.warn(`${sentinel.name} looks for replicas at its usual time: ${errorMessage(error)}`);
-  });
+  const late = warnOf(monitor.log, `${sentinel.name} looks for replicas at its usual time`, isFailure);
+  await exec(await monitor.connect(), containerOf(sentinel).id, command).catch(late);
   // In case the script was cut short.
   await connection.run(['SENTINEL', 'DEBUG', 'INFO-PERIOD', usual]);
 }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { causedBy, Failure } from '../../core/model/failure';
+import { causedBy, Failure, ignoring, isA } from '../../core/model/failure';
 import { type JobState, type SlotJob, slotJobs } from '../../core/model/parse/slot-jobs';
 import { rangesOf } from '../../core/model/slot-ranges';
 import type { ServerFacts } from '../../core/model/snapshot';
@@ -7,7 +7,6 @@ import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ConnectionLost, isLoading, ServerError } from '../../core/redis/reply';
-import { ignoring } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
 import { carryAgain } from './carry-beside-keys';
@@ -386,7 +385,7 @@ export function valkeyJobs(nodes: MigrationNodes, moves: readonly CountedMove[])
           return slotJobs(jobs, 'EXPORT');
         };
         // Canceling without a pause can lose writes, so the batch is completed instead.
-        await guard.interrupt(cancel).catch(ignoring(PauseRefused));
+        await guard.interrupt(cancel).catch(ignoring(isA(PauseRefused)));
       },
     };
   });

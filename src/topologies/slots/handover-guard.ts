@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, ignoring, isA } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import { type SlotJob, slotJobs } from '../../core/model/parse/slot-jobs';
@@ -7,7 +7,7 @@ import { type Text, text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
-import { explained, failWith, ignoring } from '../nodes/node-handle';
+import { explained, failWith } from '../nodes/node-handle';
 import type { HoldRecords } from '../start-stop/holds';
 import { type CountedMove, type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
 import { migrationTasks } from './plans/migration-method';
@@ -236,7 +236,7 @@ interface HeldReplica {
 }
 
 const unlessSilent = <T>(reply: Promise<T>): Promise<T | undefined> =>
-  reply.catch(ignoring(NoReply, NoRoute));
+  reply.catch(ignoring(isA(NoReply, NoRoute)));
 
 /** If this process dies, clients wait for this long at most. In ms. */
 const PAUSE_MS = 8000;

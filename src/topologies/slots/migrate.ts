@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MigrationControl, Migrations } from '../../core/activity/running-migrations';
-import { Cancelled, errorMessage, Failure, onFailure } from '../../core/model/failure';
+import { Cancelled, errorMessage, Failure, ignoring, isA, onFailure } from '../../core/model/failure';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import type { Login } from '../../core/model/secrets';
@@ -17,7 +17,7 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { clusterOf, isUp, mastersOf, observedRole } from '../../core/model/topology';
 import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
-import { explained, failWith, ignoring, type Task } from '../nodes/node-handle';
+import { explained, failWith, type Task } from '../nodes/node-handle';
 import { clusterHoldRecords, type HoldRecords } from '../start-stop/holds';
 import { WritesAtRisk } from './handover-guard';
 import { KeyLedger, KeysMissing } from './key-ledger';
@@ -120,7 +120,7 @@ export function migrate(
 }
 
 /** A canceled migration returns what it has done. */
-export const ignoreCancelled = ignoring(Cancelled);
+export const ignoreCancelled = ignoring(isA(Cancelled));
 
 /** Nothing can stop a frozen target from reading what was sent to it, and only this migration knows which keys. */
 function lateKeys({ keys }: KeysInDoubt): Text[] {

@@ -20,7 +20,7 @@ import {
 } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Server } from '../compare-data/keyspace';
-import { explained, retryable } from '../nodes/node-handle';
+import { failWith, retryable } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { type CountedSlot, SWIFT } from './plans/migration-method';
 
@@ -70,11 +70,7 @@ export async function checkOnNodes<T>(
   check: (nodes: MigrationNodes) => Promise<T>,
 ): Promise<T> {
   using nodes = new MigrationNodes(monitor, topology);
-  try {
-    return await check(nodes);
-  } catch (error) {
-    throw explained(text('{0} could not be checked', topology.name), error);
-  }
+  return await check(nodes).catch(failWith(text('{0} could not be checked', topology.name)));
 }
 
 /** The masters taking part in a migration. Each is set up once, connects on first use, and all are closed at the end. */

@@ -1,5 +1,5 @@
 import type { Migrations } from '../../core/activity/running-migrations';
-import { Failure } from '../../core/model/failure';
+import { refusedWith } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { MigrationResult, Move, MoveMethod } from '../../core/model/slots/migration-progress';
@@ -43,10 +43,7 @@ export async function moveSlots(
 ): Promise<MigrationResult> {
   const topology = await awaitSlowNodes(monitor, topologyId, operation.signal);
   const problem = movesProblem(topology, moves);
-  if (problem)
-    throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, problem), {
-      next: text('Nothing was changed.'),
-    });
+  if (problem) throw refusedWith(text('Slots of {0} cannot be moved: {1}', topology.name, problem));
   const counted = await countMoves(moves, monitoredOwners(monitor, topology));
   const { method, why, isForced } = await safeMethod(monitor, topology, counted, options.method);
   const slots = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);

@@ -1,11 +1,11 @@
-import { Failure } from '../../core/model/failure';
+import { Failure, warnOf } from '../../core/model/failure';
 import { refuseLoss } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { isServerTrouble, type Server, type Work, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Server, type Work } from '../nodes/node-handle';
 import { persistenceOf } from '../nodes/persistence';
 import { lossOfStrandedKeys } from '../nodes/stranded-keys';
 import { settleAll } from '../nodes/wait';

@@ -1,8 +1,8 @@
 import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, warnOf } from '../../core/model/failure';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import type { NodeControl } from '../../core/monitor/roles';
-import { type Remark, warnOf } from '../nodes/node-handle';
+import type { Remark } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { topologiesOf } from './newest-copy/find-shards';
 import type { StartOptions } from './newest-copy/prepare-starts';

@@ -1,6 +1,7 @@
 import { isBuiltIn } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
 import { type Freeze, forgetEndedAbsences } from '../../core/docker/records/absence-records';
+import { warnOf } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -9,7 +10,7 @@ import { containerOf, isPaused, isUp, serversBeside } from '../../core/model/top
 import type { NodeControl } from '../../core/monitor/roles';
 import type { Startup } from '../../core/startup/read-startup';
 import { pauseCommands, RELEASE } from '../failover/failover-plan';
-import { isServerTrouble, warnOf } from '../nodes/node-handle';
+import { isServerTrouble } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { endIsolation, isolate } from './isolation';
 import { freezeOf, startupOf } from './newest-copy/read-member';

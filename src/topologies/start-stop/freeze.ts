@@ -7,7 +7,7 @@ import { pauseContainer } from '../../core/docker/containers/containers';
 import { lingeringTunnel, openExec } from '../../core/docker/exec/exec';
 import { type Freeze, writeAbsence } from '../../core/docker/records/absence-records';
 import { hostInContainer } from '../../core/model/addresses/addresses';
-import { errorMessage } from '../../core/model/failure';
+import { errorMessage, warnOf } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import { keyInSlots } from '../../core/model/slots/key-slot';
 import { containerOf, observedRole, ownSlots, serversBeside } from '../../core/model/topology';
@@ -16,7 +16,7 @@ import { NodeConnection } from '../../core/redis/connection';
 import { areWritesPaused } from '../../core/redis/queries/query-access';
 import { timeLimits } from '../../core/time-limits';
 import { pauseCommands, RELEASE } from '../failover/failover-plan';
-import { isForeseen, type Server, warnOf } from '../nodes/node-handle';
+import { isForeseen, type Server } from '../nodes/node-handle';
 import { failsOverByItself } from './holds';
 import { shardsOf } from './newest-copy/find-shards';
 

@@ -13,13 +13,13 @@ import {
 import { lastOf } from '../../core/model/config/directives';
 import { withSetting } from '../../core/model/config/edit';
 import { holdsIn, setCommand } from '../../core/model/copies/take-down-record';
-import { errorMessage } from '../../core/model/failure';
+import { errorMessage, warnOf } from '../../core/model/failure';
 import { HELD, type Hold } from '../../core/model/observed/hold';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { containerOf, observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
-import { isServerTrouble, type Task, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Task } from '../nodes/node-handle';
 import { presentValue } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';
 

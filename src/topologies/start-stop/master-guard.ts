@@ -1,5 +1,6 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { writeTakeDownRecord } from '../../core/docker/records/take-down-records';
+import { warnOf } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import type { NodeRef } from '../../core/model/node-ref';
 import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
@@ -14,7 +15,7 @@ import { rest } from '../../core/wait';
 import { DROP_CLIENTS, replicaOfCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
 import { newMasterRef } from '../failover/master-address';
 import { failingOver } from '../failover/plan-failover';
-import { failWith, warnOf } from '../nodes/node-handle';
+import { failWith } from '../nodes/node-handle';
 import { NotYet, reportingWait, settleAll, waitUntil } from '../nodes/wait';
 import type { LastState } from './confirm-data';
 import { FAILED_OVER_MS } from './elections';

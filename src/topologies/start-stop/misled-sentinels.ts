@@ -10,7 +10,7 @@ import {
   removeSentinelPause,
   writeSentinelPause,
 } from '../../core/docker/records/take-down-records';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, withAdvice } from '../../core/model/failure';
 import { someNames } from '../../core/model/node-names';
 import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
 import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
@@ -96,7 +96,7 @@ export async function withoutMisledSentinels(
     if (error instanceof LockLost) throw error;
     const now = await monitor.query(topologyId, { relist: true, retry: true });
     const rivals = await returnedMasters(engine, now, pause);
-    if (rivals.length > 0) throw error instanceof Failure ? stillPaused(error, rivals) : error;
+    if (rivals.length > 0) throw error instanceof Failure ? withAdvice(error, stopRivals(rivals)) : error;
     await end();
     throw error;
   }
@@ -109,14 +109,6 @@ const stopRivals = (rivals: readonly NodeSnapshot[]): Text =>
     someNames(rivals),
     userAction('repair'),
   );
-
-const stillPaused = (failure: Failure, rivals: readonly NodeSnapshot[]): Failure =>
-  new Failure(failure.what, {
-    why: failure.why,
-    next: stopRivals(rivals),
-    remedies: failure.remedies,
-    cause: failure,
-  });
 
 /** The nodes that have started since the pause began, and are not known to be replicas. @throws Failure */
 async function returnedMasters(

@@ -1,5 +1,5 @@
 import { restrictsLoading } from '../../core/model/config/acl';
-import { errorMessage } from '../../core/model/failure';
+import { debugOf, warnOf } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { type Info, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
@@ -9,7 +9,7 @@ import { ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { compactAppendOnlyFile } from '../backup/snapshots/data-files';
 import { pauseCommands, type RedisCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
-import { ownConnection, warnOf } from '../nodes/node-handle';
+import { ownConnection } from '../nodes/node-handle';
 import { pauseWrites, type WritePause } from '../nodes/pause-writes';
 import { readSettings } from '../nodes/server-settings';
 import { pauseForStop, STOPPED_MS } from './master-data';
@@ -123,9 +123,7 @@ export class QuietServer {
     this.#hasLapsed ||= sentAt > this.#until;
     this.#until = sentAt + this.#pauseMs;
     // A server that does not reply is saving or has exited, and accepts no writes either.
-    this.#connection
-      .batch(this.#pauseCommands)
-      .catch((error: unknown) => this.#log.debug(`pausing ${this.node.name}: ${errorMessage(error)}`));
+    this.#connection.batch(this.#pauseCommands).catch(debugOf(this.#log, `pausing ${this.node.name}`));
   }
 }
 

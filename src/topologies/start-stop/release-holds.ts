@@ -8,18 +8,26 @@ import {
   setCommand,
   stoppedMastersIn,
 } from '../../core/model/copies/take-down-record';
-import { errorMessage } from '../../core/model/failure';
+import { errorMessage, warnOf } from '../../core/model/failure';
 import { someNames } from '../../core/model/node-names';
 import { HELD, type Hold } from '../../core/model/observed/hold';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { isPaused, isUp, masterOf, observedRole, sentinelsMaster, viewsOf } from '../../core/model/topology';
+import {
+  chosenIn,
+  isPaused,
+  isUp,
+  masterOf,
+  observedRole,
+  sentinelsMaster,
+  viewsOf,
+} from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { readStartup } from '../../core/startup/read-startup';
 import { rest } from '../../core/wait';
 import { REWRITE } from '../failover/failover-plan';
-import { isServerTrouble, type Remark, type Task, type Work, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Remark, type Task, type Work } from '../nodes/node-handle';
 import { presentValue, provesToHave } from '../nodes/node-state';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { trustedMasterOf } from './succession';
@@ -134,8 +142,7 @@ async function release(held: Held): Promise<Remark | undefined> {
 }
 
 /** Until its failover ends, such a sentinel watches the old master, which may never answer. */
-const hasPromoted = (sentinel: NodeSnapshot): boolean =>
-  viewsOf(sentinel)[0]?.replicas.some(({ flags }) => flags.includes('promoted')) ?? false;
+const hasPromoted = (sentinel: NodeSnapshot): boolean => chosenIn(viewsOf(sentinel)[0]) !== undefined;
 
 function staysHeld(replica: NodeSnapshot, setting: string, topology: TopologySnapshot): Text {
   const master = masterOf(replica, topology);

@@ -27,13 +27,7 @@ import { namedBySentinels } from './succession';
 export async function takeOver(task: Task, heir: NodeSnapshot, old: NodeSnapshot): Promise<NodeSnapshot> {
   const { monitor, topology, operation } = task;
   const { id, name } = heir;
-  operation.step(
-    text(
-      '{0} has lost data that its replicas still have, so {1} is promoted to master first',
-      old.name,
-      name,
-    ),
-  );
+  operation.step(promotedFirst(old.name, name));
   const look = async (): Promise<NodeSnapshot | Promotion | NotYet> => {
     const now = await monitor.query(topology.id, { retry: true });
     const node = findNodeByName(now, id);
@@ -109,3 +103,6 @@ export function placeOf(now: TopologySnapshot, { id }: NodeSnapshot): NodeRef {
   )?.view;
   return view ? { ...nodeRef(master), ip: view.masterIp, port: view.masterPort } : newMasterRef(now, master);
 }
+
+export const promotedFirst = (old: string, heir: string): Text =>
+  text('{0} has lost data that its replicas still have, so {1} is promoted to master first', old, heir);

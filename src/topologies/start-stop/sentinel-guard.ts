@@ -1,10 +1,11 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
+import { warnOf } from '../../core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { containerOf, dataNodes, isPresent, isUp, observedRole, viewsOf } from '../../core/model/topology';
 import { rest } from '../../core/wait';
 import { isNeverElected } from '../failover/plan-failover';
-import { isServerTrouble, type Task, warnOf } from '../nodes/node-handle';
+import { isServerTrouble, type Task } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { afterFailover, outlastsHold } from './elections';
 import { holdReplica, NOTICED_MS, postponeFailover } from './holds';

@@ -9,19 +9,24 @@ import { sentinelViews } from '../../core/model/health/node-health';
 import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { dataNodes, isAt, isPresent, nodeAt, sentinelsMaster, viewsOf } from '../../core/model/topology';
+import {
+  chosenIn,
+  dataNodes,
+  isAt,
+  isPresent,
+  promotedIn,
+  sentinelsMaster,
+  viewsOf,
+} from '../../core/model/topology';
 import { waitWhile } from '../../core/wait';
 import { isBeforeChoice, isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
 import { explained, isForeseen, type Remark, type Task } from '../nodes/node-handle';
 
 /** Whether a sentinel is in a failover that can go on only when a node comes back. */
-function isStalled({ failoverState, replicas }: SentinelView, now: TopologySnapshot): boolean {
-  if (!isBeforePromotion(failoverState) && failoverState !== 'wait_promotion') return false;
+function isStalled(view: SentinelView, now: TopologySnapshot): boolean {
+  if (!isBeforePromotion(view.failoverState) && view.failoverState !== 'wait_promotion') return false;
   const present = dataNodes(now).filter(isPresent);
-  const chosen = replicas.find(({ flags }) => flags.includes('promoted'));
-  return chosen
-    ? !present.some((node) => node === nodeAt(now, chosen.ip, chosen.port))
-    : present.length === 1;
+  return chosenIn(view) ? !present.some((node) => node === promotedIn(view, now)) : present.length === 1;
 }
 
 /**
@@ -88,9 +93,9 @@ export async function refuseIfChosen(
     return sentinelViews(now).some(({ view }) => isBeforeChoice(view.failoverState));
   };
   await waitWhile(isChoosing, { timeoutMs: ELECTION_MS, everyMs: 100, signal: operation.signal });
-  const isChosen = ({ flags, ip, port }: SentinelView['replicas'][number]): boolean =>
-    flags.includes('promoted') && (nodeAt(now, ip, port) ?? replica).id === replica.id;
-  const chooser = sentinelViews(now).find(({ view }) => view.replicas.some(isChosen));
+  const isChosenIn = (view: SentinelView) =>
+    chosenIn(view) && (promotedIn(view, now) ?? replica).id === replica.id;
+  const chooser = sentinelViews(now).find(({ view }) => isChosenIn(view));
   if (!chooser) return;
   const what = text(
     '{0} has chosen {1} for a failover, and would promote it although it may lack writes of its master.',

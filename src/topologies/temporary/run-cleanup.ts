@@ -7,11 +7,11 @@ import { listAllLeaseVolumes, removeVolume } from '../../core/docker/volumes/vol
 import { LeaseTaken } from '../../core/locks/lease';
 import { readPins, takeOverRunLease } from '../../core/locks/run-lease';
 import { readAnnouncement } from '../../core/locks/work-lease';
+import { ignoring, isA } from '../../core/model/failure';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { scaled } from '../../core/time-limits';
 import { tearDownTopology } from '../create/create';
-import { ignoring } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { removeByLabel } from '../removal/remove-topology';
 
@@ -78,7 +78,7 @@ export async function removeLeftovers(app: Application, isChosen: Choice): Promi
 
 async function removeLeftover(app: Application, id: string, isChosen: Choice): Promise<void> {
   const engine = await app.monitor.connect();
-  const lease = await takeOverRunLease(engine, id, 'cleanup').catch(ignoring(LeaseTaken));
+  const lease = await takeOverRunLease(engine, id, 'cleanup').catch(ignoring(isA(LeaseTaken)));
   if (!lease) return;
   try {
     // Until we had the lease, it could be reused or become an ordinary topology.

@@ -9,7 +9,7 @@ import { hasVolume, removeVolume } from '../../core/docker/volumes/volumes';
 import { LeaseLost, LeaseTaken } from '../../core/locks/lease';
 import { RUN_HOLDER, type RunLease, takeRunLease } from '../../core/locks/run-lease';
 import { allMapped, NAT_MAP_VARIABLE } from '../../core/model/connection-info';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, warnOf } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Secrets } from '../../core/model/secrets';
 import { dataNodeCount, type Spec } from '../../core/model/spec';
@@ -30,7 +30,6 @@ import {
   withoutPreferred,
   withPortsForRun,
 } from '../create/wanted-ports';
-import { warnOf } from '../nodes/node-handle';
 import { removeByLabel } from '../removal/remove-topology';
 import { fetchImage } from '../servers/inspect-image';
 import { isDue, removeLeftovers, removeTemporary, unstoppable, waitForRemovals } from './run-cleanup';

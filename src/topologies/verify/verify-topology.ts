@@ -6,6 +6,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
 import { render, type Text, text } from '../../core/model/text';
+import { isPresent } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { searchFaults } from '../nodes/modules';
 import { isData, type NodeHandle, nodeHandles } from '../nodes/node-handle';
@@ -73,7 +74,8 @@ export async function verifyRunning(
   writes: boolean,
   isExact = false,
 ): Promise<Check[]> {
-  const running = topology.nodes.filter(doesRun);
+  // A node without a network would still answer us through the engine, but no client.
+  const running = topology.nodes.filter(isPresent);
   if (running.length === 0) return [];
   const nodes = await nodeHandles(monitor, { ...topology, nodes: running });
   const { check, answering } = await proveAnswering(nodes, signal);
@@ -103,10 +105,6 @@ const amongSome = ({ what, evidence, ...rest }: Check, silent: readonly NodeSnap
   evidence: [...evidence, `not asked: ${namesOf(silent)}`],
 });
 
-/** A node without a network would still answer us through the engine, but no client. */
-const doesRun = ({ container }: NodeSnapshot): boolean =>
-  container?.state === 'running' && container?.cutOffFrom === undefined;
-
 const NO_NODES: Check = {
   what: text('At least one node is running'),
   outcome: 'failed',
@@ -121,7 +119,7 @@ export function checkRunning({ nodes }: Pick<TopologySnapshot, 'nodes'>): Check 
   if (nodes.length === 0) return NO_NODES;
   return {
     what: nodes.length === 1 ? text('The node is running') : text('All {0} nodes are running', nodes.length),
-    outcome: nodes.every(doesRun) ? 'passed' : 'failed',
+    outcome: nodes.every(isPresent) ? 'passed' : 'failed',
     evidence: nodes.map(
       ({ name, container }) =>
         `${container?.name || name}: ${container?.status || container?.state || 'no container on this engine'}${container?.cutOffFrom ? `, disconnected from ${container?.cutOffFrom}` : ''}`,

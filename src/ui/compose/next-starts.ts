@@ -1,5 +1,5 @@
 import { Disposable, type TextDocument, workspace } from 'vscode';
-import { errorMessage } from '../../core/model/failure';
+import { warnOf } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NextStart } from '../../core/model/observed/next-start';
 import type { Examination, Finding } from '../../core/model/rules/rule';
@@ -129,6 +129,6 @@ export class NextStarts implements Disposable {
   }
 
   #inBackground(work: Promise<unknown>): void {
-    work.catch((error: unknown) => this.log.warn(`next start: ${errorMessage(error)}`));
+    work.catch(warnOf(this.log, 'next start'));
   }
 }

@@ -1,5 +1,5 @@
 import type { ExtensionContext } from 'vscode';
-import { errorMessage } from '../../core/model/failure';
+import { errorMessage, warnOf } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { parseJson } from '../../core/model/util/json';
@@ -58,8 +58,7 @@ export class SavedAddresses extends AddressMonitor {
     });
     this.#storage = storage;
     this.store.subscribe(({ kind }) => {
-      if (kind === 'list')
-        this.#remember().catch((error: unknown) => log.warn(`saved addresses: ${errorMessage(error)}`));
+      if (kind === 'list') this.#remember().catch(warnOf(log, 'saved addresses'));
     });
   }
 

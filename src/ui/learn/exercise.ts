@@ -1,7 +1,7 @@
 import { type QuickPickItem, QuickPickItemKind, Uri, window } from 'vscode';
 import { type ExercisePlan, wordsText } from '../../core/model/exercise-plan';
 import { currentStep, openStep } from '../../core/model/exercise-steps';
-import { errorMessage, existing, Failure } from '../../core/model/failure';
+import { existing, Failure, warnOf } from '../../core/model/failure';
 import { serverImagesAmong } from '../../core/model/images/official-images';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nameList, text } from '../../core/model/text';
@@ -113,7 +113,7 @@ export async function beginExercise(
       ...(present.length > 0 && { chooseImage }),
     });
   });
-  context.reveal(id).catch((error: unknown) => log.warn(`after creation: ${errorMessage(error)}`));
+  context.reveal(id).catch(warnOf(log, 'after creation'));
   context.openDashboard(id);
 }
 

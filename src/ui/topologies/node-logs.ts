@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Disposable, type OutputChannel, window } from 'vscode';
 import { followLogs } from '../../core/docker/containers/logs';
 import { maskOutput } from '../../core/known-passwords';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { debugOf, errorMessage, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { runnerOf } from '../../core/model/sources';
@@ -124,7 +124,7 @@ export class NodeLogs implements Disposable {
     if (stop.signal.aborted) return;
     followed.channel.appendLine(t('--- container exited ---'));
     // The list may be out of date: it may still show the container as running, or it may have been restarted already.
-    await this.source.relist(node).catch((error: unknown) => this.log.debug(`list: ${errorMessage(error)}`));
+    await this.source.relist(node).catch(debugOf(this.log, 'list'));
     followed.stop = undefined;
     this.#keepUp();
   }

@@ -1,6 +1,6 @@
 import { listBackups } from '../../core/docker/volumes/volumes';
 import { capabilities, startableNodes } from '../../core/model/capabilities';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { Failure, warnOf } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { finishTopology } from '../../topologies/create/bring-up';
@@ -50,7 +50,7 @@ async function create(context: CommandContext, draft: Draft): Promise<void> {
       choosePorts: () => askAndCreate(context, { draft, wrong: 'ports' }),
     });
   });
-  context.reveal(id).catch((error: unknown) => log.warn(`after creation: ${errorMessage(error)}`));
+  context.reveal(id).catch(warnOf(log, 'after creation'));
   const offers = [offerDashboard(id), ...(spec.auth === 'none' ? [] : [offerPassword(id)])];
   context.notify(text('{0} is ready.', spec.name), { offers });
 }

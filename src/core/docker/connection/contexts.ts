@@ -1,9 +1,9 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { causedBy, Failure } from '../../model/failure';
+import { causedBy, Failure, ignoring } from '../../model/failure';
 import { text } from '../../model/text';
 import { parseJson } from '../../model/util/json';
-import { ignoring, isMissingFile } from '../engine-errors';
+import { isMissingFile } from '../engine-errors';
 
 /** What tells where a user's Docker configuration is. */
 export interface Account {

@@ -2,9 +2,10 @@
 
 import type { IncomingMessage } from 'node:http';
 import type Dockerode from 'dockerode';
+import { ignoring } from '../../model/failure';
 import { isRecord, parseJson } from '../../model/util/json';
 import type { Engine } from '../engine';
-import { ignoring, isRefusal } from '../engine-errors';
+import { isRefusal } from '../engine-errors';
 
 /** Only this result is remembered: if Docker took over Podman's socket, it would reply "not found" to Podman's API. */
 const notPodman = new WeakSet<Engine>();

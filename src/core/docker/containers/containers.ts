@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
-import { errorMessage, Failure, throwIfCancelled } from '../../model/failure';
+import { errorMessage, Failure, ignoring, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
 import { getOrCreate } from '../../model/util/collections';
@@ -8,14 +8,7 @@ import { timeLimits } from '../../time-limits';
 import { MAX_TIMER_MS } from '../../wait';
 import { isPodman, recordFixedAddresses, removeAtOnce, withFixedAddresses } from '../connection/podman';
 import { type Engine, request } from '../engine';
-import {
-  engineWords,
-  ignoreNotFound,
-  ignoring,
-  isAlreadyDone,
-  isConflict,
-  isNotFound,
-} from '../engine-errors';
+import { engineWords, ignoreNotFound, isAlreadyDone, isConflict, isNotFound } from '../engine-errors';
 import { hasOurLabels, LABEL, ownLabels } from '../labels';
 import { withPortHolder } from '../networks/port-holders';
 import { createVolume, removeVolume } from '../volumes/volumes';

@@ -8,7 +8,7 @@ import {
 } from '../../model/config/bundled-modules';
 import { DATA_CONF } from '../../model/config/node-paths';
 import { withMastersShardIds } from '../../model/config/shard-ids';
-import { Failure } from '../../model/failure';
+import { Failure, withAdvice } from '../../model/failure';
 import type { BundledModules } from '../../model/observed/evidence';
 import { sharesNetwork } from '../../model/spec';
 import { text } from '../../model/text';
@@ -88,15 +88,8 @@ async function startOnItsPorts(
     if (isRefusal(error) && !isNotFound(error)) await restoreNetworks(engine, container);
     if (!(error instanceof Failure && error.remedies.includes('choosePorts'))) throw error;
     // The ports of an existing container cannot be changed.
-    throw new Failure(error.what, {
-      why: error.why,
-      next:
-        error instanceof PortTaken
-          ? error.next
-          : text('Another program uses this port. Stop that program, then try again.'),
-      remedies: ['retry'],
-      cause: error,
-    });
+    const stopIt = text('Another program uses this port. Stop that program, then try again.');
+    throw withAdvice(error, error instanceof PortTaken ? error.next : stopIt, ['retry']);
   });
 }
 

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
-import { Failure, throwIfCancelled } from '../../model/failure';
+import { Failure, ignoreFailure, ignoring, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
 import { type Engine, isBuiltIn, request } from '../engine';
-import { ignoreFailure, ignoreNotFound, ignoring, isConflict, isNotFound } from '../engine-errors';
+import { ignoreNotFound, isConflict, isNotFound } from '../engine-errors';
 import { exec } from '../exec/exec';
 import { readNodeLabels } from '../labels';
 import { inspectContainer, killContainer, stopContainer } from './containers';

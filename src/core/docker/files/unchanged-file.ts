@@ -1,5 +1,5 @@
+import { ignoreFailure } from '../../model/failure';
 import type { Engine } from '../engine';
-import { ignoreFailure } from '../engine-errors';
 import { readPlainFile, statFile } from './files';
 
 /** Times of change may be rounded to seconds, so a file that is younger could change again unnoticed. ms */

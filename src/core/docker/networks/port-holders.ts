@@ -1,9 +1,9 @@
 import type Dockerode from 'dockerode';
-import { Failure } from '../../model/failure';
+import { Failure, ignoring } from '../../model/failure';
 import { type Text, text } from '../../model/text';
 import { requestContainerList } from '../containers/list-containers';
 import { type Engine, request } from '../engine';
-import { hasContainerVanished, ignoring, isNotFound } from '../engine-errors';
+import { hasContainerVanished, isNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 
 /** How many containers to inspect at a time. */

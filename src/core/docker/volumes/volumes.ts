@@ -1,9 +1,9 @@
 import type { Backup } from '../../model/backup';
-import { throwIfCancelled } from '../../model/failure';
+import { ignoring, throwIfCancelled } from '../../model/failure';
 import { text } from '../../model/text';
 import { readBackupLabel } from '../../stored/backup-record';
 import { type Engine, request } from '../engine';
-import { engineWords, ignoring, isNotFound } from '../engine-errors';
+import { engineWords, isNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 
 export interface VolumeRow {

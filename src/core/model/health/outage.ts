@@ -10,14 +10,15 @@ import type { ContainerFacts, Health, NodeSnapshot, TopologySnapshot } from '../
 import { isReadOnly } from '../sources';
 import { nameList, type Text, text } from '../text';
 import {
+  chosenIn,
   clusterOf,
   dataNodes,
   isAt,
   isMasterElsewhere,
   leaderOf,
   masterOf,
-  nodeAt,
   observedRole,
+  promotedIn,
   reportsClusterDown,
   type Shard,
   selfPeer,
@@ -183,11 +184,8 @@ function followed(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): N
 }
 
 /** The replica that the leading sentinel has chosen. */
-function promotedReplica(snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  const replicas = snapshot.nodes.flatMap(viewsOf).flatMap((view) => view.replicas);
-  const chosen = replicas.find(({ flags }) => flags.includes('promoted'));
-  return chosen && nodeAt(snapshot, chosen.ip, chosen.port);
-}
+const promotedReplica = (snapshot: TopologySnapshot): NodeSnapshot | undefined =>
+  promotedIn(snapshot.nodes.flatMap(viewsOf).find(chosenIn), snapshot);
 
 function sentenceOf(
   lost: NodeSnapshot | undefined,

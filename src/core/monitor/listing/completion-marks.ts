@@ -3,7 +3,7 @@ import type { Engine } from '../../docker/engine';
 import { readFile, statFile } from '../../docker/files/files';
 import type { NodeLabels } from '../../docker/labels';
 import { COMPLETE_MARK, DATA_CONF, DATA_DIR } from '../../model/config/node-paths';
-import { errorMessage } from '../../model/failure';
+import { debugOf } from '../../model/failure';
 import type { Log } from '../../model/log';
 import { type LabeledNode, markHolders } from './topologies-from-labels';
 
@@ -61,10 +61,8 @@ export class CompletionMarks {
     );
     await Promise.all(
       open.map(async ({ labels, facts }) => {
-        const isMarked = await showsCompletion(engine, labels, facts.id).catch((error: unknown) => {
-          this.log.debug(`the marker file of ${facts.name} could not be read: ${errorMessage(error)}`);
-          return false;
-        });
+        const unread = debugOf(this.log, `the marker file of ${facts.name} could not be read`);
+        const isMarked = await showsCompletion(engine, labels, facts.id).catch(unread);
         if (!isMarked) {
           this.#unmarked.set(facts.id, now);
           return;

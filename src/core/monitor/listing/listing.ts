@@ -16,7 +16,7 @@ import {
   type VolumeRow,
   withLabel,
 } from '../../docker/volumes/volumes';
-import { errorMessage } from '../../model/failure';
+import { warnOf } from '../../model/failure';
 import type { AppliedRecord } from '../../model/observed/applied-record';
 import type { InterruptedDrill } from '../../model/observed/interrupted-drill';
 import type { TopologySnapshot } from '../../model/snapshot';
@@ -148,7 +148,7 @@ export class Listing {
     this.#due = due;
     this.#timer = setTimeout(() => {
       this.#due = Number.POSITIVE_INFINITY;
-      this.containers().catch((error: unknown) => this.options.log.warn(`list: ${errorMessage(error)}`));
+      this.containers().catch(warnOf(this.options.log, 'list'));
     }, afterMs);
   }
 

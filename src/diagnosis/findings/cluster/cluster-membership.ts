@@ -26,6 +26,10 @@ import {
   twins,
 } from './cluster-views';
 
+export const MAJORITY_ELECTS = text(
+  'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
+);
+
 export const sameNodeId = defineRule({
   id: 'same-node-id',
   needs: ['cluster'],
@@ -180,9 +184,7 @@ export const lostMajority = defineRule({
     return {
       about: 'cluster',
       what: text('{0} of {1} masters are not responding: there is no majority', away.length, voters.length),
-      why: text(
-        'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
-      ),
+      why: MAJORITY_ELECTS,
       nodes: idsOf(gone),
       evidence: members.slice(0, 1).flatMap(({ node }) => away.map((p) => peerLine(node, p))),
       ...unlessOutOfSight(

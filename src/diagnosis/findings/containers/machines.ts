@@ -9,6 +9,7 @@ import { text } from '../../../core/model/text';
 import { ownSlots, topologyStructure, votingMasters } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { unseenMachinesOf, vitalMachines } from '../../../topologies/create/placement';
+import { MAJORITY_ELECTS } from '../cluster/cluster-membership';
 import { defineRule, type Found } from '../define-rule';
 import { shardsIn } from '../roles';
 
@@ -142,9 +143,7 @@ function mostMasters(snapshot: TopologySnapshot): Found[] {
         there.length,
         masters.length,
       ),
-      why: text(
-        'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
-      ),
+      why: MAJORITY_ELECTS,
       remedy: { kind: 'spreadMasters' },
     });
   });

@@ -8,6 +8,7 @@ import { dataNodes, hasChosenNodes, ownSlots, selfPeer } from '../../../core/mod
 import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
 import { LINK_INPUTS } from '../../links/ends';
 import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
+import { MAJORITY_ELECTS } from '../cluster/cluster-membership';
 import { membersIn } from '../cluster/cluster-views';
 import { defineRule, type Found, foundOnce, onNodesThat, quoteSome, splitByChoice } from '../define-rule';
 import { brokenLinks } from '../replication/replication-links';
@@ -207,9 +208,7 @@ export const tooFewMasters = defineRule({
       about: 'cluster',
       ...((hasChosenNodes(snapshot) || isManaged) && { severity: 'info' }),
       what: text('No replica can be elected: fewer than 3 masters serve slots'),
-      why: text(
-        'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
-      ),
+      why: MAJORITY_ELECTS,
       nodes: [],
       evidence: [evidenceLine(member.node, `cluster_size:${voters}`)],
       remedy: isManaged

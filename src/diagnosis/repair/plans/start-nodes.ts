@@ -7,6 +7,7 @@ import { keysOf, masterOf, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { nodeByRef, nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver, promotions, shardFor } from '../../../topologies/failover/plan-failover';
+import { promotedFirst } from '../../../topologies/start-stop/roles-at-start';
 import { lossByFollowing } from './discarded-data';
 import {
   noRepair,
@@ -95,14 +96,7 @@ function demotion(node: NodeSnapshot, snapshot: TopologySnapshot): Demotion | un
     { ...promoteStep('takeOver', promotion), isForStart: true as const },
     wakeStep(node, 'start'),
   ];
-  const givesUp = [
-    text(
-      '{0} has lost data that its replicas still have, so {1} is promoted to master first',
-      node.name,
-      master.name,
-    ),
-    ...promotion.givesUp,
-  ];
+  const givesUp = [promotedFirst(node.name, master.name), ...promotion.givesUp];
   // Sentinels and cluster nodes turn a master that returns into a replica by themselves, and redirect its clients.
   if (snapshot.shape !== 'replication') return { node, steps, givesUp };
   const follow: RepairStep = {

@@ -10,6 +10,7 @@ import {
   containerOf,
   dataNodes,
   isAt,
+  isPresent,
   masterOf,
   mastersOf,
   observedRole,
@@ -42,8 +43,7 @@ export const SETTLED_MS = 60_000;
 const SYNCED_MS = 1_800_000;
 
 /** Whether waiting for a node is pointless. */
-const staysAway = ({ container }: NodeSnapshot): boolean =>
-  container?.state !== 'running' || container?.cutOffFrom !== undefined;
+const staysAway = (node: NodeSnapshot): boolean => !isPresent(node);
 
 const isBusy = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data'

@@ -6,7 +6,7 @@ import {
   replaceContainer,
 } from '../../../core/docker/containers/replace-container';
 import type { Engine } from '../../../core/docker/engine';
-import { causedBy, errorMessage, existing, Failure } from '../../../core/model/failure';
+import { causedBy, errorMessage, existing, Failure, warnOf } from '../../../core/model/failure';
 import { LockLost, NEVER } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -14,7 +14,7 @@ import { containerOf, mastersOf } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
 import type { NodeConnection } from '../../../core/redis/connection';
 import { nodeRef, replicaOfCommand } from '../../failover/failover-plan';
-import { type Remark, type Server, type Task, warnOf } from '../../nodes/node-handle';
+import type { Remark, Server, Task } from '../../nodes/node-handle';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { takeDown } from '../../start-stop/take-down';
 

@@ -3,7 +3,7 @@ import { LABEL } from '../../../core/docker/labels';
 import { listBackups, listBackupVolumes } from '../../../core/docker/volumes/volumes';
 import type { Backup } from '../../../core/model/backup';
 import { assertChecks } from '../../../core/model/checks';
-import { Failure } from '../../../core/model/failure';
+import { Failure, withAdvice } from '../../../core/model/failure';
 import { monitoredName } from '../../../core/model/health/node-health';
 import { LockLost, LossRefused, type OperationContext } from '../../../core/model/operation-context';
 import { type Text, text } from '../../../core/model/text';
@@ -83,7 +83,7 @@ function partlyDone(error: unknown): unknown {
   const next = text(
     'Nodes that have already restarted keep the change. Fix the cause, then apply the change again to continue. As long as no master has the change, you can also go back by applying the previous image and settings.',
   );
-  return new Failure(error.what, { why: error.why, next, remedies: error.remedies, cause: error });
+  return withAdvice(error, next);
 }
 
 /** Cleans up after an interrupted run. */

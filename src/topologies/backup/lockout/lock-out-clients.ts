@@ -3,7 +3,7 @@
 import { beginLockout, type RestoreRecord } from '../../../core/docker/records/restore-records';
 import { LOCKOUT_PREFIX } from '../../../core/model/config/acl-rules';
 import { parseUsers, rolesIn } from '../../../core/model/config/server-settings';
-import { errorMessage } from '../../../core/model/failure';
+import { errorMessage, warnOf } from '../../../core/model/failure';
 import { addressOf, parseClientList } from '../../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -11,7 +11,7 @@ import type { ServerAccess } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
 import { infoOf, listOf, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
-import { ownConnection, warnOf } from '../../nodes/node-handle';
+import { ownConnection } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
 import type { Restore } from '../restore/restore-target';
 import { admitClients, runBatches, usersOf } from './admit-clients';

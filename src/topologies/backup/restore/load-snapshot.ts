@@ -1,7 +1,7 @@
 /** Makes a running master load its snapshot file. Unlike a restart, that keeps its role, clients, users and settings. */
 
 import type { StagedFile } from '../../../core/docker/files/file-streams';
-import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
+import { errorMessage, Failure, throwIfCancelled, warnOf } from '../../../core/model/failure';
 import { parseInfo } from '../../../core/model/parse/info';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
@@ -10,7 +10,7 @@ import { NodeConnection } from '../../../core/redis/connection';
 import { NoRoute } from '../../../core/redis/dial';
 import { rest } from '../../../core/wait';
 import { infoOf, keysIn, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
-import { ownConnection, targetOf, type Work, warnOf } from '../../nodes/node-handle';
+import { ownConnection, targetOf, type Work } from '../../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 import { LOADED_MS } from '../../servers/temporary-server';
 import { type DumpFile, idle, isSaving, tidy } from '../snapshots/consistent-save';

@@ -8,7 +8,7 @@ import {
 import { listBackups, removeVolume } from '../../../core/docker/volumes/volumes';
 import { beginWork } from '../../../core/locks/work-lease';
 import type { Backup } from '../../../core/model/backup';
-import { errorMessage, Failure } from '../../../core/model/failure';
+import { errorMessage, Failure, warnOf } from '../../../core/model/failure';
 import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
 import { SENDER_KEY } from '../../../core/model/sample-traffic';
 import { type Text, text } from '../../../core/model/text';
@@ -19,7 +19,7 @@ import { infoOf, keyCounts, type Server, sum } from '../../compare-data/keyspace
 import { choosePorts } from '../../create/choose-ports';
 import { createTopology } from '../../create/create-topology';
 import { generatePassword } from '../../create/new-secrets';
-import { explained, warnOf } from '../../nodes/node-handle';
+import { explained } from '../../nodes/node-handle';
 import { removeByLabel } from '../../removal/remove-topology';
 import { stopTrafficForRestore } from '../../traffic/restore-exclusion';
 import { nameBeforeRestore, type Snapshots, totalKeys } from '../backup-layout';

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../../core/docker/engine';
 import { exec } from '../../../core/docker/exec/exec';
-import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
+import { errorMessage, Failure, ignoring, isA, throwIfCancelled } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { NEVER } from '../../../core/model/operation-context';
-import { parseInfo } from '../../../core/model/parse/info';
+import { type Info, parseInfo } from '../../../core/model/parse/info';
 import { text } from '../../../core/model/text';
 import { ServerError } from '../../../core/redis/reply';
 import { keyCounts, type Server, sum } from '../../compare-data/keyspace';
@@ -165,9 +165,9 @@ export async function written(master: SavingMaster, signal: AbortSignal): Promis
 }
 
 /** What a server reports once it is writing no snapshot. */
-function afterSaving(master: SavingMaster, signal: AbortSignal, timeoutMs: number): Promise<Persistence> {
+function afterSaving(master: SavingMaster, signal: AbortSignal, timeoutMs: number): Promise<Info> {
   const what = text('{0}: waiting for the snapshot to be written', master.name);
-  const look = async (): Promise<Persistence | NotYet> => {
+  const look = async (): Promise<Info | NotYet> => {
     const info = await persistence(master);
     return info.get('rdb_bgsave_in_progress') === '1' ? new NotYet(`${master.name} is still writing`) : info;
   };
@@ -211,9 +211,7 @@ export async function tidy(
 
 /** Starts a snapshot, unless the server refuses to. @throws NoRoute, NoReply */
 export async function trySaving({ connection }: SavingMaster): Promise<void> {
-  await connection.run(['BGSAVE']).catch((error: unknown) => {
-    if (!(error instanceof ServerError)) throw error;
-  });
+  await connection.run(['BGSAVE']).catch(ignoring(isA(ServerError)));
 }
 
 /** Whether a server's last snapshot succeeded. @throws NoRoute, NoReply, ServerError */
@@ -242,8 +240,5 @@ export async function saveAgain(master: SavingMaster): Promise<boolean> {
   );
 }
 
-type Persistence = ReadonlyMap<string, string>;
-
-async function persistence({ connection }: SavingMaster): Promise<Persistence> {
-  return parseInfo(String(await connection.run(['INFO', 'persistence'])));
-}
+const persistence = async ({ connection }: SavingMaster): Promise<Info> =>
+  parseInfo(String(await connection.run(['INFO', 'persistence'])));

@@ -10,7 +10,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
 import { readStartup, type Startup } from '../../../core/startup/read-startup';
-import { infoOf, sendAll } from '../../compare-data/keyspace';
+import { infoOf, type Server, sendAll } from '../../compare-data/keyspace';
 import type { RedisCommand } from '../../failover/failover-plan';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 import { PRIVATE_FILE } from '../../servers/inspect-image';
@@ -31,7 +31,7 @@ export async function compactAppendOnlyFile(
   server: SavingMaster,
   hold: readonly RedisCommand[],
 ): Promise<void> {
-  const { name, connection } = server;
+  const { connection } = server;
   const values = await reportedValues(connection, ['appendonly', PREAMBLE]);
   if (values.get('appendonly') !== 'yes') return;
   const set = (directive: string, value: string): RedisCommand => ['CONFIG', 'SET', directive, value];
@@ -46,19 +46,34 @@ export async function compactAppendOnlyFile(
     ...hold,
     ...(values.get(PREAMBLE) === 'no' ? [set(PREAMBLE, 'yes'), ...rewrite, set(PREAMBLE, 'no')] : rewrite),
   ]);
+  await untilWritten(server, 'aof', NEVER, hold);
+}
+
+/** Waits for a rewrite or snapshot that was asked for. @throws Failure, Cancelled, NoRoute, NoReply, ServerError */
+export async function untilWritten(
+  server: Server,
+  file: 'aof' | 'rdb',
+  signal: AbortSignal,
+  hold: readonly RedisCommand[] = [],
+): Promise<void> {
+  const [running, status] =
+    file === 'aof'
+      ? ['aof_rewrite_in_progress', 'aof_last_bgrewrite_status']
+      : ['rdb_bgsave_in_progress', 'rdb_last_bgsave_status'];
   const look = async (): Promise<true | NotYet> => {
     if (hold.length > 0) await sendAll(server, hold);
     const info = await infoOf(server, 'persistence');
-    const status = info.get('aof_last_bgrewrite_status');
-    if (info.get('aof_rewrite_in_progress') === '1') return new NotYet('aof_rewrite_in_progress:1');
-    if (status !== 'ok')
-      throw new Failure(text('{0} could not write its data to disk', name), {
-        why: `aof_last_bgrewrite_status:${status}`,
+    if (info.get(running) === '1') return new NotYet(`${running}:1`);
+    if (info.get(status) !== 'ok')
+      throw new Failure(text('{0} could not write its data to disk', server.name), {
+        why: `${status}:${info.get(status)}`,
         remedies: ['showLog'],
       });
-    return info.get('aof_rewrite_scheduled') !== '1' || new NotYet('aof_rewrite_scheduled:1');
+    return (
+      file === 'rdb' || info.get('aof_rewrite_scheduled') !== '1' || new NotYet('aof_rewrite_scheduled:1')
+    );
   };
-  await waitUntil(text('{0} writes its data to disk', name), look, { signal: NEVER, timeoutMs: WRITTEN_MS });
+  await waitUntil(text('{0} writes its data to disk', server.name), look, { signal, timeoutMs: WRITTEN_MS });
 }
 
 /** For a replica that is about to stop, and then copies its master anew. @throws Failure, and connection errors */

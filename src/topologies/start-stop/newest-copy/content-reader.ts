@@ -1,6 +1,6 @@
 import { readFile } from '../../../core/docker/files/files';
 import { hasLastCommands } from '../../../core/model/copies/file-contents';
-import { Cancelled, errorMessage } from '../../../core/model/failure';
+import { Cancelled, warnOf } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
@@ -123,13 +123,7 @@ export class ContentReader {
   }
 
   async #orElse<T>(unknown: T, what: string, read: () => Promise<T>): Promise<T> {
-    try {
-      return await read();
-    } catch (error) {
-      if (!isForeseen(error)) throw error;
-      this.monitor.log.warn(`${what}: ${errorMessage(error)}`);
-      return unknown;
-    }
+    return (await read().catch(warnOf(this.monitor.log, what, isForeseen))) ?? unknown;
   }
 
   async #commandsOf(node: NodeSnapshot): Promise<string> {

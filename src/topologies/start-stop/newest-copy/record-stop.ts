@@ -3,6 +3,7 @@ import { readStopRecords, writeStopRecord } from '../../../core/docker/records/s
 import { writeTakeDownRecord } from '../../../core/docker/records/take-down-records';
 import { listFiles } from '../../../core/model/copies/examined-copy';
 import { recordAbout, recordOfStop } from '../../../core/model/copies/stop-record';
+import { warnOf } from '../../../core/model/failure';
 import { type Info, parseInfo } from '../../../core/model/parse/info';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerOf, dataNodes, observedRole, serversBeside } from '../../../core/model/topology';
@@ -10,7 +11,7 @@ import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup } from '../../../core/startup/read-startup';
 import { timeLimits } from '../../../core/time-limits';
 import { pauseCommands } from '../../failover/failover-plan';
-import { isForeseen, type Server, type Task, warnOf } from '../../nodes/node-handle';
+import { isForeseen, type Server, type Task } from '../../nodes/node-handle';
 import { findDataFiles } from './data-files';
 import { examine } from './read-member';
 

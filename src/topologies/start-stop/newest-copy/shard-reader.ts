@@ -5,7 +5,7 @@ import { impliedByFarewell, runningCopy } from '../../../core/model/copies/exami
 import { versionOf } from '../../../core/model/copies/running-copy';
 import { recordAbout, type StopRecord } from '../../../core/model/copies/stop-record';
 import { stoppedMastersIn, type TakeDownRecord } from '../../../core/model/copies/take-down-record';
-import { existing, throwIfCancelled } from '../../../core/model/failure';
+import { existing, throwIfCancelled, warnOf } from '../../../core/model/failure';
 import { someNames } from '../../../core/model/node-names';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { Info } from '../../../core/model/parse/info';
@@ -15,7 +15,7 @@ import { containerOf, isAbsent, isPaused, isUp, observedRole } from '../../../co
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
-import { isServerTrouble, warnOf } from '../../nodes/node-handle';
+import { isServerTrouble } from '../../nodes/node-handle';
 import { persistenceOf } from '../../nodes/persistence';
 import { reportingWait, settleAll } from '../../nodes/wait';
 import { hasReached, positionIn } from '../master-data';

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { PASSWORD_VARIABLE } from '../../src/core/model/connection-info';
+import { PASSWORD_VARIABLE } from '../../src/core/model/client-environment';
 import { runProgram, Scratch } from '../fixtures/client-programs';
 import { installPackages } from '../lab/debian';
 import { type RunResult, tryRun } from '../lab/run';

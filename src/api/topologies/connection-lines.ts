@@ -1,11 +1,11 @@
 import type { Application } from '../../core/application';
 import {
   CA_VARIABLE,
-  connectionInfo,
   environmentOf,
   natMapVariable,
   PASSWORD_VARIABLE,
-} from '../../core/model/connection-info';
+} from '../../core/model/client-environment';
+import { connectionInfo } from '../../core/model/connection-info';
 import { failureSentence } from '../../core/model/failure';
 import { shellWord } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';

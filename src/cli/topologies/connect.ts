@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
-import { CA_VARIABLE, type ClientLocation, PASSWORD_VARIABLE } from '../../core/model/connection-info';
+import { CA_VARIABLE, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import type { ClientLocation } from '../../core/model/connection-info';
 import { shellWord } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';

@@ -1,12 +1,8 @@
 import { type Command, Option } from 'commander';
 import { plainTopology } from '../../api/core/plain-topology';
 import { BUILT_IN } from '../../core/docker/connection/endpoint';
-import {
-  allMapped,
-  environmentOf,
-  NAT_MAP_VARIABLE,
-  PASSWORD_VARIABLE,
-} from '../../core/model/connection-info';
+import { environmentOf, NAT_MAP_VARIABLE, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { allMapped } from '../../core/model/connection-info';
 import { Failure, failAfter } from '../../core/model/failure';
 import { refuseLoss } from '../../core/model/operation-context';
 import { shellWord } from '../../core/model/quoting';

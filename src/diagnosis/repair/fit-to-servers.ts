@@ -8,19 +8,16 @@ import { type NodeStart, readStartConfigs } from '../../topologies/nodes/start-c
 import { type LinkLogins, readLinkLogins } from './link-logins';
 import { chooseLogin, chooseSentinelLogin, isPartOfSetup, type LoginFacts } from './plans/choose-login';
 import {
-  type CommandStep,
-  changesOf,
   type ManualStep,
   mapPlans,
   type NoRepair,
   noRepair,
-  PASSWORD,
   type Planned,
   plansIn,
   type RepairPlan,
-  type RepairStep,
   withRemarks,
 } from './plans/repair-plan';
+import { type CommandStep, changesOf, PASSWORD, type RepairStep } from './plans/repair-step';
 
 const commandsOf = (step: RepairStep): RedisCommand[] =>
   step.kind === 'command' ? [...step.commands, ...(step.withPassword ?? [])] : [];

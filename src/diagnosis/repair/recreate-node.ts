@@ -30,7 +30,7 @@ import { waitUntilLoaded } from '../../topologies/servers/temporary-server';
 import { startNodes } from '../../topologies/start-stop/lifecycle';
 import { keysIn } from '../../topologies/start-stop/master-data';
 import { takeDown } from '../../topologies/start-stop/take-down';
-import { type RecreateStep, type SettleStep, volumeNameFor } from './plans/repair-plan';
+import { type RecreateStep, type SettleStep, volumeNameFor } from './plans/repair-step';
 import { moveSentinelFile } from './plans/sentinels';
 import { nodeOfStep, type StepContext } from './repair-context';
 

@@ -9,7 +9,7 @@ import { targetOf } from '../../topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { restartNodes } from '../../topologies/start-stop/lifecycle';
 import { issueCertificate } from '../../topologies/tls/topology-certificates';
-import type { RenewCertificatesStep } from './plans/repair-plan';
+import type { RenewCertificatesStep } from './plans/repair-step';
 import { nodeOfStep, type StepContext } from './repair-context';
 import { sendCommands } from './send-commands';
 

@@ -5,7 +5,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { Diagnoser, Provisioner } from '../../core/monitor/roles';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
-import type { RepairStep, ResolveConflict } from './plans/repair-plan';
+import type { ResolveConflict } from './plans/repair-plan';
+import type { RepairStep } from './plans/repair-step';
 
 export interface RepairContext {
   readonly monitor: Provisioner;

@@ -26,7 +26,8 @@ import {
 import { AVOID_RULE_LOSS, lostRulesOfSlot } from '../../topologies/slots/time-series-rules';
 import { seen } from './await-effect';
 import { type Clustered, clusterMasters } from './plans/cluster';
-import type { ConflictChoice, ReturnKeysStep } from './plans/repair-plan';
+import type { ConflictChoice } from './plans/repair-plan';
+import type { ReturnKeysStep } from './plans/repair-step';
 import type { RepairContext, StepContext } from './repair-context';
 
 const AT_ONCE = 100;

@@ -32,16 +32,8 @@ import { resumeSentinels } from '../../topologies/start-stop/misled-sentinels';
 import { releaseHolds } from '../../topologies/start-stop/release-holds';
 import { confirmStarted } from '../../topologies/verify/node-states';
 import { seen, waitForCondition } from './await-effect';
-import {
-  type JoinStep,
-  type Planned,
-  type PromoteStep,
-  plansIn,
-  type RepairPlan,
-  type RepairStep,
-  shownStep,
-  writesFile,
-} from './plans/repair-plan';
+import { type Planned, plansIn, type RepairPlan } from './plans/repair-plan';
+import { type JoinStep, type PromoteStep, type RepairStep, shownStep, writesFile } from './plans/repair-step';
 import { prepareRepair } from './prepare-repair';
 import { recreateNode, settleNode } from './recreate-node';
 import { renewCertificate } from './renew-certificate';

@@ -16,7 +16,7 @@ import { timeLimits } from '../../core/time-limits';
 import { FOLLOW_NOBODY, PROMOTE, type RedisCommand } from '../../topologies/failover/failover-plan';
 import { retryable, type Task } from '../../topologies/nodes/node-handle';
 import { readStartConfigs, saveSettings } from '../../topologies/nodes/start-config';
-import { type CommandStep, changesOf, PASSWORD, shownCommand } from './plans/repair-plan';
+import { type CommandStep, changesOf, PASSWORD, shownCommand } from './plans/repair-step';
 
 /**
  * Sends a step's commands to its node, and saves what they change.

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../core/application';
 import { describePortOwner } from '../../core/docker/networks/port-holders';
 import { assertOnlyListener } from '../../core/docker/networks/ports';
-import { environmentOf } from '../../core/model/connection-info';
+import { environmentOf } from '../../core/model/client-environment';
 import { errorMessage, existing, Failure } from '../../core/model/failure';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';

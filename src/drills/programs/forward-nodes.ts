@@ -1,12 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../core/application';
-import {
-  type Address,
-  type ConnectionInfo,
-  environmentOf,
-  NAT_MAP_VARIABLE,
-  natMapOf,
-} from '../../core/model/connection-info';
+import { environmentOf, NAT_MAP_VARIABLE } from '../../core/model/client-environment';
+import { type Address, type ConnectionInfo, natMapOf } from '../../core/model/connection-info';
 import { errorMessage, existing, Failure, warnOf } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';

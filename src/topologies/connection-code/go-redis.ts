@@ -1,11 +1,5 @@
-import {
-  allMapped,
-  CA_VARIABLE,
-  CLIENT_NAME,
-  type ConnectionInfo,
-  hostPort,
-  PASSWORD_VARIABLE,
-} from '../../core/model/connection-info';
+import { CA_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { allMapped, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
 import { firstNode, hasFailover, indented, joined } from './common';
 import { GO_REDIS } from './libraries/go-library';

@@ -1,9 +1,5 @@
-import {
-  type Address,
-  CA_VARIABLE,
-  type ConnectionInfo,
-  PASSWORD_VARIABLE,
-} from '../../core/model/connection-info';
+import { CA_VARIABLE, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import type { Address, ConnectionInfo } from '../../core/model/connection-info';
 import { indented } from './common';
 
 /** Lines as the arguments of a call, which in Java may not end with a comma. */

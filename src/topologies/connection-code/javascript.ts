@@ -1,11 +1,5 @@
-import {
-  type Address,
-  allMapped,
-  CA_VARIABLE,
-  CLIENT_NAME,
-  type ConnectionInfo,
-  PASSWORD_VARIABLE,
-} from '../../core/model/connection-info';
+import { CA_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { type Address, allMapped, type ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
 import type { ClientLibrary } from './libraries/client-library';
 

@@ -1,9 +1,5 @@
-import {
-  type Address,
-  CA_VARIABLE,
-  CLIENT_NAME,
-  type ConnectionInfo,
-} from '../../core/model/connection-info';
+import { CA_VARIABLE, CLIENT_NAME } from '../../core/model/client-environment';
+import type { Address, ConnectionInfo } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
 import { firstNode, handlerComment, hasFailover, indented, joined } from './common';
 import { addressMap, PASSWORD, separated } from './java';

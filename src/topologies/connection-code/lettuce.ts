@@ -1,4 +1,5 @@
-import { type Address, CLIENT_NAME, type ConnectionInfo } from '../../core/model/connection-info';
+import { CLIENT_NAME } from '../../core/model/client-environment';
+import type { Address, ConnectionInfo } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
 import {
   failoverComments,

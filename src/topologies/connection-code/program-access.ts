@@ -2,13 +2,8 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { publishedAt } from '../../core/model/addresses/addresses';
-import {
-  CA_VARIABLE,
-  type ConnectionInfo,
-  connectionInfo,
-  environmentOf,
-  natMapVariable,
-} from '../../core/model/connection-info';
+import { CA_VARIABLE, environmentOf, natMapVariable } from '../../core/model/client-environment';
+import { type ConnectionInfo, connectionInfo } from '../../core/model/connection-info';
 import { errorMessage, existing, Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';

@@ -1,10 +1,5 @@
-import {
-  type Address,
-  CA_VARIABLE,
-  type ConnectionInfo,
-  hostPort,
-  PASSWORD_VARIABLE,
-} from '../../core/model/connection-info';
+import { CA_VARIABLE, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { type Address, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
 import { powerShellString, shellWord } from '../../core/model/quoting';
 import { firstNode, joined } from './common';
 

@@ -1,9 +1,5 @@
-import {
-  CA_VARIABLE,
-  CLIENT_NAME,
-  type ConnectionInfo,
-  PASSWORD_VARIABLE,
-} from '../../core/model/connection-info';
+import { CA_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import type { ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
 import { failoverLines, failoverOptions, firstNode, indented, joined } from './common';
 import { REDIS_PY } from './libraries/client-libraries';

@@ -1,10 +1,5 @@
-import {
-  type Address,
-  allMapped,
-  CLIENT_NAME,
-  type ConnectionInfo,
-  hostPort,
-} from '../../core/model/connection-info';
+import { CLIENT_NAME } from '../../core/model/client-environment';
+import { type Address, allMapped, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
 import { firstNode, indented, joined, urlOf } from './common';
 import { CA_FILE, PASSWORD, separated } from './java';

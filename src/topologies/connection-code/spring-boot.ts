@@ -1,10 +1,5 @@
-import {
-  CA_VARIABLE,
-  CLIENT_NAME,
-  type ConnectionInfo,
-  hostPort,
-  PASSWORD_VARIABLE,
-} from '../../core/model/connection-info';
+import { CA_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { type ConnectionInfo, hostPort } from '../../core/model/connection-info';
 import { failoverComments, failoverOptions, firstNode, joined } from './common';
 import { LETTUCE, SPRING_WATCHDOG, springProperties } from './libraries/java-libraries';
 

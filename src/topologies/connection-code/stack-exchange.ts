@@ -1,13 +1,6 @@
 import { isAddress } from '../../core/model/addresses/addresses';
-import {
-  type Address,
-  allMapped,
-  CA_VARIABLE,
-  CLIENT_NAME,
-  type ConnectionInfo,
-  hostPort,
-  PASSWORD_VARIABLE,
-} from '../../core/model/connection-info';
+import { CA_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { type Address, allMapped, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
 import { failoverLines, indented, joined } from './common';
 import { STACK_EXCHANGE } from './libraries/client-libraries';

@@ -8,7 +8,8 @@ import { type ReuseOffer, readTemporary, removeMarks } from '../../core/docker/r
 import { hasVolume, removeVolume } from '../../core/docker/volumes/volumes';
 import { LeaseLost, LeaseTaken } from '../../core/locks/lease';
 import { RUN_HOLDER, type RunLease, takeRunLease } from '../../core/locks/run-lease';
-import { allMapped, NAT_MAP_VARIABLE } from '../../core/model/connection-info';
+import { NAT_MAP_VARIABLE } from '../../core/model/client-environment';
+import { allMapped } from '../../core/model/connection-info';
 import { errorMessage, Failure, warnOf } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Secrets } from '../../core/model/secrets';

@@ -1,16 +1,14 @@
 import { posix } from 'node:path';
 import { commands, env, type QuickPickItem, window, workspace } from 'vscode';
 import { discoveredCapabilities } from '../../core/model/capabilities';
+import { CA_VARIABLE, environmentOf, PASSWORD_VARIABLE } from '../../core/model/client-environment';
 import {
   type Address,
   announcedFor,
-  CA_VARIABLE,
   type ClientLocation,
   type ConnectionInfo,
   connectionInfo,
-  environmentOf,
   hostPort,
-  PASSWORD_VARIABLE,
 } from '../../core/model/connection-info';
 import { Cancelled, Failure } from '../../core/model/failure';
 import { describeNode } from '../../core/model/health/describe';

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { NAT_MAP_VARIABLE } from '../../../core/model/connection-info';
+import { NAT_MAP_VARIABLE } from '../../../core/model/client-environment';
 import { existing, Failure, throwIfCancelled } from '../../../core/model/failure';
 import { NEVER } from '../../../core/model/operation-context';
 import type { Spec } from '../../../core/model/spec';

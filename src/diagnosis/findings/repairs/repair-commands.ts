@@ -11,7 +11,8 @@ import { REWRITE } from '../../../topologies/failover/failover-plan';
 import { fetchPassword, podClientLine, whatUndoes } from '../../kubernetes/kubectl-lines';
 import { ASK_FOR_LOGIN, askFor, clientProgram } from '../../repair/plans/by-hand';
 import { planRepair } from '../../repair/plans/plan-repair';
-import { PASSWORD, type RepairPlan, type RepairStep } from '../../repair/plans/repair-plan';
+import type { RepairPlan } from '../../repair/plans/repair-plan';
+import { PASSWORD, type RepairStep } from '../../repair/plans/repair-step';
 import type { KeyCounts } from '../../repair/plans/settle-slots';
 import { tryCommand } from '../next-step';
 

@@ -6,16 +6,8 @@ import { REWRITE, type RedisCommand } from '../../../topologies/failover/failove
 import { BUS_OFFSET, setting } from '../../links/ends';
 import { type Clustered, clusteredIn, wrongAnnouncement } from './cluster';
 import { contestedKeys, meet } from './meet';
-import {
-  type CommandStep,
-  type Condition,
-  NO_FILE,
-  noRepair,
-  type Planned,
-  plan,
-  type RepairOf,
-  waitAtEnd,
-} from './repair-plan';
+import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
+import { type CommandStep, type Condition, NO_FILE, waitAtEnd } from './repair-step';
 
 /** Nodes announce a change in their next ping, which takes at most a node timeout. ms */
 const ANNOUNCED_MS = 30_000;

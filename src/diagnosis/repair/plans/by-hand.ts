@@ -8,7 +8,8 @@ import { joinTexts, type Text, text } from '../../../core/model/text';
 import { mastersOf, observedRole } from '../../../core/model/topology';
 import { REWRITE, type RedisCommand, replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { execLine, fetchPassword, podClientLine, scaleLine } from '../../kubernetes/kubectl-lines';
-import { type ManualStep, type NoRepair, noRepair, PASSWORD, type RepairStep } from './repair-plan';
+import { type ManualStep, type NoRepair, noRepair } from './repair-plan';
+import { PASSWORD, type RepairStep } from './repair-step';
 
 export type Advice = Pick<NoRepair, 'next' | 'byHand'>;
 

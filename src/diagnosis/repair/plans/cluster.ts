@@ -21,18 +21,8 @@ import { nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver, promotions } from '../../../topologies/failover/plan-failover';
 import { type ClusterMember, clusterNodes } from '../../findings/cluster/cluster-views';
 import { send, wakeSteps } from './by-hand';
-import {
-  type Condition,
-  noRepair,
-  onceEach,
-  type Planned,
-  plan,
-  promoteStep,
-  type RepairOf,
-  type RepairStep,
-  SYNCED_MS,
-  waitAtEnd,
-} from './repair-plan';
+import { noRepair, onceEach, type Planned, plan, type RepairOf } from './repair-plan';
+import { type Condition, promoteStep, type RepairStep, SYNCED_MS, waitAtEnd } from './repair-step';
 
 /** A responding cluster node, with what it reports about itself and the others. */
 export interface Clustered extends ClusterMember {

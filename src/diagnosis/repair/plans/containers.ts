@@ -22,20 +22,16 @@ import { pauseForStop, STOPPED_MS } from '../../../topologies/start-stop/master-
 import { unlessAllRespond, wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn, onEveryNode } from './cluster';
 import { planMeetAgain } from './meet';
+import { type NoRepair, noRepair, type Planned, plan, type RepairOf } from './repair-plan';
 import {
   type Condition,
   type ContainerChange,
   configStep,
-  type NoRepair,
-  noRepair,
-  type Planned,
-  plan,
   type RenewCertificatesStep,
-  type RepairOf,
   type RepairStep,
   responds,
   waitAtEnd,
-} from './repair-plan';
+} from './repair-step';
 
 /** Commands to send before a server is stopped, so that its file contains every acknowledged write. */
 function beforeStop(node: NodeSnapshot): RedisCommand[] {

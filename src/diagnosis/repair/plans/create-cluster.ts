@@ -18,16 +18,8 @@ import { CONNECT_NETWORKS } from '../../links/route';
 import { unlessAllRespond } from './by-hand';
 import { type Clustered, clusteredIn, onEveryNode } from './cluster';
 import { claimSameSlot, meetSteps } from './meet';
-import {
-  type Condition,
-  type ManualStep,
-  type NoRepair,
-  noRepair,
-  type Planned,
-  plan,
-  type RepairStep,
-  unknownAddress,
-} from './repair-plan';
+import { type ManualStep, type NoRepair, noRepair, type Planned, plan, unknownAddress } from './repair-plan';
+import type { Condition, RepairStep } from './repair-step';
 import { masterPasswordSteps, replicate } from './replication';
 import { addSlots } from './settle-slots';
 import { shareOut } from './slots';

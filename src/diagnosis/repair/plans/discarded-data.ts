@@ -13,14 +13,8 @@ import { type Text, text } from '../../../core/model/text';
 import { dataNodes, keysOf, observedRole, rootMaster, sentinelsMaster } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { type Advice, manualSteps, promotionSteps, wakeSteps } from './by-hand';
-import {
-  type ManualStep,
-  masterPlace,
-  type NoRepair,
-  noRepair,
-  type RepairPlan,
-  type RepairStep,
-} from './repair-plan';
+import { type ManualStep, masterPlace, type NoRepair, noRepair, type RepairPlan } from './repair-plan';
+import type { RepairStep } from './repair-step';
 
 /** A node, and the master whose data it will copy. */
 interface Link {

@@ -3,7 +3,8 @@ import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { type Clustered, clusteredIn, clusterMasters } from './cluster';
 import { claimSameSlot } from './meet';
-import { type Condition, noRepair, type Planned, plan, type RepairStep } from './repair-plan';
+import { noRepair, type Planned, plan } from './repair-plan';
+import type { Condition, RepairStep } from './repair-step';
 
 const SEEN_MS = 20_000;
 

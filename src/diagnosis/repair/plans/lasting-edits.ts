@@ -15,13 +15,8 @@ import { imageNamed } from '../../../core/startup/images';
 import { setting as settingOf } from '../../links/ends';
 import { LastingAddresses, type Link, type NodeEdit, type Surroundings } from './lasting-addresses';
 import { type PlannedSetting, settingsOfStep } from './planned-settings';
-import {
-  type ContainerChange,
-  type RepairPlan,
-  type RepairStep,
-  volumeNameFor,
-  writesFile,
-} from './repair-plan';
+import type { RepairPlan } from './repair-plan';
+import { type ContainerChange, type RepairStep, volumeNameFor, writesFile } from './repair-step';
 
 type Sources = ReadonlyMap<string, ConfigSource>;
 

@@ -8,15 +8,8 @@ import { deepEqual } from '../../../core/model/util/deep-equal';
 import { nodeRef } from '../../../topologies/failover/failover-plan';
 import { mayBeAllThatIsLeft } from '../../../topologies/scaling/plan-removal';
 import { isInEffect } from '../../../topologies/start-stop/succession';
-import {
-  noRepair,
-  type Planned,
-  plan,
-  type RepairOf,
-  type RepairStep,
-  responds,
-  shownCommand,
-} from './repair-plan';
+import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
+import { type RepairStep, responds, shownCommand } from './repair-step';
 
 /** Whether a node's previous container can take the place of its new one without a loss. */
 export const canPutBack = (node: NodeSnapshot): boolean =>

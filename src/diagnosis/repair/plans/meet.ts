@@ -8,16 +8,8 @@ import type { RedisCommand } from '../../../topologies/failover/failover-plan';
 import { BUS_OFFSET, setting } from '../../links/ends';
 import { wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn } from './cluster';
-import {
-  type CommandStep,
-  type Condition,
-  noRepair,
-  type Planned,
-  plan,
-  type RepairOf,
-  unknownAddress,
-  waitAtEnd,
-} from './repair-plan';
+import { noRepair, type Planned, plan, type RepairOf, unknownAddress } from './repair-plan';
+import { type CommandStep, type Condition, waitAtEnd } from './repair-step';
 
 /** Tells cluster nodes each other's current addresses. */
 export function planMeetAgain(repair: RepairOf<'reintroduceNodes'>, snapshot: TopologySnapshot): Planned {

@@ -1,5 +1,6 @@
 import type { RedisCommand } from '../../../topologies/failover/failover-plan';
-import { PASSWORD, type RepairPlan, type RepairStep } from './repair-plan';
+import type { RepairPlan } from './repair-plan';
+import { PASSWORD, type RepairStep } from './repair-step';
 
 /** A change that a repair makes to a server, as the line of a configuration file that would make it last. */
 export interface PlannedSetting {

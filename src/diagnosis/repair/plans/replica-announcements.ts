@@ -4,19 +4,16 @@ import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, viewsOf } from '../../../core/model/topology';
 import { nodeRef, REWRITE } from '../../../topologies/failover/failover-plan';
 import { setting } from '../../links/ends';
+import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
 import {
   type CommandStep,
   type Condition,
   configStep,
   NO_FILE,
-  noRepair,
-  type Planned,
-  plan,
-  type RepairOf,
   type RepairStep,
   type Settings,
   waitAtEnd,
-} from './repair-plan';
+} from './repair-step';
 import { monitoring, removal, resetStep, settingsAreReset } from './sentinels';
 
 /** Sentinels ask the master for its replicas every ten seconds, and the replica may need a full sync. ms */

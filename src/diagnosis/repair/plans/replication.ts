@@ -24,22 +24,24 @@ import { type Clustered, clusteredIn, clusterMasters } from './cluster';
 import { planJoinNetwork } from './containers';
 import { nameInsteadOf } from './lasting-addresses';
 import {
-  type CommandStep,
-  configStep,
   masterPlace,
-  NO_FILE,
   noRepair,
   onceEach,
-  PASSWORD,
   type Planned,
   plan,
-  promoteStep,
   type RepairOf,
+  unknownAddress,
+} from './repair-plan';
+import {
+  type CommandStep,
+  configStep,
+  NO_FILE,
+  PASSWORD,
+  promoteStep,
   type RepairStep,
   type Settings,
   SYNCED_MS,
-  unknownAddress,
-} from './repair-plan';
+} from './repair-step';
 
 /** Gives a master without replicas an idle node, or a replica of a master that has at least two. */
 export function planAttachReplica(repair: RepairOf<'attachReplica'>, snapshot: TopologySnapshot): Planned {

@@ -3,7 +3,8 @@ import { isOwnersChoice } from '../../../core/model/rules/owners-choice';
 import { type Repair, type RepairKind, repairWith } from '../../../core/model/rules/remedy';
 import { type Finding, type RepairableFinding, repairableFindings } from '../../../core/model/rules/rule';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import type { RepairPlan, RepairStep } from './repair-plan';
+import type { RepairPlan } from './repair-plan';
+import type { RepairStep } from './repair-step';
 
 /** Repairs that do the same to each of their nodes, whichever others are among them. */
 const PER_NODE: readonly RepairKind[] = [

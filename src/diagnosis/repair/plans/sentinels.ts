@@ -19,22 +19,24 @@ import { isBeforePromotion, resetCommand } from '../../../topologies/failover/se
 import { cannotComeUp } from '../../links/check-link';
 import { notResponding, wakeSteps } from './by-hand';
 import {
-  type CommandStep,
-  type Condition,
   hostnameOf,
   masterPlace,
   noRepair,
-  PASSWORD,
   type Planned,
   plan,
   type RepairOf,
   type RepairPlan,
-  type RepairStep,
-  type Settings,
   unknownAddress,
-  waitAtEnd,
   withRemarks,
 } from './repair-plan';
+import {
+  type CommandStep,
+  type Condition,
+  PASSWORD,
+  type RepairStep,
+  type Settings,
+  waitAtEnd,
+} from './repair-step';
 
 /**
  * Makes these sentinels forget what they monitor and monitor the current master instead. All forget before the first is

@@ -13,15 +13,8 @@ import { type Text, text } from '../../../core/model/text';
 import { peersById } from '../../../core/model/topology';
 import { wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn, clusterMasters } from './cluster';
-import {
-  type EndMovesStep,
-  type NoRepair,
-  noRepair,
-  type Planned,
-  plan,
-  type RepairOf,
-  type RepairStep,
-} from './repair-plan';
+import { type NoRepair, noRepair, type Planned, plan, type RepairOf } from './repair-plan';
+import type { EndMovesStep, RepairStep } from './repair-step';
 import { type KeyCounts, settleSlots, slotsToCount } from './settle-slots';
 
 type SlotRepair = RepairOf<'coverSlots' | 'closeSlots' | 'agreeOnSlots'>;

@@ -9,15 +9,8 @@ import { nodeByRef, nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver, promotions, shardFor } from '../../../topologies/failover/plan-failover';
 import { promotedFirst } from '../../../topologies/start-stop/roles-at-start';
 import { lossByFollowing } from './discarded-data';
-import {
-  noRepair,
-  type Planned,
-  plan,
-  promoteStep,
-  type RepairOf,
-  type RepairStep,
-  responds,
-} from './repair-plan';
+import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
+import { promoteStep, type RepairStep, responds } from './repair-step';
 import { followStep, masterPasswordSteps } from './replication';
 
 /**

@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { LABEL } from '../../../../src/core/docker/labels';
 import { markdownText } from '../../../../src/core/document';
-import { connectionInfo, environmentOf } from '../../../../src/core/model/connection-info';
+import { environmentOf } from '../../../../src/core/model/client-environment';
+import { connectionInfo } from '../../../../src/core/model/connection-info';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { nodeDocument, readNode } from '../../../../src/diagnosis/reports/node-report';

@@ -5,8 +5,8 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { startTopology } from '../../../../src/cli/library/start-topology';
 import type { DrillResult } from '../../../../src/cli/library-types';
+import { CLIENT_NAME } from '../../../../src/core/model/client-environment';
 import {
-  CLIENT_NAME,
   type ConnectionInfo,
   connectionInfo,
   throughEndpoint,

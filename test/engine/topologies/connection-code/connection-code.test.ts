@@ -1,6 +1,7 @@
 // @module-tag posix
 import { expect } from 'vitest';
-import { connectionInfo, PASSWORD_VARIABLE } from '../../../../src/core/model/connection-info';
+import { PASSWORD_VARIABLE } from '../../../../src/core/model/client-environment';
+import { connectionInfo } from '../../../../src/core/model/connection-info';
 import type { Shape } from '../../../../src/core/model/spec';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { work } from '../../../fixtures/fixture';

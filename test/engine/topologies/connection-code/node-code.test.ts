@@ -1,6 +1,6 @@
 // Needs no client but the project's own libraries, so it runs wherever the tests do.
 import { afterAll, expect, test } from 'vitest';
-import { PASSWORD_VARIABLE } from '../../../../src/core/model/connection-info';
+import { PASSWORD_VARIABLE } from '../../../../src/core/model/client-environment';
 import { runProgram, Scratch } from '../../../fixtures/client-programs';
 import { succeed } from '../../../fixtures/command-line';
 import { Fixture } from '../../../fixtures/fixture';

@@ -6,7 +6,7 @@ import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
 import { containerOf, observedRole } from '../../../../src/core/model/topology';
-import type { RecreateStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import type { RecreateStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { recreateNode } from '../../../../src/diagnosis/repair/recreate-node';
 import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';

@@ -1,4 +1,4 @@
-import { CA_VARIABLE, PASSWORD_VARIABLE } from '../../../../src/core/model/connection-info';
+import { CA_VARIABLE, PASSWORD_VARIABLE } from '../../../../src/core/model/client-environment';
 import type { Shape } from '../../../../src/core/model/spec';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { work } from '../../../fixtures/fixture';

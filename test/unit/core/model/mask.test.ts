@@ -16,7 +16,7 @@ import { specProblems } from '../../../../src/core/model/validate-spec';
 import { ServerError } from '../../../../src/core/redis/reply';
 import type { Inspected } from '../../../../src/diagnosis/evidence/container-evidence';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { shownCommand } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { shownCommand } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { diagnosticsReport } from '../../../../src/diagnosis/reports/diagnostics-report';
 import type { NodeFindings } from '../../../../src/diagnosis/reports/node-report';
 import { nodeDocument } from '../../../../src/diagnosis/reports/node-report';

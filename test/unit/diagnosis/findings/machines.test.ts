@@ -5,7 +5,7 @@ import { defaultSpec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { containerOf } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { assertStable } from '../../../../src/topologies/apply/plan-apply';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
 import { additionObstacle } from '../../../../src/topologies/scaling/plan-addition';

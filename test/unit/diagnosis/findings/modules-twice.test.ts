@@ -5,7 +5,7 @@ import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { containerOf } from '../../../../src/core/model/topology';
 import { modulesTwice } from '../../../../src/diagnosis/findings/containers/containers';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { changed, replication, stopped, withEvidence } from '../../../fixtures/offline/broken';
 
 const modules: ModulesEvidence = {

@@ -3,7 +3,7 @@ import { repairableFindings } from '../../../../src/core/model/rules/rule';
 import type { ClusterPeer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { containerOf } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { newRisk } from '../../../../src/diagnosis/repair/plans/rounds';
 import {
   answering,

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
 import { plannedSettings } from '../../../../src/diagnosis/repair/plans/planned-settings';
-import { PASSWORD, plan } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { plan } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { PASSWORD } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { nodeRef, REWRITE, type RedisCommand } from '../../../../src/topologies/failover/failover-plan';
 import { observed, replica } from '../../../fixtures/offline/observed';
 

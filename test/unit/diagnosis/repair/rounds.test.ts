@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { advise, type Repair, repairWith } from '../../../../src/core/model/rules/remedy';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { render, text } from '../../../../src/core/model/text';
-import { plan, type RepairPlan, type RepairStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { plan, type RepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import type { RepairStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import {
   findingsToRepair,
   joinKey,

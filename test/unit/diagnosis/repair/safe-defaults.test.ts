@@ -7,7 +7,8 @@ import type { ConfigSource } from '../../../../src/core/startup/container';
 import { recheck } from '../../../../src/diagnosis/findings/repairs/remaining';
 import { lastingEdits } from '../../../../src/diagnosis/repair/plans/lasting-edits';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { type RepairPlan, shownStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import type { RepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import {
   chooseStrategy,
   type StrategyChoice,

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { CLIENT_NAME, connectionInfo, throughEndpoint } from '../../../../src/core/model/connection-info';
+import { CLIENT_NAME } from '../../../../src/core/model/client-environment';
+import { connectionInfo, throughEndpoint } from '../../../../src/core/model/connection-info';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import { markStillRunning } from '../../../../src/drills/drill/with-programs/program-figures';

@@ -1,9 +1,6 @@
 import { expect, test } from 'vitest';
-import {
-  type ConnectionInfo,
-  connectionInfo,
-  environmentOf,
-} from '../../../../src/core/model/connection-info';
+import { environmentOf } from '../../../../src/core/model/client-environment';
+import { type ConnectionInfo, connectionInfo } from '../../../../src/core/model/connection-info';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { CLIENTS } from '../../../../src/topologies/connection-code/clients';

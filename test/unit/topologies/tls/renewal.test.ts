@@ -6,7 +6,7 @@ import { render } from '../../../../src/core/model/text';
 import { containerOf } from '../../../../src/core/model/topology';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { authority, newAuthority, renewed } from '../../../../src/topologies/tls/authority';
 import {
   changed,

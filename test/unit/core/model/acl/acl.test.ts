@@ -4,7 +4,7 @@ import type { ServerVersion } from '../../../../../src/core/model/images/server-
 import { loginAs, ownLogin, randomPassword } from '../../../../../src/core/model/secrets';
 import { defaultSpec, nodeCount, type Shape, type Spec } from '../../../../../src/core/model/spec';
 import { specProblems } from '../../../../../src/core/model/validate-spec';
-import { PASSWORD } from '../../../../../src/diagnosis/repair/plans/repair-plan';
+import { PASSWORD } from '../../../../../src/diagnosis/repair/plans/repair-step';
 import { withLogin } from '../../../../../src/diagnosis/repair/send-commands';
 import { newUsers } from '../../../../../src/topologies/create/new-secrets';
 import { planTopology } from '../../../../../src/topologies/create/plan-topology';

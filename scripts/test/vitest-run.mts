@@ -102,6 +102,9 @@ export async function runVitest(
       for (const module of ran) modules.add(module);
       for (const error of unhandledErrors) unhandled.add(error);
     }
+    // A global setup that lacks something has run no test.
+    for (const error of unhandled)
+      if (progress.unfinished === files.length && isUnavailable(error)) throw error;
     const isSelected = ({ tags, fullName }: TestCase): boolean =>
       selection.has(tags) && fullName.includes(title ?? '');
     const results = [...modules].map((file) => resultOf(file, isSelected, lacking));

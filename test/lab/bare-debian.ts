@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cachedFolder } from './cached-folder';
 import { condaPackages } from './conda';
+import { findProgram } from './debian';
 import { NetworkNamespace } from './engines/network-namespace';
 import { programOf } from './engines/program';
 import { removeFolder } from './engines/remove-folder';
@@ -19,6 +20,7 @@ import { freshClone } from './fresh-clone';
 import { aptSources } from './images/apt-root';
 import { projectDir } from './paths';
 import { type RunResult, run, tryRun } from './run';
+import { Unavailable } from './unavailable';
 
 const SUITES = { 12: 'bookworm', 13: 'trixie' } as const;
 export type DebianVersion = keyof typeof SUITES;
@@ -81,6 +83,13 @@ export class BareDebian {
       ...['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin', 'sh', '-c', line],
     ];
     return tryRun(program, args, { timeoutMs: 30 * 60_000 });
+  }
+
+  /** Where no registry can be reached, the images that Debian lacks are built with it. */
+  addMicromamba(): void {
+    const program = findProgram('micromamba');
+    if (!program) throw new Unavailable('micromamba');
+    copyFileSync(program, join(this.#root, 'usr/local/bin/micromamba'));
   }
 
   async dispose(): Promise<void> {

@@ -35,13 +35,18 @@ async function newMachine(version: DebianVersion, user: User, name: string) {
   };
   const found = await run('node -v; for p in docker python3 cc make micromamba ps; do command -v $p; done');
   expect(found.output).toMatch(/^v26\.\d+\.\d+\n$/);
-  return { run, clone: machine.clone };
+  return { run, clone: machine.clone, addMicromamba: () => machine.addMicromamba() };
 }
 
 const LONG = { timeout: 40 * 60_000 };
 
 test('on a bare Debian 13, the whole of npm test passes as root', LONG, async () => {
-  const { code, output } = await (await newMachine(13, 'root', 'test')).run(runTests);
+  const { run, addMicromamba } = await newMachine(13, 'root', 'test');
+  // Without a registry, these cannot have their images yet, which is no failure.
+  const first = await run(`${runTests} -- page/security engine/topologies/connection-code`);
+  expect(first.code, first.output).toBe(0);
+  addMicromamba();
+  const { code, output } = await run(runTests);
   expect(code, output).toBe(0);
   expect(output).toContain('engine on docker');
   expect(output).not.toContain('not run:');
@@ -49,7 +54,8 @@ test('on a bare Debian 13, the whole of npm test passes as root', LONG, async ()
 
 // On another version and without Docker, only the installation differs, and the engine that stands in.
 test('in a bare Debian 12 container, npm test installs what a browser and servers need', LONG, async () => {
-  const { run } = await newMachine(12, 'root in a container', 'test');
+  const { run, addMicromamba } = await newMachine(12, 'root in a container', 'test');
+  addMicromamba();
   const { code, output } = await run(
     `${runTests} -- page/security engine/core/docker/exec engine/topologies/connection-code`,
   );

@@ -65,7 +65,6 @@ export type TopologyAction = (typeof TOPOLOGY_ACTIONS)[number];
 /** The settings that a drill report recommends changing. */
 const SETTINGS = ['downAfterMs', 'nodeTimeoutMs'] as const;
 
-/** Actions on a drill report. */
 const REPORT_ACTIONS = ['copyReport', 'saveReport'] as const;
 
 export type ReportAction = (typeof REPORT_ACTIONS)[number];
@@ -94,9 +93,7 @@ const commandCall = z.discriminatedUnion('name', [
     finding: z.optional(z.string()),
     /** The line of a Compose project to show, instead of its patch. */
     place: z.optional(z.object({ file: z.string(), line: z.number() })),
-    /** The setting to change. */
     setting: z.optional(z.enum(SETTINGS)),
-    /** The drill to repeat. */
     drill: z.optional(drill),
   }),
   z.object({ name: z.literal('report'), action: z.enum(REPORT_ACTIONS), drill }),

@@ -62,7 +62,6 @@ export interface Application {
   /** Findings of the topologies being watched. */
   readonly diagnostics: Diagnoser;
   readonly locks: TopologyLocks;
-  /** The extension's version. */
   readonly version: string;
   /** The longest that a single call that moves keys may block a server, ms. */
   blockBudgetMs(): number;

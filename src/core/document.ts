@@ -169,11 +169,10 @@ const paragraph = (words: string): string =>
 /** Lays out rows of cells as lines, each column as wide as its widest cell, with two spaces between. */
 export function aligned(cells: readonly (readonly string[])[]): string[] {
   const widths: number[] = [];
-  for (const row of cells) {
+  for (const row of cells)
     row.forEach((cell, i) => {
       widths[i] = Math.max(widths[i] ?? 0, width(cell));
     });
-  }
   return cells.map((row) =>
     row
       .map((cell, i) => padded(cell, widths[i] ?? 0))

@@ -195,7 +195,6 @@ export const SIGNS: Readonly<Record<Level, string>> = {
 export const table = (head: readonly string[], rows: readonly (readonly string[])[]): string[] =>
   aligned([head.map((name) => name.toUpperCase()), ...rows]);
 
-/** Renders a text for the command line. */
 export const say = (what: Text): string => render(what, inCommands);
 
 /** Errors repeat arguments, and end up in the logs of CI jobs. */

@@ -85,7 +85,6 @@ export function programReportLines(
 export const withVerboseHint = (event: string, isVerbose: boolean): string =>
   isVerbose ? event : `${event} --verbose shows the evidence.`;
 
-/** A drill for a terminal. */
 export function drillLines(
   report: DrillReport,
   expectations: readonly Expectation[],

@@ -60,8 +60,7 @@ const send = (message: KeeperMessage): Promise<void> =>
 function plainError(error: unknown): PlainError {
   if (!(error instanceof Error)) return { name: 'Error', message: String(error) };
   const { name, message, stack, cause } = error;
-  if (cause instanceof Failure) {
+  if (cause instanceof Failure)
     return { name, message, cause: { ...cause, message: cause.message, cause: undefined } };
-  }
   return { name, message, stack };
 }

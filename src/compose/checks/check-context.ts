@@ -58,7 +58,6 @@ export const withoutServers = (hostInterfaces: readonly HostInterface[]): LiveSt
   fingerprint: () => undefined,
 });
 
-/** The services of one topology. */
 export interface Group {
   /** `none`: services that belong to no topology, of which only the start is checked. */
   readonly shape: TopologySnapshot['shape'] | 'none';

@@ -14,7 +14,6 @@ const ADDRESS = /^([^-].*):(\d+)$/;
 
 export const WITH_VALUE = /^(?:-[ahpu]|--(?:pass|user|cacert|cacertdir|cert|key|sni))$/;
 
-/** The words that name nodes. */
 export const nodeWords = ({ words }: Launch): Word[] =>
   words.filter(({ value }, i) => ADDRESS.test(value) && !WITH_VALUE.test(words[i - 1]?.value ?? ''));
 

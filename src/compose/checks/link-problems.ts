@@ -138,7 +138,7 @@ function linkProblem(context: CheckContext, link: WrittenLink, master: Member): 
   const hidden = hiddenName(context, link, master);
   if (hidden) return hidden;
   if (isUndecided(context, link)) return undefined;
-  if (member === master) {
+  if (member === master)
     return (
       written && {
         ...common,
@@ -148,7 +148,6 @@ function linkProblem(context: CheckContext, link: WrittenLink, master: Member): 
         changes: isScaled(member, context.setup) ? [] : [changeSetting(member, name)],
       }
     );
-  }
   const target = rightTarget(context, link, master);
   const [host, port] = written?.values ?? [];
   const use = written && { member, name, written, port: Number(port?.value), target };

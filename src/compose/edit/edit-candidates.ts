@@ -214,7 +214,6 @@ export class EditCandidates {
     );
   }
 
-  /** Adds arguments to a command. */
   #appendArguments(command: readonly Word[], values: readonly Value[]): Candidate[] {
     const last = command.at(-1);
     const list = this.#listWith(last);

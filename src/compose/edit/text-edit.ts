@@ -67,14 +67,12 @@ export function standsAlone({ file, start, end }: Span, read: ReadFile): boolean
   );
 }
 
-/** Removes the lines that a span touches. */
 export function removeLines({ file, start, end }: Span, read: ReadFile): TextEdit {
   const content = read(file);
   const next = content.indexOf('\n', end);
   return { file, start: lineStart(content, start), end: next < 0 ? content.length : next + 1, text: '' };
 }
 
-/** Adds lines below the one on which a span ends. */
 export function addLines({ file, end }: Span, lines: readonly string[], read: ReadFile): TextEdit {
   const content = read(file);
   const at = lineEnd(content, end);

@@ -39,7 +39,6 @@ export interface Machine {
   readonly isOpenToAll?: (path: string) => boolean;
   /** Undefined where files have no such permission, as on Windows. */
   readonly isExecutable?: (file: string) => boolean | undefined;
-  /** What a folder contains. */
   readonly namesIn?: (folder: string) => readonly string[];
   readonly relative?: (folder: string, path: string) => string;
   /** The project's files that have a name, in whichever of its folders. */

@@ -215,7 +215,6 @@ function switched(heard: MessageContext): TimelineEvent | undefined {
 interface MessageContext {
   readonly message: SentinelMessage;
   readonly snapshot: TopologySnapshot;
-  /** The sentinel that published it. */
   readonly sentinel: NodeSnapshot;
   /** ms since 1970. */
   readonly at: number;

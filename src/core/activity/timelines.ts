@@ -134,7 +134,6 @@ export class Timelines {
     return this.#timelines.get(topologyId)?.since(revision) ?? { changed: [], removed: [] };
   }
 
-  /** The ids of topologies that have a timeline. */
   get topologies(): readonly string[] {
     return [...this.#timelines.keys()];
   }

@@ -48,7 +48,6 @@ function stateOf({ facts: { state, machineIsAway }, createdAt }: ContainerRow): 
   return state === 'exited' || state === 'dead' ? 'disconnected' : 'connected';
 }
 
-/** The pinned lease of a run. */
 export interface RunLease extends Pick<Lease, 'prove' | 'release'> {
   /** Gives the lease up, but leaves its pin as a killed run would, so that the next run cleans up. @throws Failure */
   abandon(): Promise<void>;

@@ -21,7 +21,6 @@ export const doubleQuoted = (value: string): string =>
 export const singleQuoted = (value: string): string =>
   `'${value.replace(/[\\']/g, '\\$&').replace(UNSEEN, unseen)}'`;
 
-/** A word for a POSIX shell. */
 export const shellWord = (value: string): string =>
   /^[\w.:@/-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`;
 
@@ -100,5 +99,4 @@ export const pieceText = ({ value }: Piece): string =>
 export const configWords = (line: string): string[] =>
   Array.from(splitWords(line.trimStart()), ({ pieces }) => pieces.map(pieceText).join(''));
 
-/** A command line for a POSIX shell. */
 export const shellLine = (...words: readonly string[]): string => words.map(shellWord).join(' ');

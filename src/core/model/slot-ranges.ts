@@ -6,7 +6,6 @@ export function formatSlots(ranges: readonly SlotRange[], most = 4): string {
 
 export const SLOT_COUNT = 16384;
 
-/** The ranges of slots that pass a test. */
 export function rangesWhere(test: (slot: number) => boolean): SlotRange[] {
   const ranges: SlotRange[] = [];
   let first = -1;

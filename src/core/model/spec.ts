@@ -36,7 +36,6 @@ export interface SentinelSpec extends CommonSpec {
   readonly replicas: number;
   readonly sentinels: number;
   readonly quorum: number;
-  /** First port of the sentinels. */
   readonly firstSentinelPort: number;
   readonly downAfterMs: number;
   readonly failoverTimeoutMs: number;

@@ -356,7 +356,6 @@ export const onlyMaster = (snapshot: TopologySnapshot): NodeSnapshot | undefined
 export const knows = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
   peersOf(node).some(({ id }) => id === selfPeer(other)?.id);
 
-/** The nodes that respond as masters. */
 export const mastersOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter((node) => observedRole(node) === 'master');
 

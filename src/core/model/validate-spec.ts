@@ -48,13 +48,11 @@ export function specProblems(
   error('image', imageProblem(spec.image));
   if (nodeCount(spec) > MAX_NODES) error('size', text('At most {0} nodes on one engine.', MAX_NODES));
   else error('firstPort', portsProblem(spec));
-  if (spec.maxmemoryMb !== undefined && !(Number.isInteger(spec.maxmemoryMb) && spec.maxmemoryMb >= 1)) {
+  if (spec.maxmemoryMb !== undefined && !(Number.isInteger(spec.maxmemoryMb) && spec.maxmemoryMb >= 1))
     error('maxmemoryMb', text('Enter a whole number of MB, at least 1.'));
-  }
   atMost('maxmemoryMb', spec.maxmemoryMb ?? 0, MAX_MEGABYTES);
-  if (spec.appRights !== undefined && spec.auth !== 'users') {
+  if (spec.appRights !== undefined && spec.auth !== 'users')
     error('appRights', text('This option requires ACL users (“auth”: “users”).'));
-  }
   for (const line of spec.extraConfig) error('extraConfig', extraConfigProblem(line));
 
   if (spec.shape === 'cluster') {
@@ -62,15 +60,13 @@ export function specProblems(
     else if (spec.masters < 3 && spec.replicasPerMaster > 0) {
       warning('masters', text('With fewer than 3 masters, a cluster cannot fail over automatically.'));
     }
-    if (!Number.isInteger(spec.replicasPerMaster) || spec.replicasPerMaster < 0) {
+    if (!Number.isInteger(spec.replicasPerMaster) || spec.replicasPerMaster < 0)
       error('replicasPerMaster', text('Replicas per master: 0 or more.'));
-    }
-    if (spec.replicasPerMaster === 0 && spec.masters > 1) {
+    if (spec.replicasPerMaster === 0 && spec.masters > 1)
       warning(
         'replicasPerMaster',
         text('Without replicas, the slots of a master are unavailable while it is stopped.'),
       );
-    }
     if (spec.nodeTimeoutMs < MIN_NODE_TIMEOUT_MS)
       error('nodeTimeoutMs', text('The node timeout must be at least 100 ms.'));
     atMost('nodeTimeoutMs', spec.nodeTimeoutMs, MAX_NODE_TIMEOUT_MS);
@@ -85,12 +81,11 @@ export function specProblems(
     if (!Number.isInteger(spec.replicas) || spec.replicas < 1) error('replicas', text('At least 1 replica.'));
     if (spec.masterName !== undefined) error('masterName', masterNameProblem(spec.masterName));
     if (spec.sentinels < 1) error('sentinels', text('At least 1 sentinel.'));
-    if (spec.quorum < 1 || spec.quorum > spec.sentinels) {
+    if (spec.quorum < 1 || spec.quorum > spec.sentinels)
       error(
         'quorum',
         text('The quorum must be between 1 and the number of sentinels ({0}).', spec.sentinels),
       );
-    }
     for (const what of countWarnings(spec.sentinels)) warning('sentinels', what);
     if (spec.downAfterMs < 100) error('downAfterMs', text('Down-after must be at least 100 ms.'));
     if (spec.failoverTimeoutMs < 1000)
@@ -122,9 +117,8 @@ function portsProblem(spec: Spec): Text | undefined {
   const highest = spec.shape === 'cluster' ? 55535 : 65535;
   if (!Number.isInteger(spec.firstPort) || spec.firstPort < 1024)
     return text('Enter a port number of at least 1024.');
-  if (spec.firstPort + dataNodeCount(spec) - 1 > highest) {
+  if (spec.firstPort + dataNodeCount(spec) - 1 > highest)
     return text('The last port would be above {0}.', highest);
-  }
   return undefined;
 }
 
@@ -168,12 +162,11 @@ export function extraConfigProblem(line: string): Text | undefined {
   if (trimmed === '') return undefined;
   const [directive = ''] = trimmed.split(/\s+/);
   // The spec, including these lines and their comments, ends up in labels, topology files and exports.
-  if (containsPassword(trimmed) || isSecretName(directive)) {
+  if (containsPassword(trimmed) || isSecretName(directive))
     return text(
       '“{0}” would be stored in plain text with the topology. Passwords belong in the option “Password” (in a topology file: “auth”), which keeps them only in the nodes’ own files.',
       shortened(maskSecrets(trimmed)),
     );
-  }
   if (trimmed.startsWith('#')) return undefined;
   // Settings of modules are named `module.setting`, or like `search-_numeric-compress`.
   if (!/^[a-z][\w.-]*$/i.test(directive))

@@ -120,7 +120,6 @@ export class Credentials {
     else this.#loaders.delete(topologyId);
   }
 
-  /** Stores the new certificate of a topology's authority. */
   rememberAuthority(topologyId: string, certificate: string): void {
     this.#authorities.set(topologyId, Promise.resolve(certificate));
   }

@@ -86,7 +86,6 @@ export class EngineSession extends Session<EngineMonitor> {
   }
 }
 
-/** A topology and its engine. */
 export interface TopologyLocation {
   readonly session: EngineSession;
   readonly topology: TopologySnapshot;

@@ -45,7 +45,6 @@ export class NotRedis extends Error {
   override readonly name = 'NotRedis';
 }
 
-/** Whether an error of ioredis stands for an error reply. */
 export const isReplyError = (error: unknown): error is Error =>
   error instanceof Error && error.name === 'ReplyError';
 

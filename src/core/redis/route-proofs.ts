@@ -13,7 +13,6 @@ const PROVEN_MS = 5000;
 const AGAIN_MS = 1000;
 
 interface Proof {
-  /** The number of open connections. */
   open: number;
   /** When the last connection closed (performance.now()). */
   closedAt: number;

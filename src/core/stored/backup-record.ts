@@ -4,7 +4,6 @@ import { isNumber, isString, listOf, matching, objectWith, optional } from '../m
 import { isRecord, parseJson } from '../model/util/json';
 import { isShape, readSpec } from './spec';
 
-/** Version of the backup record's format. */
 const BACKUP_VERSION = 1;
 
 /**

@@ -62,13 +62,12 @@ export function specFromFiles(name: string, image: string, nodes: readonly NodeF
 /** Servers leave settings that have their default values out of their files. */
 function withShapeSettings(spec: Spec, data: NodeFiles | undefined, sentinel: NodeFiles | undefined): Spec {
   if (spec.shape === 'replication') return spec;
-  if (spec.shape === 'cluster') {
+  if (spec.shape === 'cluster')
     return {
       ...spec,
       nodeTimeoutMs: Number(valuesOf(data, 'cluster-node-timeout')[0] ?? 15_000),
       ...(valuesOf(data, 'cluster-announce-hostname')[0] === '127.0.0.1' && { clients: 'host' }),
     };
-  }
   const [masterName = spec.name, address, , quorum = spec.quorum] = valuesOf(sentinel, 'sentinel', 'monitor');
   const setting = (name: string, usual: number) =>
     Number(valuesOf(sentinel, 'sentinel', name, '*')[0] ?? usual);

@@ -309,7 +309,6 @@ function isIn(
   return isLocalhost(ip) ? homes.has(row.facts.id) : row.addresses.some((address) => address.ip === ip);
 }
 
-/** The addresses of the engine's host, if known. */
 export const hostAddressesOf = ({ local }: Engine): string[] =>
   local ? Object.values(networkInterfaces()).flatMap((list) => (list ?? []).map((one) => one.address)) : [];
 

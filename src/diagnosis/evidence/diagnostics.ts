@@ -219,9 +219,8 @@ export class Diagnostics implements Diagnoser {
         (!topology.activities && gatheredDuring?.some(({ endedAt }) => endedAt === undefined)) ||
         topology.activities?.some(({ endedAt }) => endedAt !== undefined && endedAt >= gatheredAt) ||
         (age > SOONEST_MS && mark !== evidenceFingerprint(topology));
-      if (!gathering && (age > gatherIntervalMs(gatheredAt, since) || changed)) {
+      if (!gathering && (age > gatherIntervalMs(gatheredAt, since) || changed))
         this.#gather(topology, true).catch(debugOf(this.#source.log, `evidence of ${topology.name}`));
-      }
       // Large topologies are polled less often than every tick, and are the most expensive to evaluate.
       const isDue =
         topology !== judged || now() - judgedAt >= roundMs(JUDGE_MS, topology.nodes.length) - JUDGE_MS / 2;

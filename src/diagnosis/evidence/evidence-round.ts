@@ -18,7 +18,6 @@ export interface EvidenceRound {
   readonly targetTo: (nodeId: string) => Target | undefined;
   /** Reads the end of a node's output, if the source has logs but no engine. */
   readonly outputOf?: ((nodeId: string) => Promise<string>) | undefined;
-  /** All containers on the engine. */
   readonly rows: readonly ContainerRow[];
   readonly records: readonly TakeDownRecord[];
   readonly pauses: readonly SentinelPause[];

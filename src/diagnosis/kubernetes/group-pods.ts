@@ -8,7 +8,6 @@ import { type AddressRecord, idsIn, kindOfAnswer, type LiveAnswer } from '../dis
 import type { NamespaceListing } from './api-types';
 import { type Candidate, isCandidateAt } from './candidates';
 
-/** A candidate, and what it has answered. */
 export interface AskedPod {
   readonly candidate: Candidate;
   readonly answer: Answer;

@@ -140,7 +140,6 @@ function withRemarks(error: unknown, remarks: readonly Text[]): unknown {
   return withMoreAdvice(error, remarks, '\n');
 }
 
-/** A repair in progress. */
 interface RepairRun {
   readonly app: Application;
   readonly before: TopologySnapshot;

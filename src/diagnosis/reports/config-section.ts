@@ -84,7 +84,7 @@ export function configSection(
     { kind: 'lines', lines: linesThatSay(content) },
   ];
   const changed = running ? changedSince(content, running) : [];
-  if (changed.length > 0) {
+  if (changed.length > 0)
     parts.push(note(text('Changed at runtime:')), {
       kind: 'table',
       head: [text('Directive'), text('Before'), text('Now')],
@@ -94,7 +94,6 @@ export function configSection(
         c.running,
       ]),
     });
-  }
   return { title, parts };
 }
 

@@ -22,7 +22,6 @@ interface DiagnosedAt extends Partial<Pick<Diagnosis, 'gaps' | 'conditions' | 'a
   /** ms since 1970. */
   readonly now: number;
   readonly engine: string;
-  /** The extension's version. */
   readonly extension: string;
   /** Where the user's client is, if they have said so. */
   readonly client?: ClientPlace | undefined;

@@ -171,13 +171,12 @@ export function clusterSection(view: ClusterView, nameOf: NameOf): Section {
       rows: view.peers.map((peer) => peerRow(peer, view, nameOf)),
     },
   ];
-  if (view.open.length > 0) {
+  if (view.open.length > 0)
     parts.push({
       kind: 'table',
       head: [text('Open slot'), text('State'), text('Other node')],
       rows: view.open.map((o) => [String(o.slot), o.kind, known(o.peerId, view, nameOf)]),
     });
-  }
   return { title: text('The cluster as this node sees it'), parts };
 }
 

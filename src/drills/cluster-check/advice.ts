@@ -69,7 +69,6 @@ export function consequenceOf({ rule, outcome, command, clientWithoutMulti }: Cl
   }
 }
 
-/** What to change. */
 export function fixesOf(finding: ClusterFinding): Text[] {
   const { rule, command, owner } = finding;
   if (owner) return [LIBRARY_FIXES[owner]];

@@ -53,7 +53,6 @@ export class DrillClients {
     });
   }
 
-  /** The prefixes of their keys. */
   get keys(): string[] {
     return this.#writers.map(({ writer }) => writer.prefix);
   }

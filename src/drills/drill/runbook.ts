@@ -145,7 +145,6 @@ async function readScript(file: string): Promise<Buffer> {
   throw cannotRun(file, text('it is a folder, or not a regular file'));
 }
 
-/** What a #! line names. */
 function namedInterpreter(source: string): Interpreter | undefined {
   const line = /^#![ \t]*(?:\S*\/env[ \t]+(?:-S[ \t]*)?)?(\S.*)/.exec(source)?.[1];
   const [name, ...options] = line?.trim().split(/\s+/) ?? [];

@@ -11,7 +11,6 @@ interface Queue {
   readonly stem: string;
 }
 
-/** The BullMQ queue that a connection of this name belongs to. */
 export function bullQueueOf(name: string): Queue | undefined {
   const [stem, prefix = '', encoded] = CONNECTION.exec(name) ?? [];
   if (stem === undefined || encoded === undefined) return undefined;

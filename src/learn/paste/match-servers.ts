@@ -15,7 +15,6 @@ import {
 } from './aliases';
 import { areDistinct, Matching, type Server } from './matching';
 
-/** Node names by alias. */
 export type NodeNames = Readonly<Record<Alias, string>>;
 
 /** A server of the tutorial, and the node that takes its place. */

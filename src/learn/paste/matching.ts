@@ -1,7 +1,6 @@
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Alias, addressAlias, isId, isRole, isUnread, splitAlias } from './aliases';
 
-/** The aliases of one server. */
 export type Server = readonly Alias[];
 
 /** The kind of an alias, if a server has only one of that kind. */

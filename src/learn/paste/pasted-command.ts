@@ -65,7 +65,6 @@ export interface PastedCommand {
   readonly isForAllSentinels?: true;
 }
 
-/** The master that a REPLICAOF names. */
 export function masterNamedBy({ words }: PastedCommand): Alias | undefined {
   const [, host, port = ''] = words;
   return isCommand(words, 'REPLICAOF', 'SLAVEOF') && /^\d+$/.test(port)

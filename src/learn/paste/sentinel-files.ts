@@ -5,7 +5,6 @@ import { type Alias, SENTINEL_PORT, splitAlias } from './aliases';
 import type { FileOrigin } from './config-file';
 import type { PastedCommand } from './pasted-command';
 
-/** Whether a sentinel knows the command. */
 export const suitsSentinel = ([name = '']: readonly string[]): boolean =>
   /^(?:sentinel|ping|info|role|auth|hello|help|client|command|acl|shutdown|publish|p?(?:un)?subscribe)$/i.test(
     name,

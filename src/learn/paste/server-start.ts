@@ -17,7 +17,6 @@ export interface ServerStart {
   readonly wiring: readonly (readonly string[])[];
 }
 
-/** Whether a line for a shell starts a server. */
 export const startsServer = (line: string): boolean =>
   /^(?:sudo )?(?:docker|podman) (?:container )?(?:run|create) |(?:redis|valkey)-(?:server|sentinel)(?:\.exe)?["']? | --(?:slave|replica)of /i.test(
     line,

@@ -258,7 +258,6 @@ function commandOf(entry: ConsoleEntry): Cell {
   return entry.by === 'lab' ? text('{0}  {1}', line, remark(text('Do It for Me'))) : line;
 }
 
-/** A command and its reply. */
 export const quoted = (entry: ConsoleEntry): Cell[] => [
   commandOf(entry),
   ...entry.reply,

@@ -16,7 +16,6 @@ function readable(value: string): string {
 const listed = (values: Values): string =>
   [...values].map(([name, value]) => `${name} ${readable(value)}`).join('; ');
 
-/** What a plan does, line by line. */
 export function planLines({ topology, steps, differences }: ApplyPlan): Text[] {
   if (steps.length === 0 && differences.length > 0)
     return [text('The servers need no change. Only the topology’s saved settings are updated.')];

@@ -13,7 +13,6 @@ import type { ApplyRequest } from './wanted-spec';
 /** Fields that only matter when a topology is created. */
 export const CREATION_FIELDS: readonly string[] = ['name', 'firstPort', 'firstSentinelPort', 'seed'];
 
-/** A request to make a topology match its file. */
 export const fileRequest = (fields: TopologyFields): ApplyRequest => ({ fields, omitted: 'default' });
 
 /**

@@ -273,9 +273,8 @@ export async function deleteBackup(engine: Engine, id: string): Promise<void> {
   const volumes = (await listBackupVolumes(engine)).filter(({ labels }) => labels[LABEL.saved] === id);
   for (const { name } of volumes) await removeNeverStarted(engine, name);
   const isRecord = ({ labels }: (typeof volumes)[number]) => labels[LABEL.savedRecord] !== undefined;
-  for (const { name } of [...volumes.filter(isRecord), ...volumes.filter((v) => !isRecord(v))]) {
+  for (const { name } of [...volumes.filter(isRecord), ...volumes.filter((v) => !isRecord(v))])
     await removeVolume(engine, name);
-  }
 }
 
 /** Deletes a backup that is no longer needed. If that fails, it stays in the list, where the user can delete it. */

@@ -23,13 +23,12 @@ const ATTEMPTS = 3;
  */
 export async function dataMasters(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
   const { topology, masters } = await keyHolders(monitor, topologyId);
-  if (openSlots(topology).length > 0) {
+  if (openSlots(topology).length > 0)
     throw new Failure(text('Slots of {0} are being migrated', topology.name), {
       next: text('If the migration was interrupted, finish it with {0}.', userAction('repair')),
       remedies: ['finishMigration'],
       about: topology.id,
     });
-  }
   const owners = topology.shape === 'cluster' ? masters.filter((m) => ownSlots(m).length > 0) : masters;
   return { topology, masters: owners };
 }
@@ -59,7 +58,7 @@ export async function keyHolders(monitor: TopologyReader, topologyId: string): P
     throw lacking(describeMissing(topology.name, topology.missing));
   const masters = shards.flatMap(({ master }) => master ?? []);
   const holders = topology.shape === 'cluster' ? masters.filter(mayHoldKeys) : masters;
-  if (topology.shape !== 'cluster' && holders.length > 1) {
+  if (topology.shape !== 'cluster' && holders.length > 1)
     throw new Failure(
       text('{0} has {1} masters, so it is unclear which data to use', topology.name, holders.length),
       {
@@ -67,7 +66,6 @@ export async function keyHolders(monitor: TopologyReader, topologyId: string): P
         remedies: ['openDashboard'],
       },
     );
-  }
   return { topology, masters: holders };
 }
 

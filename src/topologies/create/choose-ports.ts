@@ -138,13 +138,12 @@ export async function allocateSparePorts(
   const published = portsOf(await assertHolder(engine, { topology: id, name }));
   const used = new Set([...nodes, ...joining, ...(missing?.nodes ?? [])].map(({ port }) => port));
   const free = published[kind].filter((port) => !used.has(port));
-  if (free.length < count) {
+  if (free.length < count)
     throw new Failure(text('{0} has too few spare ports: {1} needed, {2} left', name, count, free.length), {
       next: text(
         'Its nodes share one network, and no more ports can be published for that network. Create a larger topology, or a topology for clients in containers.',
       ),
     });
-  }
   const ports = free.slice(0, count);
   // The holder is on the same machine as the existing nodes.
   const machines = nodes.slice(0, 1).flatMap(({ container }) => container?.machine ?? []);

@@ -252,12 +252,11 @@ async function prepare(
         ),
     serverVersionOf(engine, spec.image, operation.signal),
   ]);
-  if (spec.auth === 'users' && !knowsRules(server)) {
+  if (spec.auth === 'users' && !knowsRules(server))
     throw new Failure(text('{0} is too old for users with restricted rights', spec.image), {
       why: server.full,
       next: text('Choose an image with Redis 7.0 or later, or a password instead of users.'),
     });
-  }
   const addresses = Array.from({ length: nodeCount(spec) }, (_, i) => address(i));
   const randomId = (): string => randomBytes(20).toString('hex');
   return planTopology({ ...layout, id: labels.topology, server, addresses, randomId });

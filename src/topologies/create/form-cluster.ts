@@ -43,9 +43,7 @@ export async function formCluster(
     const masters = nodes.filter((m) => m.role === 'master');
     const someTakeOver = masters.length < nodes.length && mastersTakeOver(masters.length);
     if (someTakeOver) await acquaintance(nodes, operation.signal);
-    for (const node of masters) {
-      epoch = await takeOver(node, epoch, timeoutMs, operation.signal);
-    }
+    for (const node of masters) epoch = await takeOver(node, epoch, timeoutMs, operation.signal);
     await agreement(nodes, operation.signal);
     await Promise.all(nodes.filter((m) => m.role === 'replica').map((m) => linkUp(m, operation.signal)));
     await announceReplicas(nodes, operation.signal);
@@ -134,9 +132,8 @@ async function takeOver(
       if (me?.flags.includes('master') && me.slots.length > 0) return me.configEpoch;
       // It must have seen a working cluster while still a replica; otherwise it would refuse writes for two seconds as
       // a master.
-      if (view.state !== 'ok' || view.currentEpoch < after) {
+      if (view.state !== 'ok' || view.currentEpoch < after)
         return new NotYet(`${node.name}: cluster_state ${view.state}, epoch ${view.currentEpoch}`);
-      }
       const reply = (await node.connection.batch([['CLUSTER', 'FAILOVER', 'TAKEOVER']]))[0];
       return new NotYet(`${node.name}: ${reply instanceof ServerError ? reply.message : 'took over'}`);
     },

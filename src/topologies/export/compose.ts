@@ -178,7 +178,6 @@ function secretLines(blueprint: Blueprint, isSentinel: boolean, secrets: Secrets
   ];
 }
 
-/** Folder of a node's certificates in the export. */
 const tlsFolder = ({ name }: BlueprintNode): string => `tls/${name}`;
 
 /** The authority's certificate, for clients. */

@@ -66,12 +66,11 @@ export async function blueprintNow(
   const silent = [...found.nodes, ...lostMasters(topology)].find(
     (n) => n.answer.kind !== 'data' && n.answer.kind !== 'sentinel',
   );
-  if (silent) {
+  if (silent)
     throw new Failure(text('{0} cannot be exported: {1} is not responding', topology.name, silent.name), {
       why: silent.answer.kind === 'unreachable' ? silent.answer.cause : undefined,
       next: text('Start all its nodes first.'),
     });
-  }
   const { image } = containerOf(first);
   const { modules, exportedEntryPoint, moduleConf } = await serverStartOf(engine, image, signal);
   const published = topology.nodes.flatMap((node) => publishedPort(node) ?? []);

@@ -149,18 +149,16 @@ export function planForShard(snapshot: TopologySnapshot, shard: Shard, nodeId?: 
     return cannot(
       text('{0} has replica-priority 0: it becomes master only if you choose it', chosen.node.name),
     );
-  if (snapshot.shape === 'cluster' && !mostMastersAnswer(snapshot)) {
+  if (snapshot.shape === 'cluster' && !mostMastersAnswer(snapshot))
     return {
       kind: 'cannot',
       why: text('Most masters of the cluster are not responding, so no replica can be elected'),
       promotions: promotions(snapshot, shard, chosen.node),
     };
-  }
   const obstacle = snapshot.shape === 'sentinel' ? sentinelObstacle(snapshot, shard.master) : undefined;
   return obstacle ? cannot(obstacle) : planSwitch(snapshot, shard, shard.master, chosen.node);
 }
 
-/** Whether slots are being migrated from or to this master. */
 const hasOpenSlots = (master: NodeSnapshot): boolean => (clusterOf(master)?.open.length ?? 0) > 0;
 
 /** @throws Failure if slots are being migrated from or to this master */

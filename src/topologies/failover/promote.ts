@@ -226,12 +226,11 @@ function planned(topology: TopologySnapshot, nodeId: string, method: PromoteMeth
   const busy = failingOver(topology);
   if (busy !== undefined) throw new Failure(text('{0} is already failing over', busy));
   const [found] = promotions(topology, shard, node);
-  if (found?.method !== method || (shard.master && method !== 'takeover')) {
+  if (found?.method !== method || (shard.master && method !== 'takeover'))
     throw new Failure(text('{0} cannot be promoted with the chosen method right now', node.name), {
       why: shard.master ? `${shard.master.name} is responding as its master` : undefined,
       next: text('Use {0} again, and choose one of the methods that it offers now.', userAction('failover')),
     });
-  }
   return found;
 }
 

@@ -13,7 +13,6 @@ import { announce, type HelloSender, type RedisCommand, voteFor } from './failov
  */
 const TRIES = 12;
 
-/** The sentinels that take part in a failover. */
 export interface Watching {
   readonly sentinels: readonly FailoverNode[];
   /** The name under which they monitor the master. */

@@ -120,7 +120,6 @@ async function assertReachable(
   });
 }
 
-/** Checks that the sentinels send clients to this master. */
 export function proveSentinelsReport(master: FailoverNode, { sentinels, name }: Watching): Promise<Check> {
   const patience = { timeoutMs: NOTICED_MS, signal: NEVER };
   return checkEach(text('The sentinels report {0}', master.name), sentinels, patience, async (s) => {

@@ -72,7 +72,7 @@ const MAP_ADDRESSES = text(
 );
 
 function refuseUnfit(topology: TopologySnapshot, location: ClientLocation): void {
-  if (topology.shape !== 'cluster') {
+  if (topology.shape !== 'cluster')
     throw new Failure(
       text('{0} is not a cluster, so the endpoints that its nodes announce cannot be changed', topology.name),
       {
@@ -82,7 +82,6 @@ function refuseUnfit(topology: TopologySnapshot, location: ClientLocation): void
             : MAP_ADDRESSES,
       },
     );
-  }
   const silent = topology.nodes.find((node) => node.answer.kind !== 'data');
   if (silent)
     throw new Failure(
@@ -90,7 +89,7 @@ function refuseUnfit(topology: TopologySnapshot, location: ClientLocation): void
     );
   if (location !== 'host') return;
   const elsewhere = topology.nodes.find((node) => node.container?.publishedPort !== node.port);
-  if (elsewhere) {
+  if (elsewhere)
     throw new Failure(
       text(
         '{0} is not published on the same port number that it listens on, so clients redirected to port {1} would not reach it',
@@ -99,7 +98,6 @@ function refuseUnfit(topology: TopologySnapshot, location: ClientLocation): void
       ),
       { next: MAP_ADDRESSES },
     );
-  }
 }
 
 async function settingsOf(node: NodeHandle): Promise<Announced> {
@@ -110,11 +108,10 @@ async function settingsOf(node: NodeHandle): Promise<Announced> {
   const [hostname, endpointType] = replies.map((reply) =>
     Array.isArray(reply) && typeof reply[1] === 'string' ? reply[1] : undefined,
   );
-  if (hostname === undefined || endpointType === undefined) {
+  if (hostname === undefined || endpointType === undefined)
     throw new Failure(text('{0} cannot announce a host name', node.name), {
       next: text('This requires Redis 7.0 or later. {0}', MAP_ADDRESSES),
     });
-  }
   return { hostname, endpointType };
 }
 

@@ -57,12 +57,11 @@ export async function removeTopology(
   }
   await monitor.relist();
   const left = monitor.store.get(topologyId);
-  if (left && left.nodes.length > 0) {
+  if (left && left.nodes.length > 0)
     throw new Failure(text('{0} was not removed completely', left.name), {
       why: `still listed: ${left.nodes.map(({ container }) => container?.name).join(', ')}`,
       remedies: ['retry'],
     });
-  }
 }
 
 /** Most of a removal is spent waiting for the kernel. */

@@ -51,7 +51,7 @@ async function forget(node: NodeHandle, removed: readonly RemovedNode[]): Promis
   const known = view.peers.filter((p) => p.id !== view.myId && removed.some((l) => isListedAt(l, p)));
   if (known.length === 0) return undefined;
   const holder = known.find((p) => p.slots.length > 0);
-  if (holder) {
+  if (holder)
     throw new Failure(
       text('{0} still owns slots, so it cannot be removed from the cluster', `${holder.ip}:${holder.port}`),
       {
@@ -59,7 +59,6 @@ async function forget(node: NodeHandle, removed: readonly RemovedNode[]): Promis
         remedies: ['retry', 'showLog'],
       },
     );
-  }
   const replies = await node.connection.batch(known.map((p) => ['CLUSTER', 'FORGET', p.id]));
   const refused = replies.find((r) => r instanceof ServerError && !/unknown node/i.test(r.message));
   return refused instanceof ServerError

@@ -1,4 +1,4 @@
-import { errorMessage } from '../../core/model/failure';
+import { warnOf } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { ServerAccess } from '../../core/monitor/roles';
@@ -22,8 +22,8 @@ export async function keepingRoles<T>(
   drain: () => Promise<T>,
 ): Promise<T> {
   const changed: Member[] = [];
-  const warn = (node: Member, value: string) => (error: unknown) =>
-    monitor.log.warn(`${node.name}: ${SETTING} could not be set to ${value}: ${errorMessage(error)}`);
+  const warn = (node: Member, value: string) =>
+    warnOf(monitor.log, `${node.name}: ${SETTING} could not be set to ${value}`);
   const turnOff = async (node: Member): Promise<void> => {
     const connection = await monitor.connectionTo(node.id);
     if (fieldsOf(await connection.run(['CONFIG', 'GET', SETTING]))?.get(SETTING) !== 'yes') return;

@@ -39,7 +39,6 @@ const notOneMaster = (masters: readonly NodeSnapshot[]): Removal =>
 const withoutReplica = ({ name }: NodeSnapshot): Text =>
   text('{0} will have no replica, so its data is lost if that node is lost', name);
 
-/** The ways to remove a cluster node. */
 function clusterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
   if (!snapshot.nodes.some((n) => n !== node && observedRole(n) !== undefined))
     return cannot(text('No other cluster node is responding'));
@@ -50,7 +49,7 @@ function clusterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal
 
 function replicaRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal {
   const slots = reportedSlots(snapshot, node);
-  if (slots.length > 0) {
+  if (slots.length > 0)
     return cannot(
       text(
         '{0} is not responding and owns slots {1}: fail over to a replica first',
@@ -58,7 +57,6 @@ function replicaRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Removal
         formatSlots(slots),
       ),
     );
-  }
   const shard = topologyStructure(snapshot).shards.find((s) => s.replicas.includes(node));
   const kin = shard?.replicas.filter((r) => r !== node && observedRole(r) === 'replica') ?? [];
   const remarks = shard?.master && kin.length === 0 ? [withoutReplica(shard.master)] : [];

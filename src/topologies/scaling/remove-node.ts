@@ -181,14 +181,13 @@ class RemovalSteps {
     const removal = planRemoval(topology, nodeId);
     if (removal.kind === 'cannot') throw new Failure(text('{0} cannot be removed: {1}', name, removal.why));
     const plan = removal.plans.find((p) => p.way === way);
-    if (!plan) {
+    if (!plan)
       throw new Failure(text('{0} can no longer be removed with the chosen method', name), {
         next: text(
           'Use {0} again, and choose one of the methods that it offers now.',
           userAction('removeNode'),
         ),
       });
-    }
     return { topology, plan };
   }
 

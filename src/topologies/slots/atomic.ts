@@ -146,14 +146,8 @@ async function runChecked(
       '{0} rejected writes while it imported slots, so keys or changes to them may be lost',
       rejecter.name,
     ),
-    {
-      why: 'NOREPLICAS Not enough good replicas to write.',
-      next: text(
-        'No further slots were moved. Look for the cause in the log of {0}, and restore the keys from a backup.',
-        rejecter.name,
-      ),
-      remedies: ['showLog'],
-    },
+    rejecter.name,
+    'NOREPLICAS Not enough good replicas to write.',
   );
 }
 

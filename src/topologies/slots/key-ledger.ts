@@ -2,7 +2,7 @@ import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { parseInfo } from '../../core/model/parse/info';
 import { formatSlots, rangesOf } from '../../core/model/slot-ranges';
-import { text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { timeLimits } from '../../core/time-limits';
 import { explained } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
@@ -12,7 +12,15 @@ import { countKeys, type MigrationNode } from './migration-node';
 const SHARED_MS = 1000;
 
 /** Keys are gone, and neither clients nor expiry nor eviction account for them. */
-export class KeysMissing extends Failure {}
+export class KeysMissing extends Failure {
+  constructor(what: Text, node: string, why?: string) {
+    const next = text(
+      'No further slots were moved. Look for the cause in the log of {0}, and restore the keys from a backup.',
+      node,
+    );
+    super(what, { why, next, remedies: ['showLog'] });
+  }
+}
 
 /** What nodes had counted before keys were counted. */
 export type Readings = ReadonlyMap<MigrationNode, Removals>;
@@ -65,13 +73,7 @@ export class KeyLedger {
         formatSlots(rangesOf(short.slice(0, MAX_NAMED))) + (short.length > MAX_NAMED ? ' …' : ''),
         formatCount(removed),
       ),
-      {
-        next: text(
-          'No further slots were moved. Look for the cause in the log of {0}, and restore the keys from a backup.',
-          target.name,
-        ),
-        remedies: ['showLog'],
-      },
+      target.name,
     );
   }
 

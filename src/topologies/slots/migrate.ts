@@ -252,7 +252,6 @@ class MigrationCounter {
     return movesOfSlots([...this.#moved].map(([slot, ends]) => ({ ...ends, slot })));
   }
 
-  /** Number of slots in progress. */
   get openSlots(): number {
     return [...this.#open.values()].reduce((sum, { slots }) => sum + slots.size, 0);
   }

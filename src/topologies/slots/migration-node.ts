@@ -208,7 +208,7 @@ async function tell(
     const [first] = refused;
     if (!first) return;
     const passing = refused.every(({ error }) => error.code === 'NOREPLICAS');
-    if (!passing || attempt === TRIES) {
+    if (!passing || attempt === TRIES)
       throw new Failure(text('{0} rejected the new state of slot {1}', node.name, first.slot), {
         why: first.error.message,
         next: passing
@@ -218,7 +218,6 @@ async function tell(
           : undefined,
         remedies: ['showLog'],
       });
-    }
     onWait(node);
     await sleep(BETWEEN_MS);
     left = refused.map(({ slot }) => slot);
@@ -265,11 +264,9 @@ export async function countByDatabase(
   site: Pick<MigrationNode, 'name' | 'control'>,
   slots: readonly number[],
 ): Promise<DatabaseCounts> {
-  try {
-    return await countSlotKeys(site.control, slots, timeLimits.slowReply);
-  } catch (error) {
+  return countSlotKeys(site.control, slots, timeLimits.slowReply).catch((error: unknown) => {
     throw retryable(text('{0} did not return key counts', site.name), error);
-  }
+  });
 }
 
 /** A move with the number of keys its owner counts in each slot. */

@@ -128,7 +128,7 @@ export async function finishCreation(
   const before = existing(monitor.store.get(topologyId));
   const spec = existing(before.spec);
   if (spec.seeded && before.state !== 'complete') throw withoutItsData(before);
-  if (before.nodes.length < nodeCount(spec)) {
+  if (before.nodes.length < nodeCount(spec))
     throw beyondRepair(
       topologyId,
       text(
@@ -138,7 +138,6 @@ export async function finishCreation(
         nodeCount(spec),
       ),
     );
-  }
   const stopped = before.nodes.filter((n) => n.container?.state !== 'running').map((n) => n.id);
   await startNodes(monitor, stopped, operation);
   const topology = existing(monitor.store.get(topologyId));

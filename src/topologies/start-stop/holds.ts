@@ -29,7 +29,6 @@ export const NOTICED_MS = 1500;
 /** Whether anything but the user promotes replicas in a topology. */
 export const failsOverByItself = ({ shape }: TopologySnapshot): boolean => shape !== 'replication';
 
-/** The setting with which a replica is not promoted. */
 const promotionSetting = ({ shape }: TopologySnapshot): Hold['setting'] =>
   shape === 'cluster' ? 'cluster-replica-no-failover' : 'replica-priority';
 

@@ -6,7 +6,6 @@ interface Certified {
   readonly subject: string;
   readonly issuer: string;
   readonly publicKey: KeyObject;
-  /** Public key of the issuer. */
   readonly issuerKey: KeyObject;
   /** ms since 1970 */
   readonly from: number;

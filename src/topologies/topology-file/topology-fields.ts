@@ -147,16 +147,10 @@ function expectation(issue: z.core.$ZodIssue, name: string): Text {
   if (issue.code === 'too_small') return text('a whole number from {0} up', Number(issue.minimum));
   if (issue.code === 'too_big') return text('a whole number up to {0}', Number(issue.maximum));
   if (name === 'seed') return text('a path or a list of paths');
-  switch (TYPES.get(name)?.type) {
-    case 'number':
-      return text('a whole number');
-    case 'boolean':
-      return text('true or false');
-    case 'array':
-      return text('a list of strings');
-    default:
-      return text('a string');
-  }
+  const type = TYPES.get(name)?.type;
+  if (type === 'number') return text('a whole number');
+  if (type === 'boolean') return text('true or false');
+  return type === 'array' ? text('a list of strings') : text('a string');
 }
 
 /** What other tools call our fields. */

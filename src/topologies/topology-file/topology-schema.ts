@@ -105,7 +105,6 @@ const cluster = {
   clients,
 };
 
-/** The fields of each shape. */
 export const SHAPE_SCHEMAS = {
   replication: z.strictObject(common),
   sentinel: z.strictObject({ ...common, ...sentinel }),

@@ -18,7 +18,7 @@ import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
 import { groupBy, only } from '../../core/model/util/collections';
 import type { Place } from '../../core/startup/traced';
-import { tellPreviewsPatch } from '../core/context-keys';
+import { setContextKey } from '../core/context-keys';
 import { joinNames, localize, t } from '../core/localize';
 import { escapeMarkdown } from '../core/tree/topology-rows';
 import { asEdited, changedLineNear } from './text-changes';
@@ -59,7 +59,7 @@ export async function showPreview(preview: Preview): Promise<void> {
   let isOpen = false;
   const followTabs = (): void => {
     const { activeTab } = window.tabGroups.activeTabGroup;
-    tellPreviewsPatch(activeTab !== undefined && isPreview(activeTab));
+    setContextKey('previewsPatch', activeTab !== undefined && isPreview(activeTab));
     const wasOpen = isOpen;
     isOpen = previewTabs().length > 0;
     if (isOpen || !wasOpen) return;
@@ -150,5 +150,5 @@ async function backToProblems(): Promise<void> {
 function forget(): void {
   shown?.parts.dispose();
   shown = undefined;
-  tellPreviewsPatch(false);
+  setContextKey('previewsPatch', false);
 }

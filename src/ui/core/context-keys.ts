@@ -136,14 +136,9 @@ function watchTopologyFiles(tell: (are: boolean) => void, log: Log): Disposable 
   );
 }
 
-/** Records whether new terminals have a topology's address in their environment. */
-export function tellInTerminals(are: boolean): void {
-  void commands.executeCommand('setContext', 'redisTopologyLab.inTerminals', are);
-}
-
-/** Records whether the active tab is the preview of a patch. */
-export function tellPreviewsPatch(does: boolean): void {
-  void commands.executeCommand('setContext', 'redisTopologyLab.previewsPatch', does);
+/** For what no snapshot tells: new terminals have a topology's address, the active tab previews a patch, a check runs. */
+export function setContextKey(key: 'inTerminals' | 'previewsPatch' | 'checkingCluster', is: boolean): void {
+  void commands.executeCommand('setContext', `redisTopologyLab.${key}`, is);
 }
 
 /** The values of the context key `redisTopologyLab.engine`, which selects the welcome text. */

@@ -9,7 +9,7 @@ import {
 import { listContexts } from '../../core/docker/connection/contexts';
 import { BUILT_IN, presentSockets, SWARM, wellKnownSockets } from '../../core/docker/connection/endpoint';
 import { swarmSize } from '../../core/docker/swarm/swarm-machines';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { debugOf, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { Command, CommandContext } from './command-context';
@@ -49,11 +49,9 @@ interface EngineChoice extends QuickPickItem {
 
 /** The machines of the Swarm that the engine in use manages, if there are several. */
 async function swarmChoice(monitor: EngineMonitor, mark: (value: string) => string): Promise<EngineChoice[]> {
-  const size = await swarmSize(monitor.connect()).catch((error: unknown) => {
-    // The tree already reports an engine that does not respond.
-    monitor.log.debug(`cannot tell whether the engine manages a Swarm: ${errorMessage(error)}`);
-    return 0;
-  });
+  // The tree already reports an engine that does not respond.
+  const unknown = debugOf(monitor.log, 'cannot tell whether the engine manages a Swarm');
+  const size = (await swarmSize(monitor.connect()).catch(unknown)) ?? 0;
   const { endpoint } = monitor;
   if (size < 2 || !endpoint || endpoint.members) return [];
   const contexts = await listContexts(process.env, homedir());

@@ -1,10 +1,11 @@
-import { commands, StatusBarAlignment, window } from 'vscode';
+import { StatusBarAlignment, window } from 'vscode';
 import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { text } from '../../core/model/text';
 import { type Recording, startClusterCheck } from '../../drills/cluster-check/cluster-check';
 import { clusterCheckReport, clusterCommand } from '../../drills/cluster-check/cluster-check-report';
 import type { Command } from '../core/command-context';
+import { setContextKey } from '../core/context-keys';
 import { inform, offerCommand } from '../core/dialogs/inform';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
@@ -17,7 +18,7 @@ let requestStop: (() => void) | undefined;
 
 function setRunning(stop: (() => void) | undefined): void {
   requestStop = stop;
-  void commands.executeCommand('setContext', 'redisTopologyLab.checkingCluster', stop !== undefined);
+  setContextKey('checkingCluster', stop !== undefined);
 }
 
 /** Records what programs send to a topology until the user stops it, and shows what a cluster would do with that. */

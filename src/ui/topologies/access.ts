@@ -23,7 +23,7 @@ import { announceEndpoints, endpointCommands } from '../../topologies/connection
 import { assertConnectable, trustedFile } from '../../topologies/connection-code/program-access';
 import type { ChosenNode } from '../../topologies/start-stop/node-actions';
 import type { Command, CommandContext } from '../core/command-context';
-import { tellInTerminals } from '../core/context-keys';
+import { setContextKey } from '../core/context-keys';
 import { chooseFileToSave, writeChosenFile } from '../core/dialogs/chosen-files';
 import { confirm } from '../core/dialogs/confirm';
 import { inform, offerCommand, offerPassword } from '../core/dialogs/inform';
@@ -268,7 +268,7 @@ export const runWith: Command = async (from, args) => {
   terminalEnvironment.clear();
   terminalEnvironment.description = t('Programs connect to the topology {0}', topology.name);
   for (const [name, value] of Object.entries(variables)) terminalEnvironment.replace(name, value);
-  tellInTerminals(true);
+  setContextKey('inTerminals', true);
   const have = t('Set in new terminals: {0}.', joinNames(Object.keys(variables)));
   const missing = password !== undefined && !withPassword;
   const open = { title: t('Open Terminal'), run: () => window.createTerminal().show() };
@@ -294,7 +294,7 @@ async function wantsPassword(): Promise<boolean> {
 /** Removes these variables from terminals opened from now on. */
 export const runWithout: Command = async ({ terminalEnvironment }) => {
   terminalEnvironment.clear();
-  tellInTerminals(false);
+  setContextKey('inTerminals', false);
   window.setStatusBarMessage(t('REDIS_URL is no longer set in new terminals'), 5000);
 };
 

@@ -161,11 +161,10 @@ async function pickBackup(monitor: EngineMonitor, title: string, meant?: string)
     const found = backups.find(({ id }) => id === meant);
     if (found) return found;
     if (meant !== undefined) throw new Failure(text('This backup no longer exists.'));
-    if (backups.length === 0) {
+    if (backups.length === 0)
       throw new Failure(text('There are no backups on {0}', engine.name), {
         next: text('Use Back Up Data… to create one.'),
       });
-    }
     const { item, remove } = await pick(backups, title);
     if (!remove) return item;
     await confirmDeletion([item.name]);

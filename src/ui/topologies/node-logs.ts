@@ -98,9 +98,8 @@ export class NodeLogs implements Disposable {
     for (const [nodeId, followed] of this.#followed) {
       const node = this.source.store.findNode(nodeId)?.node;
       // Start over a few lines back: repeating some is better than losing those written before we noticed the start.
-      if (node && runnerOf(node)?.state === 'running' && !followed.stop) {
+      if (node && runnerOf(node)?.state === 'running' && !followed.stop)
         void this.#follow(node, followed, 20);
-      }
     }
   }
 

@@ -119,11 +119,10 @@ export const ignoreContainer: Command = async (from, args) => {
 /** Lists the ignored containers; those that the user unchecks are discovered again. */
 export const showIgnored: Command = async () => {
   const { ignore } = settings.discovery();
-  if (ignore.length === 0) {
+  if (ignore.length === 0)
     throw new Failure(text('No container is ignored'), {
       next: text('Use “Ignore Container” on a discovered node to ignore its container.'),
     });
-  }
   const items = ignore.map((label) => ({ label, picked: true }));
   const kept = await window.showQuickPick(items, {
     canPickMany: true,

@@ -85,11 +85,10 @@ function inFront(): Uri | undefined {
 
 async function pick(): Promise<Uri> {
   const files = await workspace.findFiles(FILE_GLOB, '**/node_modules/**', 100);
-  if (files.length === 0) {
+  if (files.length === 0)
     throw new Failure(text('There is no topology file in this workspace'), {
       next: text('Save a topology as a file, or create a file whose name ends with {0}.', FILE_ENDING),
     });
-  }
   const items = files.map((uri) => ({ label: workspace.asRelativePath(uri), uri }));
   const picked = await pickUnlessSingle(items, { placeHolder: t('Which topology file?') });
   return picked.uri;
@@ -164,7 +163,6 @@ async function bringUp(from: CommandContext, file: TopologyFile, task?: Operatio
   return id;
 }
 
-/** A task's definition in tasks.json. */
 export interface TaskDefinition {
   readonly type: string;
   readonly action: 'up' | 'down' | 'wait-ready';

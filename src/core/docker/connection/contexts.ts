@@ -47,12 +47,11 @@ export async function findContext(
 ): Promise<{ readonly host: string; readonly tls?: TlsFiles }> {
   const folder = dockerConfigFolder(env, home);
   const stored = (await readStore(folder)).find((context) => context.name === name);
-  if (!stored) {
+  if (!stored)
     throw new Failure(text('There is no Docker context "{0}"', name), {
       next: text('Choose one of the contexts that "docker context ls" shows.'),
       remedies: ['chooseContext'],
     });
-  }
   const { host, skipVerify } = stored;
   if (!host.startsWith('tcp://')) return { host };
   const files = await readTlsFolder(join(folder, 'contexts', 'tls', stored.id, 'docker'));

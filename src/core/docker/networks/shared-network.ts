@@ -82,7 +82,7 @@ export async function assertHolder(
 ): Promise<ContainerRow> {
   const rows = await listTopologyContainers(engine, signal);
   const holder = holderIn(rows, topology);
-  if (!holder) {
+  if (!holder)
     throw new Failure(
       text('The container {0}, whose network the nodes share, was removed', holderName(name)),
       {
@@ -92,15 +92,13 @@ export async function assertHolder(
         ),
       },
     );
-  }
-  if ((await strandedNodes(engine, rows, topology)).length > 0) {
+  if ((await strandedNodes(engine, rows, topology)).length > 0)
     throw new Failure(
       text('The nodes of {0} lost their network when container {1} stopped', name, holder.facts.name),
       {
         next: text('Stop all nodes, then use {0}.', userAction('startAll')),
       },
     );
-  }
   return holder;
 }
 

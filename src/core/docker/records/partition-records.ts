@@ -163,7 +163,6 @@ async function isStillCut(
   return file !== undefined && hasSavedCut(file.content.toString('latin1'));
 }
 
-/** What is left of a recorded partition. */
 export interface LeftPartition {
   readonly partition: Partition;
   readonly usesBind: boolean;

@@ -77,9 +77,8 @@ export function hostAddresses(subnet: string, gateway: string): (index: number) 
   const [base = '', prefixText = ''] = subnet.split('/');
   const prefix = Number(prefixText);
   const network = toNumber(base);
-  if (network === undefined || !/^\d{1,2}$/.test(prefixText) || prefix > 32) {
+  if (network === undefined || !/^\d{1,2}$/.test(prefixText) || prefix > 32)
     throw new RangeError(`not an IPv4 subnet: ${subnet}`);
-  }
   const size = 2 ** (32 - prefix);
   const first = network - (network % size) + 1;
   const last = first + size - 3;
@@ -87,9 +86,8 @@ export function hostAddresses(subnet: string, gateway: string): (index: number) 
   return (index) => {
     const plain = first + index;
     const address = taken !== undefined && taken >= first && plain >= taken ? plain + 1 : plain;
-    if (!Number.isInteger(index) || index < 0 || address > last) {
+    if (!Number.isInteger(index) || index < 0 || address > last)
       throw new RangeError(`${subnet} has no address number ${index}`);
-    }
     return fromNumber(address);
   };
 }

@@ -34,7 +34,6 @@ export function namesIn(lines: readonly string[]): string[] {
   return [...new Map(names).values()].sort();
 }
 
-/** The lines that set a directive. */
 export const linesOf = (name: string, conf: string | readonly string[]): string[] =>
   (typeof conf === 'string' ? conf.split('\n') : conf).filter((line) => sets(line, [name]));
 

@@ -151,14 +151,8 @@ export function describeShape(snapshot: TopologySnapshot): Text {
   if (snapshot.nodes.length === 0) return text('incomplete');
   const { masters, replicas, sentinels } = describedSizes(snapshot);
   const sizes = `${masters}+${replicas}`;
-  switch (snapshot.shape) {
-    case 'replication':
-      return text('replication {0}', sizes);
-    case 'sentinel':
-      return text('sentinel {0}', `${sizes}+${sentinels}`);
-    case 'cluster':
-      return text('cluster {0}', sizes);
-  }
+  if (snapshot.shape === 'sentinel') return text('sentinel {0}', `${sizes}+${sentinels}`);
+  return snapshot.shape === 'cluster' ? text('cluster {0}', sizes) : text('replication {0}', sizes);
 }
 
 /** The planned sizes until creation is complete, then the actual ones. */

@@ -163,13 +163,11 @@ function clusterHealth(snapshot: TopologySnapshot): Health {
     const what = text('{0} of 16384 slots are not served: {1}', countSlots(lost), formatSlots(lost));
     return health('error', joinTexts([what, ...trouble.texts], '; '));
   }
-  if (disputed.length > 0) {
+  if (disputed.length > 0)
     return health('error', text('Nodes disagree about the owner of slots {0}', formatSlots(disputed)));
-  }
   const down = snapshot.nodes.filter(reportsClusterDown);
-  if (down.length > 0) {
+  if (down.length > 0)
     return health('error', text('{0} reports that the cluster is down', shortNameList(down)));
-  }
   const masters = serving.length + snapshot.nodes.filter((n) => slotsElsewhere(n, snapshot)?.length).length;
   const served =
     masters === 1
@@ -188,9 +186,7 @@ function clusterHealth(snapshot: TopologySnapshot): Health {
     const what = text('no replica in sync for {0}', names);
     return health('warning', joinTexts([served, what, ...trouble.texts], '; '));
   }
-  if (trouble.texts.length > 0) {
-    return health(trouble.level, joinTexts([served, ...trouble.texts], '; '));
-  }
+  if (trouble.texts.length > 0) return health(trouble.level, joinTexts([served, ...trouble.texts], '; '));
   const areAllBacked = meantToHave && bare.length === 0 && masters === serving.length;
   return health('ok', areAllBacked ? text('{0}; every master has a replica in sync', served) : served);
 }

@@ -1,4 +1,3 @@
-/** The server in an image. */
 export interface ServerVersion {
   readonly product: 'redis' | 'valkey';
   readonly major: number;

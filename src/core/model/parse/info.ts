@@ -184,7 +184,7 @@ function syncProgress(info: Info): SyncProgress | undefined {
 
 /** Facts about replication, from the node's own point of view. Undefined if it tells no role, as proxies do. */
 export function replicationFacts(info: Info): MasterFacts | ReplicaFacts | undefined {
-  if (info.get('role') === 'master') {
+  if (info.get('role') === 'master')
     return {
       role: 'master',
       replicationId: info.get('master_replid') ?? '',
@@ -194,7 +194,6 @@ export function replicationFacts(info: Info): MasterFacts | ReplicaFacts | undef
       backlogHeld: number(info, 'repl_backlog_histlen'),
       backlogSize: number(info, 'repl_backlog_size'),
     };
-  }
   if (info.get('role') !== 'slave' || !info.has('master_link_status')) return undefined;
   const up = info.get('master_link_status') === 'up';
   return {

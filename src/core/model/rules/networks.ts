@@ -27,6 +27,5 @@ export function commonNetwork(nodes: readonly NodeSnapshot[]): string | undefine
 export const hasFixedAddress = ({ evidence }: NodeSnapshot): boolean =>
   evidence?.container?.networks.every((n) => n.isFixed) ?? false;
 
-/** A node's networks, as evidence. */
 export const networkWords = (node: NodeSnapshot): string =>
   `networks: ${networksOf(node)?.join(', ') || '-'}`;

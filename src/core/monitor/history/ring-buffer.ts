@@ -17,23 +17,18 @@ export interface SeriesData {
 
 /** The newest {@link CAPACITY} points of a value over time. Used by both the extension and the dashboard. */
 export class Ring implements Iterable<Point> {
-  readonly #at = new Float64Array(CAPACITY);
-  readonly #value = new Float64Array(CAPACITY);
-  #next = 0;
-  #length = 0;
+  readonly #at: number[] = [];
+  readonly #value: number[] = [];
 
   get last(): Point | undefined {
-    return this.#length === 0 ? undefined : this.#point(this.#length - 1);
+    return this.#at.length === 0 ? undefined : this.#point(this.#at.length - 1);
   }
 
   /** Adds a point. Ignores one that is not newer than the last, so adding the same data twice is harmless. */
   push(at: number, value: number): void {
-    const { last } = this;
-    if (last && at <= last.at) return;
-    this.#at[this.#next] = at;
-    this.#value[this.#next] = value;
-    this.#next = (this.#next + 1) % CAPACITY;
-    this.#length = Math.min(this.#length + 1, CAPACITY);
+    if (at <= (this.#at.at(-1) ?? -Infinity)) return;
+    if (this.#at.push(at) > CAPACITY) this.#at.shift();
+    if (this.#value.push(value) > CAPACITY) this.#value.shift();
   }
 
   /** Adds the points of a serialized series. */
@@ -42,34 +37,27 @@ export class Ring implements Iterable<Point> {
   }
 
   *[Symbol.iterator](): Iterator<Point> {
-    for (let i = 0; i < this.#length; i++) yield this.#point(i);
+    for (const i of this.#at.keys()) yield this.#point(i);
   }
 
   /** Undefined if no value is known. Copies no points, because it is called for every replica each second. */
   highest(): number | undefined {
-    let highest: number | undefined;
-    this.visit(0, (_, value) => {
-      if (value > (highest ?? Number.NEGATIVE_INFINITY)) highest = value;
-    });
-    return highest;
+    const highest = this.#value.reduce((most, value) => (Number.isNaN(value) ? most : Math.max(most, value)), -Infinity);
+    return highest > -Infinity ? highest : undefined;
   }
 
   /**
    * Calls `see` for each point after a given time, oldest first, without allocating objects. @param after ms since 1970
    */
   visit(after: number, see: (at: number, value: number) => void): void {
-    for (let i = 0; i < this.#length; i++) {
-      const slot = (this.#next - this.#length + i + CAPACITY) % CAPACITY;
-      const at = this.#at[slot] ?? 0;
-      if (at > after) see(at, this.#value[slot] ?? Number.NaN);
-    }
+    this.#at.forEach((at, i) => {
+      if (at > after) see(at, this.#value[i] ?? Number.NaN);
+    });
   }
 
   /** The points after a given time, oldest first. @param after ms since 1970 */
   lastOf(after: number): Point[] {
-    let first = this.#length;
-    while (first > 0 && this.#point(first - 1).at > after) first--;
-    return Array.from({ length: this.#length - first }, (_, i) => this.#point(first + i));
+    return this.#at.flatMap((at, i) => (at > after ? this.#point(i) : []));
   }
 
   /** Serializes the series, or only the points after a given time. @param after ms since 1970 */
@@ -83,7 +71,6 @@ export class Ring implements Iterable<Point> {
   }
 
   #point(i: number): Point {
-    const slot = (this.#next - this.#length + i + CAPACITY) % CAPACITY;
-    return { at: this.#at[slot] ?? 0, value: this.#value[slot] ?? Number.NaN };
+    return { at: this.#at[i] ?? 0, value: this.#value[i] ?? Number.NaN };
   }
 }

@@ -34,14 +34,13 @@ interface SentinelMentions {
 export function peerReferences(answer: LiveAnswer): PeerReference[] {
   if (answer.kind === 'sentinel') return [];
   const { cluster, replication } = answer;
-  if (cluster) {
+  if (cluster)
     return cluster.peers
       .filter(
         ({ id, ip, flags }) =>
           id !== cluster.myId && ip !== '' && !NOT_MEMBERS.some((f) => flags.includes(f)),
       )
       .map(({ id, ip, port, hostname }) => ({ kind: 'peer', id, ip, port, hostname }));
-  }
   const replicas = (replication.replicas ?? []).map(
     ({ ip, port }): PeerReference => ({ kind: 'replica', id: '', ip, port }),
   );

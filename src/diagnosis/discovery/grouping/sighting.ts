@@ -32,7 +32,6 @@ interface SightingFacts {
   readonly locked?: boolean;
 }
 
-/** A port of a container. */
 export interface ServerRecord extends SightingFacts {
   readonly row: ContainerPlace;
   /** Its second port if it accepts connections both with and without TLS. Peers may refer to it by either. */

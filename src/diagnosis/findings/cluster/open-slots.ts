@@ -60,7 +60,6 @@ function lines({ node, view }: ClusterMember, { slot }: OpenedSlot): EvidenceLin
   ]);
 }
 
-/** A slot that is open on at least one node. */
 interface OpenedSlot {
   readonly slot: number;
   readonly migrating: readonly ClusterMember[];
@@ -114,27 +113,20 @@ const names = (members: readonly ClusterMember[]) => members.map((m) => m.node.n
 function wordsFor(open: OpenedSlot, ranges: string): Text {
   const from = names(open.migrating);
   const to = names(open.importing);
-  switch (wayOpen(open)) {
-    case 'moving':
-      return text('The migration of slots {0} from {1} to {2} has stalled', ranges, from, to);
-    case 'elsewhere':
-      return text(
-        '{2} is importing slots {0}, but {1} is migrating them to a different node',
-        ranges,
-        from,
-        to,
-      );
-    case 'onlyMigrating':
-      return text('{1} is migrating slots {0}, but no node is importing them', ranges, from);
-    case 'onlyImporting':
-      return text('{1} is importing slots {0}, but no node is migrating them', ranges, to);
-    case 'several':
-      return text('Several nodes are importing slots {0}: {1}', ranges, to);
-    case 'severalWithKeys':
-      return text('Several nodes are importing slots {0} and already hold keys: {1}', ranges, to);
-    case 'notOwner':
-      return text('{1} is migrating slots {0}, which it does not own', ranges, from);
-  }
+  return {
+    moving: text('The migration of slots {0} from {1} to {2} has stalled', ranges, from, to),
+    elsewhere: text(
+      '{2} is importing slots {0}, but {1} is migrating them to a different node',
+      ranges,
+      from,
+      to,
+    ),
+    onlyMigrating: text('{1} is migrating slots {0}, but no node is importing them', ranges, from),
+    onlyImporting: text('{1} is importing slots {0}, but no node is migrating them', ranges, to),
+    several: text('Several nodes are importing slots {0}: {1}', ranges, to),
+    severalWithKeys: text('Several nodes are importing slots {0} and already hold keys: {1}', ranges, to),
+    notOwner: text('{1} is migrating slots {0}, which it does not own', ranges, from),
+  }[wayOpen(open)];
 }
 
 export const strandedKeysRule = defineRule({

@@ -48,7 +48,6 @@ export interface Surroundings {
   /** By network. */
   readonly subnets: ReadonlyMap<string, { readonly subnet: string; readonly gateway: string }>;
   readonly serviceOf: (node: NodeSnapshot) => string | undefined;
-  /** The networks that a node is on after the repair. */
   readonly networksAfter: (node: NodeSnapshot) => readonly string[];
 }
 

@@ -104,7 +104,6 @@ function keyHolder(slot: number, among: readonly Clustered[], keys: KeyCounts): 
   return among.filter((one) => countOn(one) > 0).sort((a, b) => countOn(b) - countOn(a))[0];
 }
 
-/** The masters that claim to own a slot. */
 const claimants = (slot: number, masters: readonly Clustered[]): Clustered[] =>
   masters.filter((m) => includesSlot(m.self.slots, slot));
 

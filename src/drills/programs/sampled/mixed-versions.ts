@@ -7,7 +7,6 @@ import { GONE_MS, missing, type Period, workloadsOf } from './sampled-workloads'
 // Servers before Redis 7.2 do not list client libraries. So during an upgrade, or with mixed versions, one program has a
 // record without a library and another one with it.
 
-/** A program as it is judged. */
 export interface JoinedRecord extends ProgramRecord {
   /** The identities under which the nodes have listed it. */
   readonly listedAs: readonly ProgramIdentity[];

@@ -52,7 +52,6 @@ export class ProgramRecord {
   readonly consumers = new Map<string, Pick<Span, 'from' | 'to'>>();
   /** Since when the nodes that it used have responded without listing it, if they have. */
   leftAt?: number | undefined;
-  /** The most connections at the same time. */
   mostConnections = 0;
   /** Commands per second on each node since its connections there were opened, as of the first sample. */
   readonly usualRates = new Map<string, number>();

@@ -63,6 +63,5 @@ const isNodeLayout = objectWith<NodeLayout>({
   version: optional(isString),
 });
 
-/** Whether a value from a label is a layout. */
 export const isLayout = (value: unknown): value is readonly NodeLayout[] =>
   Array.isArray(value) && value.every(isNodeLayout);

@@ -18,7 +18,6 @@ import { dropUnrestorableRules } from './time-series';
 
 export interface RestorePlan extends Restore {
   readonly from: readonly LoadedServer[];
-  /** The number of keys to restore. */
   readonly keys: number;
   readonly libraries: Libraries;
   readonly moduleData: ModuleDataPlan;

@@ -158,14 +158,13 @@ export async function restoreAnew(
   operation: OperationContext,
   restore = (id: string) => restoreBackup(monitor, backup, id, operation),
 ): Promise<{ id: string; restored: Restored }> {
-  if (!backup.spec) {
+  if (!backup.spec)
     throw new Failure(
       text('{0} was not created by this extension, so it cannot be recreated', backup.topology.name),
       {
         next: text('Create a topology first, then restore the backup into it.'),
       },
     );
-  }
   const engine = await monitor.connect();
   const spec = await choosePorts(engine, { ...withAllowedSizes(backup.spec), name });
   const secrets = spec.auth === 'password' ? { password: generatePassword() } : {};

@@ -64,7 +64,7 @@ export function openTarget(monitor: ServerAccess, { topology, masters: nodes }: 
   const target = { topology, masters, logIn, connect, close };
   if (topology.shape !== 'cluster') return { ...target, ownerOf: () => first };
   const { owner, unservedCount } = slotOwners(topology);
-  if (unservedCount > 0) {
+  if (unservedCount > 0)
     throw new Failure(
       text('{0} slots of {1} are unassigned, so their keys cannot be restored', unservedCount, topology.name),
       {
@@ -72,7 +72,6 @@ export function openTarget(monitor: ServerAccess, { topology, masters: nodes }: 
         remedies: ['openDashboard'],
       },
     );
-  }
   const byId = new Map(masters.map((master) => [master.node.id, master]));
   const bySlot = owner.map((id) => byId.get(id ?? ''));
   return { ...target, ownerOf: (key) => bySlot[keySlotOfBytes(key)] ?? first };

@@ -18,7 +18,6 @@ import { planLoading, type ShardLoad } from './prepare-loading';
 import type { RestorePlan } from './prepare-restore';
 
 export interface StagedShard extends StagedSnapshot {
-  /** The number of keys in the snapshot. */
   readonly savedKeys: number;
 }
 

@@ -45,13 +45,12 @@ export async function saveConsistently(
     if (begun.length === masters.length) return { begun, heldMs };
     const refused = outcome.find((one) => one instanceof ServerError);
     log.info(`saving at one moment: ${refused?.message}`);
-    if (attempt >= TRIES) {
+    if (attempt >= TRIES)
       throw new Failure(text('A server did not start its snapshot'), {
         why: refused?.message ?? '',
         next: text('No backup was created.'),
         remedies: ['retry', 'showLog'],
       });
-    }
     await sleep(100 * attempt);
   }
 }

@@ -11,7 +11,6 @@ export interface Library {
   readonly functions: readonly string[];
 }
 
-/** What a master has beside its keys. */
 export interface BesideKeys {
   readonly id: string;
   readonly name: string;

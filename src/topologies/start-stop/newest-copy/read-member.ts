@@ -18,7 +18,7 @@ import {
   type StopRecord,
 } from '../../../core/model/copies/stop-record';
 import type { TakeDownRecord } from '../../../core/model/copies/take-down-record';
-import { errorMessage, Failure } from '../../../core/model/failure';
+import { isFailure, warnOf } from '../../../core/model/failure';
 import { hasSearchModule, INDEX_COUNT } from '../../../core/model/parse/beside-keys';
 import { type Info, replicationFacts, serverFacts } from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -89,11 +89,8 @@ export async function examine(monitor: NodeControl, { node, topology }: Server):
   // Their logs are mixed, and only the command of one of them is known.
   if (serversBeside(node, topology.nodes).length > 0)
     return { startup, files: undefined, history: undefined, isLocated: false };
-  const unknown = (error: unknown): 'unknown' => {
-    if (!(error instanceof Failure)) throw error;
-    monitor.log.warn(`the data of ${node.name}: ${errorMessage(error)}`);
-    return 'unknown';
-  };
+  const unread = warnOf(monitor.log, `the data of ${node.name}`, isFailure);
+  const unknown = (error: unknown): 'unknown' => unread(error) ?? 'unknown';
   const [found, log] = await Promise.all([
     findDataFiles(engine, id, startup).catch(unknown),
     readLogTail(engine, id, LOG_LINES, undefined, { timestamps: topology.origin === 'discovered' }).catch(

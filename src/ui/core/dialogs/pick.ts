@@ -272,7 +272,6 @@ export async function chooseMigration(
  * @throws Failure
  */
 function assertRowExists(args: readonly unknown[]): void {
-  if (args.length > 1 && args[0] === undefined) {
+  if (args.length > 1 && args[0] === undefined)
     throw new Failure(text('This item has just changed. Run the command again.'));
-  }
 }

@@ -197,7 +197,6 @@ function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.Webvie
 /** The monitor of the engine that a topology is on, and the topology's records. */
 type Home = Pick<PanelOptions, 'monitor' | 'records'>;
 
-/** Finds the engine that a topology is on. */
 interface Homes {
   /** The engine of a known topology; the current engine if the topology is unknown. */
   of(topologyId: string): Home;

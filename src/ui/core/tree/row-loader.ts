@@ -7,7 +7,6 @@ export const formerElement = (rowId: string, itemId: string): string => rowId + 
 
 export const formerItemId = (element: string): string | undefined => element.split(FORMER)[1];
 
-/** The row that an element stands for. */
 export const rowIdOf = (element: string): string => element.split(FORMER)[0] ?? element;
 
 /** A command's argument, with rows in place of elements. */

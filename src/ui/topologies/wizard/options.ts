@@ -71,7 +71,6 @@ export type OptionId = NumberOption | keyof typeof STEPS;
 export interface OptionRow<Id = OptionId> {
   readonly id: Id;
   readonly label: Text;
-  /** The current value. */
   readonly value: Text;
 }
 
@@ -189,9 +188,8 @@ async function taken(spec: Spec, field: PortField, context: WizardContext) {
 
 /** What is wrong with a spec's ports, regardless of which ports are in use; undefined if nothing is. */
 export function portProblem(spec: Spec, field: PortField): Text | undefined {
-  if (field === 'firstPort' || spec.shape !== 'sentinel') {
+  if (field === 'firstPort' || spec.shape !== 'sentinel')
     return specProblems(spec, []).find((p) => p.field === 'firstPort')?.what;
-  }
   const { firstSentinelPort: first, sentinels } = spec;
   if (first < 1024) return text('Enter a port number of at least 1024.');
   if (first + sentinels - 1 > 65_535) return text('The last port would be above {0}.', 65_535);
